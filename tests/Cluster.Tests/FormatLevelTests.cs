@@ -7,7 +7,7 @@ namespace Coordination.Cluster.Tests;
 [Trait("Length", "long")]
 public sealed class FormatLevelTests(ITestOutputHelper output)
 {
-    private const string Raised = "Raised the format level of the log to 4, which all silos support";
+    private const string Raised = "Raised the format level of the log to 5, which all silos support";
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
     // The row of the older silo has no heartbeats. With a shorter lease, the others would declare it dead.
@@ -50,11 +50,11 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     {
         await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
         await cluster.Silos[0].TerminateAsync(TimeSpan.FromSeconds(30));
-        await ExecuteAsync(cluster, "UPDATE checkpoint_state SET format_level = 5");
+        await ExecuteAsync(cluster, "UPDATE checkpoint_state SET format_level = 6");
         cluster.Silos[0].LaunchAgain();
         Assert.Equal(1, await cluster.Silos[0].WaitForExitAsync(s_maxWait));
         string line = Assert.Single(cluster.Silos[0].StandardError.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("the log has format level 5; this version supports levels up to 4", line, StringComparison.Ordinal);
+        Assert.Contains("the log has format level 6; this version supports levels up to 5", line, StringComparison.Ordinal);
         Assert.Equal(0, await DatabaseQuery.CountSilosAsync(cluster));
     }
 
@@ -105,7 +105,8 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
         cluster.Silos[1].LaunchAgain();
         Assert.Equal(1, await cluster.Silos[1].WaitForExitAsync(s_maxWait));
         Assert.Contains(
-            "the log has format level 4, which is above --format-level 1", cluster.Silos[1].StandardError, StringComparison.Ordinal);
+            "the log has format level 5, which is above --format-level 1", cluster.Silos[1].StandardError,
+            StringComparison.Ordinal);
     }
 
     private static async Task ExecuteAsync(SiloCluster cluster, string text)

@@ -48,7 +48,7 @@ public sealed class LongPathTests
         silo.Version = released.Silo;
         silo.LaunchAgain();
         Assert.Equal(1, await silo.WaitForExitAsync(s_maxWait));
-        Assert.Contains("the log has the format level 4, this program reads up to 3", silo.StandardError, StringComparison.Ordinal);
+        Assert.Contains("the log has the format level 5, this program reads up to 3", silo.StandardError, StringComparison.Ordinal);
 
         silo.Version = SiloVersion.Current;
         await silo.StartAgainAsync();

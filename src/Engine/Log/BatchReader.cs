@@ -22,6 +22,9 @@ internal struct BatchReader
             throw new MalformedRecordException($"a batch has the invalid number of {_left} entries");
     }
 
+    /// <summary>The encoded <see cref="Log.Origin"/> of the entry that was read last; empty if it has none.</summary>
+    public ReadOnlyMemory<byte> Origin { get; private set; }
+
     /// <summary>Reads the next entry. Returns false at the end of the batch.</summary>
     /// <exception cref="MalformedRecordException">The entry is malformed.</exception>
     public bool TryRead(out LogEntry entry)
@@ -35,9 +38,20 @@ internal struct BatchReader
         }
         _left--;
         var header = new EntryHeader(_reader.ReadLong(), _reader.ReadLong(), _reader.ReadLong(), _reader.ReadInt());
+        if (_reader.IsNext((byte)EntryKind.Origin))
+            ReadOrigin();
         var once = _reader.IsNext((byte)EntryKind.Once) ? ReadOnce() : default;
         entry = new LogEntry(header, Change.Read(ref _reader)) { Once = once };
         return true;
+    }
+
+    private void ReadOrigin()
+    {
+        _reader.ReadByte();
+        long length = _reader.ReadVariableLong();
+        if (length < 1 || length > _reader.Remaining)
+            throw new MalformedRecordException($"an origin has the invalid length {length}");
+        Origin = _reader.Take((int)length);
     }
 
     private OnceNumber ReadOnce()
@@ -88,7 +102,7 @@ internal struct LogReader(ReadOnlyMemory<byte> bytes)
         return isNull ? default : Take(length);
     }
 
-    private ReadOnlyMemory<byte> Take(int length)
+    public ReadOnlyMemory<byte> Take(int length)
     {
         if ((uint)length > (uint)Remaining)
             throw new MalformedRecordException($"a field has the length {length}, but {Remaining} bytes are left");

@@ -14,6 +14,9 @@ internal sealed class BatchWriter : IDisposable
     // The format levels that the batch and the current entry need.
     private byte _level, _entryLevel;
 
+    // The origins of the last complete entry and of the current one.
+    private byte[]? _origin, _entryOrigin;
+
     public BatchWriter(int capacity = 16 * 1024)
     {
         _buffer = new JuteBuffer(capacity);
@@ -47,6 +50,7 @@ internal sealed class BatchWriter : IDisposable
         _buffer.Clear(1 << 20);
         _buffer.WriteByte(_level = LogFormat.FirstLevel);
         _buffer.WriteInt(0);
+        _origin = _entryOrigin = null;
         Count = 0;
         FirstZxid = LastZxid = 0;
     }
@@ -68,11 +72,12 @@ internal sealed class BatchWriter : IDisposable
         if (Count++ == 0)
             FirstZxid = zxid;
         LastZxid = zxid;
+        _origin = _entryOrigin;
         if (_entryLevel > _level)
             _buffer.WriteByteAt(LevelPosition, _level = _entryLevel);
     }
 
-    /// <summary>Adds the only entry of another batch.</summary>
+    /// <summary>Adds the only entry of another batch. Neither batch may contain an origin.</summary>
     internal void AddEntry(BatchWriter single)
     {
         _entryLevel = single._level;
@@ -80,12 +85,28 @@ internal sealed class BatchWriter : IDisposable
         EndEntry(single.LastZxid);
     }
 
-    internal void AbandonEntry() => _buffer.Truncate(_entryStart);
+    internal void AbandonEntry()
+    {
+        _buffer.Truncate(_entryStart);
+        _entryOrigin = _origin;
+    }
+
+    /// <summary>Writes the encoded <see cref="Origin"/> of the entry, unless it is that of the previous entry.</summary>
+    internal void WriteOrigin(byte[] origin)
+    {
+        if (origin == _origin || origin.AsSpan().SequenceEqual(_origin))
+            return;
+        _entryOrigin = origin;
+        _entryLevel = LogFormat.OriginLevel;
+        _buffer.WriteByte((byte)EntryKind.Origin);
+        WriteVariableLong(origin.Length);
+        _buffer.WriteRaw(origin);
+    }
 
     /// <summary>Writes the number of a write. The change follows.</summary>
     internal void WriteOnce(OnceNumber once)
     {
-        _entryLevel = LogFormat.OnceLevel;
+        _entryLevel = Math.Max(_entryLevel, (byte)LogFormat.OnceLevel);
         _buffer.WriteByte((byte)EntryKind.Once);
         WriteVariableLong(once.Number);
         WriteVariableLong(once.Number - once.FirstOpen);

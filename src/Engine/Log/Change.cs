@@ -36,6 +36,10 @@ internal enum EntryKind : byte
 
     /// <summary>Not a change: precedes the change of a numbered write, and contains the number.</summary>
     Once = 14,
+
+    /// <summary>Not a change: precedes the number and the change of an entry, and contains the <see cref="Log.Origin"/> of this
+    /// entry and the following ones. It ends with the batch, so that it is never trimmed without them.</summary>
+    Origin = 15,
 }
 
 /// <summary>A change in the log. It contains the result of a request, so that applying it needs no decision.</summary>

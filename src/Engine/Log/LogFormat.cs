@@ -10,7 +10,7 @@ internal static class LogFormat
     public const int FirstLevel = 1;
 
     /// <summary>The highest level that this version supports.</summary>
-    public const int CurrentLevel = 4;
+    public const int CurrentLevel = 5;
 
     /// <summary>The level of numbered writes: see <see cref="EntryKind.Once"/>.</summary>
     public const int OnceLevel = 3;
@@ -18,6 +18,9 @@ internal static class LogFormat
     /// <summary>The level from which on the checkpoint has tables for keys that PostgreSQL cannot index or store as text. No
     /// entry needs it, but silos that do not support it would load a checkpoint without these rows.</summary>
     public const int UnindexableKeysLevel = 4;
+
+    /// <summary>The level from which on the log records the clients of writes: see <see cref="EntryKind.Origin"/>.</summary>
+    public const int OriginLevel = 5;
 
     /// <exception cref="MalformedRecordException">This version does not support the level.</exception>
     internal static void Check(int level)

@@ -10,8 +10,19 @@ namespace Coordination.Engine.Requests;
 /// <param name="Identities">The identities that the connection has authenticated as, the client's address first.</param>
 internal sealed record Caller(long SessionId, long AttachZxid, Identity[] Identities)
 {
+    private byte[]? _origin;
+
     /// <summary>The service itself, which has all permissions.</summary>
-    public static Caller Service { get; } = new(0, 0, [new Identity("super", string.Empty)]);
+    public static Caller Service { get; } = new(0, 0, [new Identity("super", string.Empty)]) { _origin = Origin.EncodedService };
+
+    public Identity[] Identities
+    {
+        get;
+        init => (field, _origin) = (value, null);
+    } = Identities;
+
+    /// <summary>The caller's <see cref="Origin"/>, encoded for the log at its first write.</summary>
+    public byte[] EncodedOrigin => _origin ??= Origin.Encode(Identities);
 
     public Caller With(Identity identity) =>
         Identities.Contains(identity) ? this : this with { Identities = [.. Identities, identity] };

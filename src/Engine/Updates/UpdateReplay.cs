@@ -105,7 +105,7 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
         change.Kind == EntryKind.Create ? KnownData.None : before?.Data ?? KnownData.Unknown,
         (now ?? before)?.Stat, (now ?? before)?.Acl);
 
-    private static ZnodeUpdateKind KindOf(EntryKind kind) => kind switch
+    public static ZnodeUpdateKind KindOf(EntryKind kind) => kind switch
     {
         EntryKind.Create => ZnodeUpdateKind.Created,
         EntryKind.Delete => ZnodeUpdateKind.Deleted,

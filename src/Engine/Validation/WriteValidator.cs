@@ -73,6 +73,7 @@ internal sealed class WriteValidator
         if ((!_isEpochOurs && (BeginsEpoch || Zxid.EpochOf(LastZxid) == 0)) || Zxid.IsLastOfEpoch(LastZxid))
             BeginEpoch(time, batch);
         _context.BeginEntry(batch, new EntryHeader(LastZxid + 1, time, request.Caller.SessionId, request.Cxid));
+        WriteOrigin(batch, request.Caller);
         var error = _sessions.CheckCaller(request.Caller);
         int failedOperation = 0;
         long firstNumber = 0;
@@ -146,10 +147,17 @@ internal sealed class WriteValidator
         int epoch = Zxid.EpochOf(LastZxid) + 1;
         long zxid = Zxid.FirstOf(epoch);
         batch.BeginEntry(new EntryHeader(zxid, time, 0, 0));
+        WriteOrigin(batch, Caller.Service);
         batch.WriteEpoch(epoch, _silo);
         batch.EndEntry(zxid);
         LastZxid = zxid;
         _isEpochOurs = true;
+    }
+
+    private void WriteOrigin(BatchWriter batch, Caller caller)
+    {
+        if (_context.Changes.FormatLevel >= LogFormat.OriginLevel)
+            batch.WriteOrigin(caller.EncodedOrigin);
     }
 
     private ErrorCode Multi(MultiOperation multi, Caller caller, out int failedOperation)

@@ -26,6 +26,7 @@ internal sealed class AttachedSession(GatewayServices services, Caller caller, R
         if (readOnly is null)
         {
             Tracked = services.Tracker.Bind(caller.SessionId, caller.AttachZxid, connection)!;
+            Tracked?.Identities = caller.Identities;
             return Tracked is not null;
         }
         Tracked = readOnly.Tracked;

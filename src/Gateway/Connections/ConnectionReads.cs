@@ -197,6 +197,7 @@ internal sealed class ConnectionReads(
 
     private RequestStep AfterAuthentication(string? failure)
     {
+        channel.Session.Tracked.Identities = authentication.Caller.Identities;
         if (failure is null)
             return RequestStepKind.Continue;
         _services.Statistics.FailedAuthentications.Count();

@@ -9,7 +9,8 @@ namespace Coordination.Replication.Sessions;
 
 /// <summary>Writes the log entries that open, attach and close sessions.</summary>
 internal sealed class SessionWriter(
-    SiloWriter writer, Replica replica, SessionLimits limits, TicketSigner signer, DigestAlgorithm? digestAlgorithm = null)
+    SiloWriter writer, Replica replica, SessionLimits limits, TicketSigner signer, DigestAlgorithm? digestAlgorithm = null,
+    SessionTracker? tracker = null)
 {
     /// <exception cref="ZnodeException">The session exists already, or the write failed.</exception>
     public async Task<SessionTicket> OpenAsync(long id, SessionOpening opening)
@@ -22,6 +23,7 @@ internal sealed class SessionWriter(
         int timeout = limits.Clamp(opening.TimeoutMilliseconds);
         var reply = await WriteAsync(
             new OpenSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity));
+        Remember(id, identities, reply);
         return reply.Error == ErrorCode.Ok
             ? new SessionTicket(id, password, timeout, reply.Zxid, identities, Seen: reply.Zxid)
             : throw Failure(reply, id);
@@ -37,6 +39,7 @@ internal sealed class SessionWriter(
         int timeout = limits.Clamp(opening.TimeoutMilliseconds);
         var reply = await WriteAsync(
             new AttachSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity) { Seen = opening.Seen ?? long.MaxValue });
+        Remember(id, identities, reply);
         return reply.Error switch
         {
             ErrorCode.Ok => new SessionTicket(
@@ -51,7 +54,9 @@ internal sealed class SessionWriter(
     /// <exception cref="ZnodeException">The write failed.</exception>
     public async Task<bool> CloseAsync(long id, long attachZxid)
     {
-        var reply = await WriteAsync(new CloseSessionOperation(id, attachZxid));
+        // The entry names the client, because the entries that created its ephemerals may be trimmed earlier.
+        var caller = tracker?.Find(id)?.Identities is { } identities ? new Caller(0, 0, identities) : Caller.Service;
+        var reply = await writer.WriteAsync(caller, new CloseSessionOperation(id, attachZxid));
         return reply.Error switch
         {
             ErrorCode.Ok or ErrorCode.SessionExpired => true,
@@ -61,6 +66,13 @@ internal sealed class SessionWriter(
     }
 
     private Task<WriteReply> WriteAsync(WriteOperation operation) => writer.WriteAsync(Caller.Service, operation);
+
+    // For Orleans clients. The gateway sets the identities of its connections, which present no credentials here.
+    private void Remember(long id, Identity[] identities, WriteReply reply)
+    {
+        if (reply.Error == ErrorCode.Ok && tracker?.Find(id) is { } session)
+            session.Identities = identities.Length > 0 ? identities : null;
+    }
 
     private static ZnodeException Failure(in WriteReply reply, long id) => new(reply.Error, $"session 0x{id:x}");
 

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Replication.Sessions;
 
 /// <summary>A session that this silo owns. Times are those of <see cref="ServingPermission.Now"/>.</summary>
@@ -19,6 +21,10 @@ internal sealed class TrackedSession
     public long AttachZxid { get; internal set; }
 
     public int TimeoutMilliseconds { get; internal set; }
+
+    /// <summary>The address and identities of the session's last client, for the entry that closes the session; null if no client
+    /// has connected to this silo.</summary>
+    public Identity[]? Identities { get; set; }
 
     /// <summary>Until when the silo that owned the session before may have received requests of its client.</summary>
     internal long HandoverEnd { get; init; } = long.MinValue;

@@ -16,8 +16,17 @@ public sealed class DecoderFuzzTests(ITestOutputHelper output)
     {
         var reader = new BatchReader(body);
         while (reader.TryRead(out var entry))
+        {
+            if (!reader.Origin.IsEmpty)
+                Origin.Decode(reader.Origin);
             Walk(entry.Change);
+        }
     });
+
+    [Fact]
+    public void Origin_decoder_rejects_damaged_bytes() => new Fuzzer(output).Run(30_000, seed => Encoded(
+        seed, RecordGenerators.Acls, (buffer, acls) => buffer.WriteRaw(Origin.Encode([.. acls.Select(acl => acl.Identity)]))),
+        bytes => Origin.Decode(bytes));
 
     [Fact]
     public void Acl_vector_decoder_rejects_damaged_bytes() => new Fuzzer(output).Run(30_000, seed => Encoded(

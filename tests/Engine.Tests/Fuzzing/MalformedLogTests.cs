@@ -91,6 +91,17 @@ public sealed class MalformedLogTests
     public void Reader_rejects_misplaced_or_invalid_write_number(byte[] change) =>
         AssertMalformed(Body(buffer => buffer.WriteRaw(change)));
 
+    [Theory]
+    [InlineData(new byte[] { 15, 0, 11, 0, 0, 0, 1 })] // empty
+    [InlineData(new byte[] { 15, 7, 0, 11, 0, 0, 0, 1 })] // longer than the row
+    [InlineData(new byte[] { 15, 0x81, 0x80, 0x80, 0x80, 0x10, 0, 11, 0, 0, 0, 1 })] // a length of 2^32 + 1
+    [InlineData(new byte[] { 15, 1, 0 })] // no change follows
+    [InlineData(new byte[] { 15, 1, 0, 15, 1, 0, 11, 0, 0, 0, 1 })] // another origin follows
+    [InlineData(new byte[] { 14, 3, 1, 15, 1, 0, 11, 0, 0, 0, 1 })] // after the number of the write
+    [InlineData(new byte[] { 5, 0, 0, 0, 1, 0, 0, 0, 8, 15, 1, 0, 11, 0, 0, 0, 1 })] // in a multi
+    public void Reader_rejects_misplaced_or_invalid_origin(byte[] change) =>
+        AssertMalformed(Body(buffer => buffer.WriteRaw(change)));
+
     private static byte[] Nested(int depth) => Body(buffer =>
     {
         const int Head = 9;

@@ -10,16 +10,23 @@ internal static class EntryCopy
     public static byte[] Of(ReadOnlyMemory<byte> body, BatchWriter writer)
     {
         writer.Clear();
+        Append(body, writer);
+        return writer.Body.ToArray();
+    }
+
+    public static void Append(ReadOnlyMemory<byte> body, BatchWriter writer)
+    {
         var reader = new BatchReader(body);
         while (reader.TryRead(out var entry))
         {
             writer.BeginEntry(entry.Header);
+            if (!reader.Origin.IsEmpty)
+                writer.WriteOrigin(reader.Origin.ToArray());
             if (entry.Once.IsGiven)
                 writer.WriteOnce(entry.Once);
             Write(writer, entry.Change);
             writer.EndEntry(entry.Header.Zxid);
         }
-        return writer.Body.ToArray();
     }
 
     private static void Write(BatchWriter writer, in Change change)

@@ -74,9 +74,8 @@ public sealed class HistoryProperties(ITestOutputHelper output)
     private static string EntriesOf(IEnumerable<byte[]> log)
     {
         using var writer = new BatchWriter();
-        var whole = log.SelectMany(body => EntryCopy.Of(body, writer)[LogHeaderLength..]);
-        return Convert.ToHexString([.. whole]);
+        foreach (byte[] body in log)
+            EntryCopy.Append(body, writer);
+        return Convert.ToHexString(writer.Body.Span);
     }
-
-    private const int LogHeaderLength = 5;
 }
