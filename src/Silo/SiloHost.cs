@@ -14,6 +14,7 @@ using Coordination.Replication.Backups;
 using Coordination.Replication.Checkpoints;
 using Coordination.Replication.Cluster;
 using Coordination.Grains.Connections;
+using Coordination.Replication.History;
 using Coordination.Replication.Memory;
 using Coordination.Replication;
 using Coordination.Replication.Sessions;
@@ -308,6 +309,7 @@ internal static class SiloHost
         services.AddSingleton<ServerStatistics>();
         services.AddSingleton<GatewayLog>();
         services.AddSingleton<UpdateHistory>();
+        services.AddSingleton<ChangeHistory>();
         services.AddSingleton<ChildListCache>();
         services.AddSingleton<GatewayServices>();
         services.AddSingleton<ConnectionTable>();
