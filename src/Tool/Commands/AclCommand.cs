@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
 

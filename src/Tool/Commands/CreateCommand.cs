@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands;
@@ -40,7 +41,7 @@ internal sealed class CreateCommand
         var options = _options.Read(scope.Arguments, scope.Arguments.GetValue(_isEphemeral));
         byte[] data = await _data.ReadAsync(scope.Arguments, scope.CancellationToken) ?? [];
         var client = await scope.ConnectAsync();
-        if (scope.Arguments.GetValue(_withParents) && PathArgument.Parent(path) is { } parent)
+        if (scope.Arguments.GetValue(_withParents) && Paths.Parent(path) is { } parent)
             await client.EnsurePathAsync(parent, cancellationToken: scope.CancellationToken);
         var session = await client.ConnectedAsync(scope.CancellationToken);
         try

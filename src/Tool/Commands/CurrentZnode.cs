@@ -1,3 +1,5 @@
+using Coordination.Inspection;
+
 namespace Coordination.Tool.Commands;
 
 /// <summary>The znode at which relative paths begin in the interactive shell.</summary>
@@ -15,7 +17,7 @@ internal static class CurrentZnode
             return "/" + text.Trim('/');
         string rest = text.TrimEnd('/');
         for (; rest == Up || rest.StartsWith($"{Up}/", StringComparison.Ordinal); rest = rest[Up.Length..].TrimStart('/'))
-            path = PathArgument.Parent(path) ?? "/";
-        return rest is "" or "." ? path : PathArgument.Child(path, rest);
+            path = Paths.Parent(path) ?? "/";
+        return rest is "" or "." ? path : Paths.Child(path, rest);
     }
 }

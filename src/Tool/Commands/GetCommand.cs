@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Inspection;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands;

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands;
 
@@ -55,7 +56,7 @@ internal static class ListCommand
     {
         var stats = new List<(string Name, Stat Stat)>(names.Length);
         var unreadable = new UnreadableZnodes();
-        var reads = ReadAhead.SelectAsync(names, name => ReadAsync(PathArgument.Child(path, name)));
+        var reads = ReadAhead.SelectAsync(names, name => ReadAsync(Paths.Child(path, name)));
         await foreach (var (name, stat) in reads)
         {
             // Another client may have deleted it since.
@@ -104,7 +105,7 @@ internal static class ListCommand
     {
         json.WriteStartObject();
         json.WriteString("name", name);
-        json.WriteString("path", PathArgument.Child(path, name));
+        json.WriteString("path", Paths.Child(path, name));
         return json;
     }
 

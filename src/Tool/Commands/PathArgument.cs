@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Inspection;
 using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands;
@@ -28,19 +29,6 @@ internal static class PathArgument
     /// <summary>Whether an argument is a path of a znode.</summary>
     public static bool Is(Argument argument) => argument is ZnodeArgument;
 
-    /// <summary>The path of a child.</summary>
-    public static string Child(string parent, string name) => parent == "/" ? parent + name : $"{parent}/{name}";
-
-    /// <summary>The path of the parent; null for the root.</summary>
-    public static string? Parent(string path) => path == "/" ? null : path[..Math.Max(1, path.LastIndexOf('/'))];
-
-    /// <summary>Returns why an absolute path is invalid; null if it is valid.</summary>
-    public static string? FindProblem(string path) =>
-        path.Contains("//", StringComparison.Ordinal) ? "it has an empty name between two slashes"
-        : path.Split('/').Any(static name => name is "." or "..") ? "ZooKeeper has no names '.' and '..'"
-        : path.Any(char.IsControl) ? "it has a control character"
-        : null;
-
     private static bool IsServer(string text) =>
         text.Split('/')[0] is var host && host.Contains(':', StringComparison.Ordinal) && ServerArgument.Parse(host) is not null;
 
@@ -54,7 +42,7 @@ internal static class PathArgument
             result.AddError($"There is no option '{text}'. If it is a path, write /{text}.");
         else if (IsServer(text))
             result.AddError($"'{text}' is a server; use --servers, or --to for a copy. If it is a path, write /{text}.");
-        else if (FindProblem(path) is { } problem)
+        else if (Paths.FindProblem(path) is { } problem)
             result.AddError($"'{text}' is not a path: {problem}.");
         else if (path == "/" && rootError is not null)
             result.AddError(rootError);

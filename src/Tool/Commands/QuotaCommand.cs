@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Coordination.Inspection;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 using Coordination.Tool.Quotas;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands;

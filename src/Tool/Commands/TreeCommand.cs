@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
-using Coordination.Tool.Commands;
+using Coordination.Inspection;
+using Coordination.Inspection.Servers;
 
 namespace Coordination.Tool.Connecting;
 
@@ -74,6 +75,10 @@ internal static class ConnectionOptions
         };
     }
 
+    /// <summary>Creates the queries for the servers of the connection string.</summary>
+    /// <exception cref="ToolException">An option is invalid.</exception>
+    public static ServerQueries Queries(ParseResult arguments) => new(Read(arguments), Servers(arguments));
+
     /// <summary>Whether the command line itself names the servers.</summary>
     public static bool AreServersGiven(ParseResult arguments) => arguments.GetValue(s_servers) is not null;
 
@@ -99,7 +104,7 @@ internal static class ConnectionOptions
         string text = ConnectionString(arguments);
         int slash = text.IndexOf('/', StringComparison.Ordinal);
         string root = slash < 0 ? "" : text[slash..].TrimEnd().TrimEnd('/');
-        return (root.TrimEnd() == root ? PathArgument.FindProblem(root) : "it ends with a space") is { } problem
+        return (root.TrimEnd() == root ? Paths.FindProblem(root) : "it ends with a space") is { } problem
             ? throw new ToolException(ExitCode.Usage, $"the root '{root}' in --servers is not a path: {problem}")
             : root;
     }

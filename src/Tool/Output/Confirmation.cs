@@ -1,3 +1,5 @@
+using Coordination.Inspection;
+
 namespace Coordination.Tool.Output;
 
 /// <summary>Asks the user before something that cannot be undone.</summary>

@@ -1,3 +1,4 @@
+using Coordination.Inspection;
 using Spectre.Console;
 
 namespace Coordination.Tool.Output;

@@ -1,3 +1,5 @@
+using Coordination.Inspection;
+
 namespace Coordination.Tool.Output;
 
 /// <summary>Messages for the user, which go to standard error.</summary>

@@ -1,3 +1,5 @@
+using Coordination.Inspection;
+
 namespace Coordination.Tool.Quotas;
 
 /// <summary>The quota of a subtree.</summary>

@@ -1,5 +1,6 @@
 using Coordination.Client;
-using Coordination.Tool.Trees;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 
 namespace Coordination.Tool.Quotas;
 
@@ -56,7 +57,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
             .Delete(Folder + path + LimitsName)
             .Delete(Folder + path + StatsName)
             .CommitAsync(cancellationToken);
-        for (string? empty = path; empty is not (null or "/"); empty = Commands.PathArgument.Parent(empty))
+        for (string? empty = path; empty is not (null or "/"); empty = Paths.Parent(empty))
         {
             try
             {

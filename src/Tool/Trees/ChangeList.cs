@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Coordination.Inspection;
 using Coordination.Tool.Commands;
 using Coordination.Tool.Output;
 

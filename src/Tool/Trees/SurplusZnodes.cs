@@ -1,6 +1,6 @@
 using System.Globalization;
 using Coordination.Client;
-using Coordination.Tool.Commands;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Trees;
@@ -31,8 +31,8 @@ internal sealed class SurplusZnodes(ICoordinationClient client)
                 if (znode.Stat is not { } stat)
                     throw new AccessDeniedException("getChildren", znode.Path);
                 if (stat.EphemeralOwner != 0)
-                    for (string? path = PathArgument.Parent(znode.Path); path is not null && parentsOfEphemerals.Add(path);)
-                        path = PathArgument.Parent(path);
+                    for (string? path = Inspection.Paths.Parent(znode.Path); path is not null && parentsOfEphemerals.Add(path);)
+                        path = Inspection.Paths.Parent(path);
                 else if (!isCopied(znode.Path))
                     _paths.Add(znode.Path);
             }

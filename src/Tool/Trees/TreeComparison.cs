@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
+using Coordination.Inspection.Trees;
 
 namespace Coordination.Tool.Trees;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Client;
+using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
 

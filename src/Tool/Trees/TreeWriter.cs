@@ -1,6 +1,7 @@
 using Coordination.Client;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 using Coordination.Protocol;
-using Coordination.Tool.Commands;
 
 namespace Coordination.Tool.Trees;
 
@@ -96,7 +97,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
     }
 
     private ValueTask CreateParentAsync(string path, CancellationToken cancellationToken) =>
-        client.EnsurePathAsync(PathArgument.Parent(path) ?? path, cancellationToken: cancellationToken);
+        client.EnsurePathAsync(Paths.Parent(path) ?? path, cancellationToken: cancellationToken);
 
     // The ACL comes first, so that clients without permission never read the new data.
     private async Task UpdateAsync(

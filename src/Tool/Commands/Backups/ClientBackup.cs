@@ -4,12 +4,12 @@ using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
+using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Backups;
 

@@ -1,7 +1,12 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
-using Coordination.Tool.Commands.Coordinating.Contenders;
-using Coordination.Tool.Commands.Coordinating.Servers;
+using Coordination.Client;
+using Coordination.Inspection;
+using Coordination.Inspection.Contenders;
+using Coordination.Inspection.Servers;
+using Coordination.Inspection.Trees;
+using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Coordinating;
@@ -20,7 +25,7 @@ internal static class ContendersCommand
     private static Command Create(string name, string description, RecipeKind[] kinds)
     {
         var path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
-        var command = new Command(name, description) { path, ConnectionList.AdminPort };
+        var command = new Command(name, description) { path, ConnectionListOption.AdminPort };
         CommandScope.SetAction(command, scope => RunAsync(scope, scope.Arguments.GetValue(path)!, kinds));
         return command;
     }
@@ -28,8 +33,9 @@ internal static class ContendersCommand
     private static async Task<int> RunAsync(CommandScope scope, string path, RecipeKind[] kinds)
     {
         var client = await scope.ConnectAsync(isReadOnly: true);
-        var connecting = ConnectionList.ReadAsync(scope);
-        var reader = new ContenderReader(client);
+        var connecting = ConnectionListOption.ReadAsync(scope);
+        var unreadable = new UnreadableZnodes();
+        var reader = new ContenderReader(client, (root, token) => ReadTreeAsync(client, root, token), unreadable.Add);
         var contenders = await reader.ReadAsync(path, scope.CancellationToken);
         contenders.RemoveAll(contender => !kinds.Contains(contender.Kind));
         var connections = await connecting;
@@ -49,7 +55,18 @@ internal static class ContendersCommand
         {
             WriteTable(contenders, connections);
         }
-        return reader.Unreadable.Report();
+        return unreadable.Report();
+    }
+
+    private static async IAsyncEnumerable<TreeZnode> ReadTreeAsync(
+        ICoordinationClient client, string root, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var progress = new Progress("znodes read");
+        await foreach (var znode in new TreeReader(client).ReadAsync(root, cancellationToken))
+        {
+            progress.Add();
+            yield return znode;
+        }
     }
 
     private static void WriteTable(List<Contender> contenders, ConnectionList connections)

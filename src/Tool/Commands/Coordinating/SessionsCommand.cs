@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Coordination.Client;
-using Coordination.Tool.Commands.Coordinating.Servers;
+using Coordination.Inspection.Servers;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Coordinating;
 
@@ -16,7 +16,7 @@ internal static class SessionsCommand
     {
         var command = new Command("sessions", "Show the sessions, their addresses and their ephemeral znodes.")
         {
-            ConnectionList.AdminPort,
+            ConnectionListOption.AdminPort,
         };
         CommandScope.SetAction(command, RunAsync);
         return command;
@@ -26,7 +26,7 @@ internal static class SessionsCommand
     {
         var client = await scope.ConnectAsync(isReadOnly: true);
         long ownSession = client.Session?.Id ?? 0;
-        var connecting = ConnectionList.ReadAsync(scope);
+        var connecting = ConnectionListOption.ReadAsync(scope);
         var unreadable = new UnreadableZnodes();
         var ephemerals = await ReadEphemeralsAsync(client, unreadable, scope.CancellationToken);
         var connections = await connecting;

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Coordination.Tool.Commands.Coordinating.Servers;
+using Coordination.Inspection.Servers;
+using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Coordinating;
@@ -22,15 +23,16 @@ internal static class StatusCommand
 
     private static async Task<int> RunAsync(CommandScope scope, int maxLag)
     {
-        var status = await EnsembleStatus.ReadAsync(new ServerQueries(scope.Arguments), maxLag, scope.CancellationToken);
+        var queries = ConnectionOptions.Queries(scope.Arguments);
+        var status = await EnsembleStatus.ReadAsync(queries, maxLag, scope.CancellationToken);
         if (scope.IsJson)
             JsonOutput.Write(json => Write(json, status));
         else
             WriteTable(status);
         foreach (string hint in status.Hints)
             Messages.Hint(hint);
-        foreach (string problem in status.Problems)
-            Messages.Error(problem);
+        foreach (var problem in status.Problems)
+            Messages.Error(problem.Text);
         return status.Problems.Count == 0 ? ExitCode.Success
             : status.Servers.Any(static server => !server.Srvr.IsReached) ? ExitCode.NoConnection : ExitCode.Failure;
     }
@@ -73,8 +75,8 @@ internal static class StatusCommand
         }
         json.WriteEndArray();
         json.WriteStartArray("problems");
-        foreach (string problem in status.Problems)
-            json.WriteStringValue(problem);
+        foreach (var problem in status.Problems)
+            json.WriteStringValue(problem.Text);
         json.WriteEndArray();
         json.WriteEndObject();
     }

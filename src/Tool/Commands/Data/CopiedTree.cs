@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
+using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Output;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 using Coordination.Silo.Options;

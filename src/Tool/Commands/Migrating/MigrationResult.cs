@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Coordination.Inspection;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Migrating;

@@ -1,10 +1,9 @@
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Inspection.Trees;
 using Coordination.Migration.Checking;
-using Coordination.Tool.Commands.Coordinating.Servers;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Migrating;
 
@@ -19,7 +18,7 @@ internal sealed class RunningServer(CommandScope scope, ServerAddress server)
     /// <exception cref="ToolException">The server cannot be reached.</exception>
     public async Task<Dictionary<string, string>?> ReadSettingsAsync(int? adminPort)
     {
-        var queries = new ServerQueries(scope.Arguments);
+        var queries = ConnectionOptions.Queries(scope.Arguments);
         var settings = new Dictionary<string, string>();
         var conf = await queries.AskAsync(server, "conf", scope.CancellationToken);
         if (!conf.IsReached)

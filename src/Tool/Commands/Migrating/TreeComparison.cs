@@ -1,9 +1,10 @@
 using System.Text;
 using Coordination.Engine.Quotas;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 using Coordination.Migration;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Migrating;
 
@@ -42,7 +43,7 @@ internal sealed class TreeComparison(ZnodeSource zooKeeper, ZnodeSource silo, lo
     }
 
     private static IEnumerable<string> ChildrenOf(string path, ComparedZnode? znode) => (znode?.Children ?? [])
-        .Select(name => PathArgument.Child(path, name))
+        .Select(name => Paths.Child(path, name))
         .Where(static child => !ServerZnodes.Contains(Encoding.UTF8.GetBytes(child))).Order(StringComparer.Ordinal);
 
     private async Task<(ComparedZnode? Theirs, ComparedZnode? Ours)> ReadAsync(string path, CancellationToken cancellationToken)

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Tool.Connecting;
-using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Coordinating.Completing;
 

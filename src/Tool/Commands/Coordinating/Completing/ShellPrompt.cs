@@ -1,4 +1,4 @@
-using Coordination.Tool.Output;
+using Coordination.Inspection;
 using PrettyPrompt;
 using PrettyPrompt.Completion;
 using PrettyPrompt.Consoles;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands.Data.Copying;
@@ -87,7 +88,7 @@ internal sealed class CopyArguments
                 .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
             if (hosts.Length == 0 || hosts.Any(static host => ServerArgument.Parse(host) is null))
                 result.AddError($"--to needs host:port,host:port/root, not '{text}'.");
-            else if (PathArgument.FindProblem(root) is { } problem)
+            else if (Paths.FindProblem(root) is { } problem)
                 result.AddError($"The root '{root}' in --to is not a path: {problem}.");
             return new TargetServers(string.Join(',', hosts), root);
         }

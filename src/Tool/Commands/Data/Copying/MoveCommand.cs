@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Client;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Inspection;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
 
@@ -84,11 +85,11 @@ internal sealed class ZnodeFile : IDisposable
                 throw Invalid(line, $"{znode.Path} belongs to the server");
             if (!_paths.Add(znode.Path))
                 throw Invalid(line, $"{znode.Path} is there twice");
-            string? parent = PathArgument.Parent(znode.Path);
+            string? parent = Paths.Parent(znode.Path);
             if (parent is null || !_paths.Contains(parent))
                 roots.Add(znode.Path);
             while (parent is not null && _parents.Add(parent))
-                parent = PathArgument.Parent(parent);
+                parent = Paths.Parent(parent);
             progress.Add();
         }
         _roots = [.. roots.Where(root => !HasAncestor(root))];
@@ -96,7 +97,7 @@ internal sealed class ZnodeFile : IDisposable
 
     private bool HasAncestor(string path)
     {
-        for (string? parent = PathArgument.Parent(path); parent is not null; parent = PathArgument.Parent(parent))
+        for (string? parent = Paths.Parent(path); parent is not null; parent = Paths.Parent(parent))
         {
             if (_paths.Contains(parent))
                 return true;

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Trees;
 
@@ -47,7 +48,7 @@ internal sealed class ZnodeParser(IFileTokens tokens)
         : path.Length > 1 && path.EndsWith('/') ? "it ends with /"
         : path.Any(static character => character is (>= '\ud800' and <= '\uf8ff') or >= '\ufff0')
             ? "ZooKeeper does not allow one of its characters"
-        : PathArgument.FindProblem(path);
+        : Paths.FindProblem(path);
 
     private ZnodeContent ReadZnode(string path)
     {

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.IO.Enumeration;
 using System.Text.Json;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 

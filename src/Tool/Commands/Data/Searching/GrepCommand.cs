@@ -4,8 +4,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
+using Coordination.Inspection;
+using Coordination.Inspection.Trees;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 

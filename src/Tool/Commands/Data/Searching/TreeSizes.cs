@@ -1,4 +1,4 @@
-using Coordination.Tool.Trees;
+using Coordination.Inspection.Trees;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Coordination.Client;
+using Coordination.Inspection;
 
 namespace Coordination.Tool.Commands.Data.Watching;
 
@@ -45,7 +46,7 @@ internal sealed class OneTimeWatches(ICoordinationClient client, string root)
             var changed = new HashSet<string>(before?.Children ?? []);
             changed.SymmetricExceptWith(now?.Children ?? []);
             foreach (string name in changed.OrderDescending(StringComparer.Ordinal))
-                paths.Push(PathArgument.Child(path, name));
+                paths.Push(Paths.Child(path, name));
         }
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Coordination.Client;
+using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;

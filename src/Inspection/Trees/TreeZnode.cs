@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Trees;
 
 /// <summary>A znode that <see cref="TreeReader"/> has found.</summary>
 /// <param name="Path">Its path.</param>

@@ -1,11 +1,9 @@
-using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Coordination.Client;
-using Coordination.Tool.Output;
 
-namespace Coordination.Tool.Commands.Coordinating.Servers;
+namespace Coordination.Inspection.Servers;
 
 /// <summary>A connection of a client to a server.</summary>
 /// <param name="Session">The session of the client.</param>
@@ -25,22 +23,20 @@ internal sealed partial class ConnectionList
     {
     }
 
-    /// <summary>The option that selects the admin server instead of the four-letter word.</summary>
-    public static Option<int?> AdminPort { get; } = NumberOption.CreateOptional(
-        "--admin-port", "PORT",
-        "ask the admin servers at this port for the addresses of clients, instead of the four-letter word cons",
-        minimum: 1, maximum: ushort.MaxValue);
+    /// <summary>Why connections are missing, if a server is the reason.</summary>
+    public IReadOnlyList<string> Problems => _problems;
 
     public IEnumerable<ClientConnection> All => _connections.Values;
 
     /// <summary>Asks all servers.</summary>
-    public static async Task<ConnectionList> ReadAsync(CommandScope scope)
+    /// <param name="queries">The servers.</param>
+    /// <param name="adminPort">The port of their admin servers; null to send the four-letter word <c>cons</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public static async Task<ConnectionList> ReadAsync(ServerQueries queries, int? adminPort, CancellationToken cancellationToken)
     {
-        var queries = new ServerQueries(scope.Arguments);
-        int? adminPort = scope.Arguments.GetValue(AdminPort);
         var answers = await Task.WhenAll(queries.Servers.Select(server => adminPort is { } port
-            ? queries.AskAdminAsync(server, port, "connections", scope.CancellationToken)
-            : queries.AskAsync(server, "cons", scope.CancellationToken)));
+            ? queries.AskAdminAsync(server, port, "connections", cancellationToken)
+            : queries.AskAsync(server, "cons", cancellationToken)));
         var list = new ConnectionList();
         foreach (var answer in answers)
         {
@@ -55,13 +51,6 @@ internal sealed partial class ConnectionList
     }
 
     public ClientConnection? Find(long session) => _connections.GetValueOrDefault(session);
-
-    /// <summary>Says why connections are missing, if a server is the reason.</summary>
-    public void ExplainMissing(string consequence)
-    {
-        foreach (string problem in _problems)
-            Messages.Hint($"{consequence}: {problem}");
-    }
 
     private void TakeLines(ServerAddress server, string text)
     {

@@ -1,9 +1,8 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Protocol;
-using Coordination.Tool.Commands;
 
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Trees;
 
 /// <summary>Reads a znode and everything below it, parents first, siblings in order.</summary>
 /// <remarks>It reads siblings ahead and keeps only the names of the znodes between the root and the current one in memory.
@@ -48,7 +47,7 @@ internal sealed class TreeReader(ICoordinationClient client)
                 levels.Pop();
                 continue;
             }
-            string path = PathArgument.Child(level.Parent, name);
+            string path = Paths.Child(level.Parent, name);
             if (await reading is not { } child)
                 continue;
             _completed = Math.Min(_completed + 1, ReadAhead.MaxInFlight);
@@ -118,7 +117,7 @@ internal sealed class TreeReader(ICoordinationClient client)
         {
             while (_taken + _reads.Count < names.Length && _reads.Count < reader.ReadsAhead)
             {
-                string next = PathArgument.Child(parent, names[_taken + _reads.Count]);
+                string next = Paths.Child(parent, names[_taken + _reads.Count]);
                 _reads.Enqueue(reader.TryReadZnodeAsync(next, cancellationToken));
             }
             name = IsAtEnd ? "" : names[_taken++];

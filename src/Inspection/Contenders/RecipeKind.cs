@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Coordination.Tool.Commands.Coordinating.Contenders;
+namespace Coordination.Inspection.Contenders;
 
 /// <summary>What a client contends for.</summary>
 internal enum RecipeKind

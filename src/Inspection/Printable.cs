@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Coordination.Tool.Output;
+namespace Coordination.Inspection;
 
 /// <summary>Makes text from the server harmless for a terminal.</summary>
 internal static class Printable

@@ -1,12 +1,10 @@
-using System.CommandLine;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Coordination.Client;
-using Coordination.Tool.Connecting;
 
-namespace Coordination.Tool.Commands.Coordinating.Servers;
+namespace Coordination.Inspection.Servers;
 
 /// <summary>The answer of a server to a four-letter word or an admin command.</summary>
 /// <param name="Server">The server.</param>
@@ -16,11 +14,9 @@ namespace Coordination.Tool.Commands.Coordinating.Servers;
 internal sealed record ServerAnswer(ServerAddress Server, string? Text, string Problem = "", bool IsReached = true);
 
 /// <summary>Asks single servers about themselves, by the four-letter words that they permit or by their admin servers.</summary>
-internal sealed class ServerQueries(ParseResult arguments)
+internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnlyList<ServerAddress> servers)
 {
-    private readonly CoordinationClientOptions _options = ConnectionOptions.Read(arguments);
-
-    public IReadOnlyList<ServerAddress> Servers { get; } = ConnectionOptions.Servers(arguments);
+    public IReadOnlyList<ServerAddress> Servers => servers;
 
     /// <summary>Sends a four-letter word.</summary>
     public Task<ServerAnswer> AskAsync(ServerAddress server, string word, CancellationToken cancellationToken) =>
@@ -52,14 +48,14 @@ internal sealed class ServerQueries(ParseResult arguments)
         ServerAddress server, Func<CancellationToken, Task<ServerAnswer>> ask, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(_options.ConnectTimeout);
+        limit.CancelAfter(options.ConnectTimeout);
         try
         {
             return await ask(limit.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return Unreached($"no answer within {_options.ConnectTimeout.TotalSeconds:0.###} s");
+            return Unreached($"no answer within {options.ConnectTimeout.TotalSeconds:0.###} s");
         }
         catch (Exception exception)
             when (exception is SocketException or IOException or AuthenticationException or HttpRequestException)
@@ -82,18 +78,18 @@ internal sealed class ServerQueries(ParseResult arguments)
 
     private async Task<Stream> SecureAsync(Stream stream, string host, CancellationToken cancellationToken)
     {
-        if (_options.Tls is not { } tls)
+        if (options.Tls is not { } tls)
             return stream;
         var secure = new SslStream(stream);
         try
         {
-            var options = new SslClientAuthenticationOptions
+            var authentication = new SslClientAuthenticationOptions
             {
                 TargetHost = host,
                 CertificateChainPolicy = tls.CertificateChainPolicy,
                 ClientCertificates = tls.ClientCertificates,
             };
-            await secure.AuthenticateAsClientAsync(options, cancellationToken);
+            await secure.AuthenticateAsClientAsync(authentication, cancellationToken);
             return secure;
         }
         catch

@@ -1,4 +1,4 @@
-namespace Coordination.Tool.Trees;
+namespace Coordination.Inspection.Trees;
 
 /// <summary>Keeps several requests in flight and returns their results in order.</summary>
 internal static class ReadAhead

@@ -1,9 +1,12 @@
-namespace Coordination.Tool.Commands.Coordinating.Servers;
+namespace Coordination.Inspection.Servers;
+
+/// <summary>Something that is wrong with the servers, and what an operator should do about it.</summary>
+internal sealed record ServerProblem(string Text, string Action);
 
 /// <summary>The status of all servers of the connection string, and what is wrong with them.</summary>
 internal sealed class EnsembleStatus
 {
-    private readonly List<string> _problems = [];
+    private readonly List<ServerProblem> _problems = [];
     private readonly List<string> _hints = [];
 
     private EnsembleStatus(IReadOnlyList<ServerStatus> servers, int maxLag)
@@ -15,14 +18,14 @@ internal sealed class EnsembleStatus
         if (leaders.Count > 1)
         {
             string list = string.Join(", ", leaders.Select(static server => $"{server.Server} ({server.Role})"));
-            _problems.Add($"the servers do not belong to one ensemble: {list}");
+            _problems.Add(new($"the servers do not belong to one ensemble: {list}", "Correct the list of servers."));
         }
     }
 
     public IReadOnlyList<ServerStatus> Servers { get; }
 
     /// <summary>What is wrong.</summary>
-    public IReadOnlyList<string> Problems => _problems;
+    public IReadOnlyList<ServerProblem> Problems => _problems;
 
     /// <summary>What could not be checked.</summary>
     public IReadOnlyList<string> Hints => _hints;
@@ -46,15 +49,21 @@ internal sealed class EnsembleStatus
     {
         if (server.Role is null)
         {
-            _problems.Add(server.Srvr.Text is null ? server.Srvr.Problem : $"{server.Server} is no ZooKeeper server");
+            _problems.Add(new(
+                server.Srvr.Text is null ? server.Srvr.Problem : $"{server.Server} is no ZooKeeper server",
+                "Check that the server runs at this address, and read its log."));
             return;
         }
         if (server.Srvr.Text is null)
             _hints.Add($"the lag is unknown: {server.Srvr.Problem}");
         if (server.Role == "read-only")
-            _problems.Add($"{server.Server} is read-only: it has lost contact to the ensemble or waits for a takeover");
+        {
+            _problems.Add(new(
+                $"{server.Server} is read-only: it has lost contact to the ensemble or waits for a takeover",
+                "Check its network, and that a majority of the servers runs."));
+        }
         if (server.Lag > maxLag)
-            _problems.Add($"{server.Server} is {server.Lag} transactions behind");
+            _problems.Add(new($"{server.Server} is {server.Lag} transactions behind", "Check its disk, CPU load and network."));
         if (server.Role != "leader")
             return;
         if (server.Mntr.Text is null)
@@ -62,7 +71,9 @@ internal sealed class EnsembleStatus
         if (server.Number("quorum_size") is { } voters && server.Number("synced_followers") is { } followers
             && 1 + followers - (server.Number("synced_non_voting_followers") ?? 0) is var present && present < voters)
         {
-            _problems.Add($"only {present} of {voters} voting servers are in sync, as the leader {server.Server} reports");
+            _problems.Add(new(
+                $"only {present} of {voters} voting servers are in sync, as the leader {server.Server} reports",
+                "Start the missing servers before another one fails."));
         }
     }
 }

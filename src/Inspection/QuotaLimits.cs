@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Coordination.Tool.Quotas;
+namespace Coordination.Inspection;
 
 /// <summary>The limits or the usage of a quota, in the text format of ZooKeeper's <c>StatsTrack</c>; -1 for no limit.</summary>
 internal readonly record struct QuotaLimits(long Count, long Bytes, long HardCount, long HardBytes)

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Tool.Commands.Coordinating.Contenders;
+namespace Coordination.Inspection.Contenders;
 
 /// <summary>A client that holds something or waits for it.</summary>
 /// <param name="Path">What it contends for: the path that the client has given to its recipe.</param>

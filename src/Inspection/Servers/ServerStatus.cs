@@ -1,7 +1,7 @@
 using System.Globalization;
 using Coordination.Client;
 
-namespace Coordination.Tool.Commands.Coordinating.Servers;
+namespace Coordination.Inspection.Servers;
 
 /// <summary>What a server says about itself, by the names of <c>mntr</c> without their prefix.</summary>
 internal sealed class ServerStatus
@@ -52,8 +52,12 @@ internal sealed class ServerStatus
         if (later?.Text is { } text)
             TakeSrvr(text);
         if (Zxid is { } zxid)
-            Lag = zxid >= last ? 0 : zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue;
+            Lag = LagOf(zxid, last);
     }
+
+    /// <inheritdoc cref="Lag"/>
+    public static long LagOf(long zxid, long last) =>
+        zxid >= last ? 0 : zxid >> 32 == last >> 32 ? last - zxid : last & uint.MaxValue;
 
     private void TakeSrvr(string text)
     {
@@ -70,6 +74,9 @@ internal sealed class ServerStatus
                     _values["min_latency"] = min;
                     _values["avg_latency"] = average;
                     _values["max_latency"] = max;
+                    break;
+                case "Received":
+                    _values["packets_received"] = value;
                     break;
                 case "Connections":
                     _values["num_alive_connections"] = value;

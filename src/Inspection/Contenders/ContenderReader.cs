@@ -1,12 +1,14 @@
 using Coordination.Client;
-using Coordination.Tool.Commands.Data;
-using Coordination.Tool.Output;
-using Coordination.Tool.Trees;
+using Coordination.Inspection.Trees;
 
-namespace Coordination.Tool.Commands.Coordinating.Contenders;
+namespace Coordination.Inspection.Contenders;
 
 /// <summary>Finds the clients that hold something or wait for it, by the names of their znodes.</summary>
-internal sealed class ContenderReader(ICoordinationClient client)
+/// <param name="client">Reads the znodes of the contenders.</param>
+/// <param name="readTree">Lists a znode and everything below it, as <see cref="TreeReader"/> does.</param>
+/// <param name="onUnreadable">Receives the znodes that may be contenders or contain some, but must not be read.</param>
+internal sealed class ContenderReader(
+    ICoordinationClient client, Func<string, CancellationToken, IAsyncEnumerable<TreeZnode>> readTree, Action<string> onUnreadable)
 {
     // kazoo keeps the clients that wait for a semaphore beside it, and Curator below it.
     private const string KazooQueue = "-__lock__";
@@ -15,9 +17,6 @@ internal sealed class ContenderReader(ICoordinationClient client)
 
     private readonly List<(string Parent, string Name, RecipeKind Kind)> _found = [];
     private readonly List<Semaphore> _semaphores = [];
-
-    /// <summary>The znodes that may be contenders or contain some.</summary>
-    public UnreadableZnodes Unreadable { get; } = new();
 
     /// <summary>Reads what there is below a path, sorted by path; holders come first.</summary>
     /// <exception cref="NoNodeException">The path does not exist.</exception>
@@ -36,7 +35,7 @@ internal sealed class ContenderReader(ICoordinationClient client)
             }
             catch (AccessDeniedException)
             {
-                Unreadable.Add(root + KazooQueue);
+                onUnreadable(root + KazooQueue);
             }
         }
         // A GUID may be the name of anything.
@@ -55,15 +54,13 @@ internal sealed class ContenderReader(ICoordinationClient client)
 
     private async Task FindAsync(string root, CancellationToken cancellationToken)
     {
-        using var progress = new Progress("znodes read");
-        await foreach (var znode in new TreeReader(client).ReadAsync(root, cancellationToken))
+        await foreach (var znode in readTree(root, cancellationToken))
         {
-            progress.Add();
             string path = znode.Path;
             if (znode.Stat is null)
-                Unreadable.Add(path);
-            string name = path[(path.LastIndexOf('/') + 1)..];
-            if (PathArgument.Parent(path) is not { } parent)
+                onUnreadable(path);
+            string name = Paths.Name(path);
+            if (Paths.Parent(path) is not { } parent)
                 continue;
             if (RecipeName.KindOf(name) is { } kind)
                 _found.Add((parent, name, kind));
@@ -90,7 +87,7 @@ internal sealed class ContenderReader(ICoordinationClient client)
     private async Task<Contender?> ReadZnodeAsync(
         (string Parent, string Name, RecipeKind Kind) found, CancellationToken cancellationToken)
     {
-        string path = PathArgument.Child(found.Parent, found.Name);
+        string path = Paths.Child(found.Parent, found.Name);
         try
         {
             var znode = await client.GetDataAsync(path, cancellationToken);
