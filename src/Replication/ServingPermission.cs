@@ -23,6 +23,9 @@ internal sealed class ServingPermission(TimeSpan tickTime, TimeProvider time)
     /// count, so that every session has its full timeout from then on.</summary>
     public long LastInterruption => Volatile.Read(ref _lastInterruption);
 
+    /// <summary>When the lease ends; <see cref="long.MaxValue"/> for a silo without one.</summary>
+    public long LeaseEnd => Volatile.Read(ref _leaseEnd);
+
     public bool MayServe(long now) =>
         now < Volatile.Read(ref _leaseEnd) && now < Volatile.Read(ref _freshUntil) && !_isRevoked;
 

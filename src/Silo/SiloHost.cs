@@ -22,6 +22,7 @@ using Coordination.Replication.Sweeping;
 using Coordination.Replication.Writing;
 using Coordination.Silo.Clustering;
 using Coordination.Silo.Http;
+using Coordination.Silo.Http.ConsoleHosting;
 using Coordination.Silo.Options;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
@@ -102,6 +103,7 @@ internal static class SiloHost
         // heartbeats there, until the other silos declare this one dead.
         await Task.Yield();
         AddGateway(builder.Services, options);
+        builder.AddConsole(options, store);
         Listen(builder.WebHost, options, endpoints);
         configure?.Invoke(builder);
 
@@ -110,6 +112,7 @@ internal static class SiloHost
         {
             app.MapSiloPages();
             app.MapAdminPages();
+            app.MapConsole(options);
         }
         app.Services.GetRequiredService<MetricsPage>();
         return app;
@@ -379,7 +382,7 @@ internal static class SiloHost
             if (options.HttpPort != 0)
             {
                 kestrel.Listen(options.HttpAddress, options.HttpPort,
-                    listen => listen.Protocols = HttpProtocols.Http1);
+                    listen => listen.UseHttpTls(options).Protocols = HttpProtocols.Http1);
             }
         });
     }

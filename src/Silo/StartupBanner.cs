@@ -14,9 +14,11 @@ internal static class StartupBanner
         Console.WriteLine($"  data     {store.Description} ({figures.Znodes} znodes, zxid 0x{figures.Zxid:x})");
         if (options.SecureClientPort != 0)
             Console.WriteLine($"  TLS      {new IPEndPoint(options.SecureClientAddress, options.SecureClientPort)}");
+        string scheme = options.Console.Tls is null ? "http" : "https";
         if (options.HttpPort != 0)
             Console.WriteLine(
-                $"  health   http://{new IPEndPoint(options.HttpAddress, options.HttpPort)}/healthz/ready, metrics at /metrics");
+                $"  health   {scheme}://{new IPEndPoint(options.HttpAddress, options.HttpPort)}/healthz/ready, metrics at /metrics"
+                + (options.Console.IsEnabled ? ", console at /" : ""));
         string client = Reachable(options);
         Console.WriteLine($"  connect  zkCli.sh -server {client}   or   KazooClient('{client}')   or any ZooKeeper client");
         string[] orleans =

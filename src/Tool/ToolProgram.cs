@@ -52,6 +52,7 @@ internal static class ToolProgram
         var root = new RootCommand("Reads and changes the znodes of a Coordination or Apache ZooKeeper server.")
         {
             ServeCommand.Create(),
+            ConsoleCommand.Create(),
             ListCommand.Create(),
             TreeCommand.Create(),
             GetCommand.Create(),

@@ -155,6 +155,7 @@ internal sealed class ConnectRequestHandler(
         [
             .. ConnectionAuthentication.InitialIdentities(services.Options.Authentication, (remote as IPEndPoint)?.Address),
             .. connection.Features.Get<TlsIdentities>()?.Identities ?? [],
+            .. connection.Features.Get<VerifiedIdentities>()?.Identities ?? [],
         ];
         return new ClientConnection(
             services, connection.Transport.Input, outbox, connection.Abort, remote, traffic,

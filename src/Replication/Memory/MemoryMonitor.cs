@@ -20,6 +20,8 @@ internal sealed partial class MemoryMonitor(
     private StateSize _largest;
     private long _usedAtRequest;
 
+    public bool IsAboveSoftLimit => _hasWarned;
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {

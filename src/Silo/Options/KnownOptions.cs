@@ -44,9 +44,15 @@ internal static class KnownOptions
     public static readonly NumberOption HttpPort = new("http-port", 8080, 0, 65_535)
     {
         ZooKeeperName = "admin.serverPort",
-        Help = "port for health checks and metrics; 0 disables it",
+        Help = "port for the console, health checks and metrics; 0 disables it",
     };
     public static readonly AddressOption HttpAddress = new("http-address") { ZooKeeperName = "admin.serverAddress" };
+    public static readonly FlagOption HttpTls = new("http-tls", false);
+    // If it is not set, the console serves loopback requests on a loopback address.
+    public static readonly FlagOption Console = new("console", false);
+    public static readonly Option ConsoleUsersFile = new("console-users-file");
+    public static readonly ListOption ConsoleReadOnly = new("console-read-only");
+    public static readonly FlagOption OrleansDashboard = new("orleans-dashboard", false);
 
     public static readonly NumberOption TickTime = new("tick-time", 2000, 10, 60_000);
     public static readonly NumberOption MinSessionTimeout = new("min-session-timeout", Ticks(2), 1, int.MaxValue);

@@ -46,9 +46,9 @@ internal static class SecurityOptionsReader
         return schemes;
     }
 
-    public static IReadOnlyDictionary<string, string> SaslPasswords(IConfiguration values)
+    public static IReadOnlyDictionary<string, string> Passwords(Option file, IConfiguration values)
     {
-        if (KnownOptions.SaslUsersFile.Text(values) is not { } path)
+        if (file.Text(values) is not { } path)
             return new Dictionary<string, string>();
         try
         {
@@ -56,7 +56,7 @@ internal static class SecurityOptionsReader
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
-            throw new OptionException($"cannot read --sasl-users-file {path}: {e.Message}");
+            throw new OptionException($"cannot read {file} {path}: {e.Message}");
         }
     }
 

@@ -17,6 +17,7 @@ internal sealed record SiloOptions(IConfiguration Values)
     public IPAddress SecureClientAddress { get; init; } = KnownOptions.SecureClientAddress.Read(Values);
     public int HttpPort { get; init; } = KnownOptions.HttpPort.Read(Values);
     public IPAddress HttpAddress { get; init; } = KnownOptions.HttpAddress.Read(Values);
+    public ConsoleOptions Console { get; init; } = ConsoleOptions.Read(Values);
 
     public string DataDir { get; init; } = KnownOptions.DataDir.Text(Values) ?? DefaultDataDir;
 
@@ -83,7 +84,8 @@ internal sealed record SiloOptions(IConfiguration Values)
     public IReadOnlySet<string> EnforcedAuthSchemes { get; init; } = SecurityOptionsReader.EnforcedSchemes(Values);
 
     /// <summary>The passwords of the SASL users, by user.</summary>
-    public IReadOnlyDictionary<string, string> SaslPasswords { get; init; } = SecurityOptionsReader.SaslPasswords(Values);
+    public IReadOnlyDictionary<string, string> SaslPasswords { get; init; } =
+        SecurityOptionsReader.Passwords(KnownOptions.SaslUsersFile, Values);
     public IReadOnlySet<string> SuperUsers { get; init; } = KnownOptions.SuperUser.Read(Values);
     public bool AuditEnable { get; init; } = KnownOptions.AuditEnable.Read(Values);
 

@@ -28,6 +28,7 @@ internal static class SiloOptionsReader
         if (options.HttpPort == options.ClientPort && isHttpPortSet)
             throw new OptionException("--http-port and --client-port are the same");
         SecurityOptionsReader.Check(options);
+        options.Console.Check(options);
         if (options.SecureClientPort != 0
             && (options.SecureClientPort == options.ClientPort || (options.SecureClientPort == options.HttpPort && isHttpPortSet)))
             throw new OptionException("--secure-client-port is the same as --client-port or --http-port");

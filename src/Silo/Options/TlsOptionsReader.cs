@@ -10,12 +10,8 @@ internal static class TlsOptionsReader
     {
         if (KnownOptions.SecureClientPort.Read(values) == 0)
             return null;
-        var options = ReadCertificate(values) with
+        var options = ReadForClients(values) with
         {
-            Trust = KnownOptions.TlsTrust.Text(values),
-            TrustPasswordFile = KnownOptions.TlsTrustPasswordFile.Text(values),
-            TrustPassword = values[ZooCfgOptions.TrustStorePassword],
-            SuperUser = KnownOptions.X509SuperUser.Text(values),
             ClientAuthentication = KnownOptions.TlsClientAuth.Text(values)?.ToLowerInvariant() switch
             {
                 null or "need" => ClientAuthentication.Need,
@@ -23,11 +19,27 @@ internal static class TlsOptionsReader
                 "none" => ClientAuthentication.None,
                 var text => throw KnownOptions.TlsClientAuth.Invalid(text, "none, want or need"),
             },
-            MaxHandshakes = KnownOptions.TlsOutstandingHandshakes.Read(values),
         };
         CheckCertificate(options, "--secure-client-port");
         if (options.ClientAuthentication != ClientAuthentication.None && options.Trust is null)
             throw new OptionException("--tls-client-auth want or need requires --tls-trust, the root certificates of clients");
+        CheckFiles(options);
+        return options;
+    }
+
+    // Monitoring and users with passwords have no certificates.
+    public static TlsOptions? ReadForHttp(IConfiguration values)
+    {
+        if (!KnownOptions.HttpTls.Read(values))
+            return null;
+        var options = ReadForClients(values) with
+        {
+            Ports = "the HTTP port",
+            ClientAuthentication = KnownOptions.TlsTrust.Text(values) is null
+                ? ClientAuthentication.None
+                : ClientAuthentication.Want,
+        };
+        CheckCertificate(options, "--http-tls");
         CheckFiles(options);
         return options;
     }
@@ -50,6 +62,15 @@ internal static class TlsOptionsReader
         CheckFiles(options);
         return options;
     }
+
+    private static TlsOptions ReadForClients(IConfiguration values) => ReadCertificate(values) with
+    {
+        Trust = KnownOptions.TlsTrust.Text(values),
+        TrustPasswordFile = KnownOptions.TlsTrustPasswordFile.Text(values),
+        TrustPassword = values[ZooCfgOptions.TrustStorePassword],
+        SuperUser = KnownOptions.X509SuperUser.Text(values),
+        MaxHandshakes = KnownOptions.TlsOutstandingHandshakes.Read(values),
+    };
 
     private static TlsOptions ReadCertificate(IConfiguration values) => new()
     {

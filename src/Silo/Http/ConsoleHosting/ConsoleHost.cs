@@ -1,0 +1,77 @@
+using Coordination.Gateway.Tls;
+using Coordination.Silo.Options;
+using Coordination.WebConsole;
+
+namespace Coordination.Silo.Http.ConsoleHosting;
+
+/// <summary>Passes requests to the web console. It is created at the first one, so that a silo without visitors does not even load
+/// its assemblies.</summary>
+internal sealed class ConsoleHost(IServiceProvider services, SiloOptions options, ReadOnlyMemory<byte> key)
+    : IHostedLifecycleService
+{
+    private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private RequestDelegate? _handle;
+    private IAsyncDisposable? _console;
+
+    /// <summary>The middleware that serves every URL that the silo's other pages do not.</summary>
+    public Task HandleAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.GetEndpoint() is not null && !context.Request.Path.StartsWithSegments(OrleansDashboard.Path))
+            return next(context);
+        if (!options.Console.IsEnabled)
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            context.Response.ContentType = "text/plain; charset=utf-8";
+            return context.Response.WriteAsync(
+                "The console and the HTTP API are off; --console true enables them. See /healthz, /metrics and /commands.\n");
+        }
+        if (context.Features.Get<TlsIdentities>() is not null)
+            context.Request.Scheme = Uri.UriSchemeHttps;
+        RequestDelegate handle;
+        lock (_lock)
+            handle = _handle ??= Create(next);
+        return handle(context);
+    }
+
+    /// <summary>Closes the console's sessions while the silo can still write to the log.</summary>
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        IAsyncDisposable? console;
+        lock (_lock)
+        {
+            (console, _console) = (_console, null);
+            _handle ??= static context => Results.StatusCode(StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context);
+        }
+        // While the log is unavailable, the sessions cannot be closed. They then expire.
+        if (console is not null)
+            await console.DisposeAsync().AsTask().WaitAsync(_closeTimeout, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private RequestDelegate Create(RequestDelegate endpoints)
+    {
+        var settings = new ConsoleSettings(new SiloUsers(options), key)
+        {
+            AllowsRemote = options.Console.AllowsRemote,
+            // The server would close the session of a visitor without an identity.
+            AlwaysNeedsLogin = options.EnforcedAuthSchemes.Count > 0 && !options.EnforcedAuthSchemes.Contains("ip"),
+            OrleansDashboard = options.Console.HasOrleansDashboard ? endpoints : null,
+        };
+        var console =
+            new ConsoleApplication(new SiloServer(services, options), settings, services.GetRequiredService<ILoggerFactory>());
+        _console = console;
+        return console.HandleAsync;
+    }
+}

@@ -1,0 +1,52 @@
+using System.Net;
+using Coordination.Gateway.Tls;
+
+namespace Coordination.Silo.Options;
+
+/// <summary>The options of the web console and the HTTP API.</summary>
+internal sealed record ConsoleOptions
+{
+    public bool IsEnabled { get; init; }
+
+    /// <summary>Whether requests other than loopback requests are served, which needs an explicit <c>--console true</c>.</summary>
+    public bool AllowsRemote { get; init; }
+
+    /// <summary>The passwords of the users in <c>--console-users-file</c>, by user.</summary>
+    public required IReadOnlyDictionary<string, string> Passwords { get; init; }
+
+    public required IReadOnlySet<string> ReadOnlyUsers { get; init; }
+
+    public bool HasOrleansDashboard { get; init; }
+
+    /// <summary>TLS on the HTTP port; null if it is not encrypted.</summary>
+    public TlsOptions? Tls { get; init; }
+
+    public static ConsoleOptions Read(IConfiguration values)
+    {
+        bool isRequested = KnownOptions.Console.Read(values);
+        return new ConsoleOptions
+        {
+            IsEnabled = KnownOptions.Console.Text(values) is null
+                ? IPAddress.IsLoopback(KnownOptions.HttpAddress.Read(values))
+                : isRequested,
+            AllowsRemote = isRequested,
+            Passwords = SecurityOptionsReader.Passwords(KnownOptions.ConsoleUsersFile, values),
+            ReadOnlyUsers = KnownOptions.ConsoleReadOnly.Read(values),
+            HasOrleansDashboard = KnownOptions.OrleansDashboard.Read(values),
+            Tls = TlsOptionsReader.ReadForHttp(values),
+        };
+    }
+
+    /// <exception cref="OptionException">An option would have no effect.</exception>
+    public void Check(SiloOptions options)
+    {
+        if (HasOrleansDashboard && !(IsEnabled && options.HttpPort != 0))
+            throw new OptionException("--orleans-dashboard needs the console: an --http-port and --console true");
+        // A misspelled name would leave the user with the right to write. Any name can be that of a certificate.
+        var unknown =
+            ReadOnlyUsers.Except(Passwords.Keys).Except(options.SaslPasswords.Keys).Except([options.SuperDigest?.Split(':')[0]]);
+        if (Tls?.Trust is null && unknown.FirstOrDefault() is { } name)
+            throw new OptionException(
+                $"--console-read-only contains {name}, who is neither in --console-users-file nor in --sasl-users-file");
+    }
+}

@@ -1,0 +1,52 @@
+using System.CommandLine;
+using System.Net;
+using Coordination.Tool.Commands.Coordinating;
+
+namespace Coordination.Tool.Commands;
+
+/// <summary><c>console</c>: serves the web console and the HTTP API for any ZooKeeper.</summary>
+internal sealed class ConsoleCommand
+{
+    private ConsoleCommand()
+    {
+    }
+
+    public Option<int> Port { get; } =
+        NumberOption.Create(
+            "--http-port", "PORT", "the port of the console; 0 for any free one", minimum: 0, 8081, ushort.MaxValue);
+
+    public Option<string> Address { get; } =
+        new("--http-address") { HelpName = "ADDRESS", Description = "the IP address to listen on; 127.0.0.1 if omitted" };
+
+    public Option<bool> AllowsRemote { get; } =
+        new("--console") { Description = "also serve other machines and proxies, whose users must log in" };
+
+    public Option<string> UsersFile { get; } =
+        new("--users-file") { HelpName = "FILE", Description = "users who can log in, as lines USER:PASSWORD" };
+
+    public Option<string> ReadOnly { get; } =
+        new("--read-only") { HelpName = "USERS", Description = "users of that file who may only read, separated by commas" };
+
+    public static Command Create()
+    {
+        var options = new ConsoleCommand();
+        var command = new Command("console", "Serve the web console and the HTTP API for these servers.")
+        {
+            options.Port, options.Address, options.AllowsRemote, options.UsersFile, options.ReadOnly,
+            ConnectionListOption.AdminPort,
+        };
+        CommandScope.SetAction(command, scope => ConsoleServer.RunAsync(scope, options));
+        return command;
+    }
+
+    /// <exception cref="ToolException">The address is invalid, or needs <see cref="AllowsRemote"/>.</exception>
+    public IPEndPoint ReadEndPoint(ParseResult arguments)
+    {
+        string text = arguments.GetValue(Address) ?? $"{IPAddress.Loopback}";
+        if (!IPAddress.TryParse(text, out var address))
+            throw new ToolException(ExitCode.Usage, $"--http-address needs an IP address, such as 127.0.0.1, not '{text}'");
+        return IPAddress.IsLoopback(address) || arguments.GetValue(AllowsRemote)
+            ? new IPEndPoint(address, arguments.GetValue(Port))
+            : throw new ToolException(ExitCode.Usage, $"other machines can reach {address}; add --console true to serve them");
+    }
+}

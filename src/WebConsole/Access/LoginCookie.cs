@@ -1,0 +1,50 @@
+using System.Buffers.Text;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Coordination.WebConsole.Access;
+
+/// <summary>A signed cookie with the user and the end of the login. The server stores nothing, so every silo accepts it.</summary>
+internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key)
+{
+    private static readonly TimeSpan _lifetime = TimeSpan.FromHours(12);
+
+    // Cookies ignore the port, so the consoles of different clusters on one host need different names.
+    private string Name => field ??= $"coordination-{Sign("name")[..8]}";
+
+    public void Set(HttpContext http, ConsoleUser user)
+    {
+        long end = (DateTimeOffset.UtcNow + _lifetime).ToUnixTimeSeconds();
+        http.Response.Cookies.Append(Name, ValueOf(user, end), Options(http));
+    }
+
+    public void Delete(HttpContext http) => http.Response.Cookies.Delete(Name, Options(http));
+
+    /// <summary>Returns the user of a valid cookie; otherwise null.</summary>
+    public ConsoleUser? Read(HttpContext http) =>
+        http.Request.Cookies.Count > 0
+        && http.Request.Cookies[Name] is { } value
+        && value.Split('.') is [var scheme, var name, var time, _]
+        && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long end)
+        && end > DateTimeOffset.UtcNow.ToUnixTimeSeconds()
+        && Base64Url.IsValid(name)
+        && users.Find(scheme, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name))) is { } user
+        && IUserDirectory.AreEqual(value, ValueOf(user, end))
+            ? user
+            : null;
+
+    private string ValueOf(ConsoleUser user, long end)
+    {
+        string claim = string.Create(
+            CultureInfo.InvariantCulture, $"{user.Scheme}.{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(user.Name))}.{end}");
+        return $"{claim}.{Sign($"{claim}.{user.Password}")}";
+    }
+
+    // A silo's key also signs session tickets, so logins use a key that is derived from it.
+    private string Sign(string text) => Convert.ToHexStringLower(
+        HMACSHA256.HashData(HMACSHA256.HashData(key.Span, "console login"u8), Encoding.UTF8.GetBytes(text)));
+
+    private static CookieOptions Options(HttpContext http) =>
+        new() { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = RequestOrigin.IsSecure(http.Request), Path = "/" };
+}

@@ -1,0 +1,43 @@
+using System.Net;
+
+namespace Coordination.WebConsole.Access;
+
+/// <summary>Finds out where a request comes from.</summary>
+internal static class RequestOrigin
+{
+    /// <summary>Whether a program on this machine has sent the request directly to a loopback name.</summary>
+    /// <remarks>After DNS rebinding, the host is the name of the other site. A proxy adds a header, or uses HTTP/1.0 as nginx does
+    /// by default.</remarks>
+    public static bool IsLoopback(HttpContext http) =>
+        IPAddress.IsLoopback(Visitor.Anonymous(http).Remote.Address)
+        && IsLoopbackName(http.Request.Host.Host)
+        && !HttpProtocol.IsHttp10(http.Request.Protocol)
+        && !http.Request.Headers.Keys.Any(IsProxyHeader);
+
+    /// <summary>Whether a page of another origin has made a browser send a request other than a read.</summary>
+    /// <remarks>Browsers send at least one of these headers with such a request, and a page cannot set them. Other programs send
+    /// neither.</remarks>
+    public static bool IsCrossSiteChange(HttpRequest request)
+    {
+        if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
+            return false;
+        if (request.Headers["Sec-Fetch-Site"] is [var site, ..])
+            return site is not ("same-origin" or "none");
+        if (request.Headers.Origin is not [{ } origin, ..])
+            return false;
+        string? host = origin.Split("://", 2) is [_, { Length: > 0 } rest] ? rest : null;
+        return host is null || !(string.Equals(host, request.Host.Value, StringComparison.OrdinalIgnoreCase)
+            || string.Equals(host, request.Headers["X-Forwarded-Host"], StringComparison.OrdinalIgnoreCase));
+    }
+
+    /// <summary>Whether the browser uses TLS, possibly to a proxy.</summary>
+    public static bool IsSecure(HttpRequest request) => request.IsHttps || request.Headers["X-Forwarded-Proto"] == "https";
+
+    private static bool IsLoopbackName(string host) =>
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    private static bool IsProxyHeader(string name) =>
+        name.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase)
+        || name.ToLowerInvariant() is "forwarded" or "via" or "x-real-ip";
+}

@@ -1,0 +1,98 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Unicode;
+using Coordination.WebConsole.Reading;
+using Coordination.WebConsole.Servers;
+
+namespace Coordination.WebConsole.Api;
+
+/// <summary>Data in JSON: as text if it is UTF-8, and otherwise in base64.</summary>
+internal sealed record EncodedData(string Data, string Encoding)
+{
+    public const string Text = "utf8";
+    public const string Base64 = "base64";
+
+    public static EncodedData Of(ReadOnlySpan<byte> data) => Utf8.IsValid(data)
+        ? new(System.Text.Encoding.UTF8.GetString(data), Text)
+        : new(Convert.ToBase64String(data), Base64);
+
+    public static EncodedData? OfKnown(byte[]? data) => data is null ? null : Of(data);
+}
+
+internal sealed record StatBody(
+    string Czxid, string Mzxid, string Pzxid, DateTimeOffset Ctime, DateTimeOffset Mtime, int Version, int Cversion, int Aversion,
+    string? Session, int DataLength, int NumChildren)
+{
+    public static StatBody? Of(Stat? known) => known is not { } stat ? null : new(
+        Ids.Format(stat.Czxid), Ids.Format(stat.Mzxid), Ids.Format(stat.Pzxid), Times.FromUnix(stat.Ctime),
+        Times.FromUnix(stat.Mtime), stat.Version, stat.Cversion, stat.Aversion,
+        stat.EphemeralOwner == 0 ? null : Ids.Format(stat.EphemeralOwner), stat.DataLength, stat.NumChildren);
+}
+
+/// <summary>A znode. Only the response to the deletion of an unreadable znode has null values.</summary>
+internal sealed record ZnodeBody(string Path, string? Data, string? Encoding, int? Version, StatBody? Stat)
+{
+    public static ZnodeBody Of(string path, Znode? znode)
+    {
+        var data = znode is { } known ? EncodedData.Of(known.Data.Span) : null;
+        return new ZnodeBody(path, data?.Data, data?.Encoding, znode?.Version, StatBody.Of(znode?.Stat));
+    }
+}
+
+/// <summary>The JSON form of a write. It accepts a <see cref="ZnodeBody"/>, so that a program can send back what it has
+/// read.</summary>
+internal sealed record WriteBody(string Data, string? Encoding = null, int? Version = null)
+{
+    public byte[] Decode()
+    {
+        try
+        {
+            return Encoding switch
+            {
+                null or EncodedData.Text => System.Text.Encoding.UTF8.GetBytes(Data),
+                EncodedData.Base64 => Convert.FromBase64String(Data),
+                _ => throw ConsoleException.BadRequest($"The encoding must be {EncodedData.Text} or {EncodedData.Base64}."),
+            };
+        }
+        catch (FormatException)
+        {
+            throw ConsoleException.BadRequest("The data is not valid base64.");
+        }
+    }
+}
+
+internal sealed record ChildBody(string Name, StatBody? Stat);
+
+internal sealed record ChildrenBody(IReadOnlyList<ChildBody> Children, string? Next);
+
+internal sealed record AclEntryBody(string Scheme, string Id, IReadOnlyList<string> Permissions);
+
+internal sealed record AclBody(IReadOnlyList<AclEntryBody> Entries, int Aversion);
+
+/// <summary>The data of an event.</summary>
+internal sealed record EventBody(string Path, string? Zxid, DateTimeOffset? Time, string? Data, string? Encoding, int? Version);
+
+internal sealed record PastChangeBody(
+    string Zxid, DateTimeOffset Time, string Operation, string Path, string? Session, string? Cause,
+    IReadOnlyList<string> Identities, string? Address, EncodedData? Before, EncodedData? After, string? MissingData);
+
+internal sealed record HistoryBody(IReadOnlyList<PastChangeBody> Changes, string? Next, DateTimeOffset? ReachesBackTo);
+
+/// <summary>Problem details as in RFC 9457, with the name of ZooKeeper's error if the server has rejected the request.</summary>
+internal sealed record ProblemBody(string Type, string Title, int Status, string Detail, string? Code);
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, NumberHandling = JsonNumberHandling.Strict, RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(ZnodeBody))]
+[JsonSerializable(typeof(WriteBody))]
+[JsonSerializable(typeof(ChildrenBody))]
+[JsonSerializable(typeof(AclBody))]
+[JsonSerializable(typeof(EventBody))]
+[JsonSerializable(typeof(HistoryBody))]
+[JsonSerializable(typeof(ProblemBody))]
+[JsonSerializable(typeof(RecipeReport))]
+[JsonSerializable(typeof(SessionList))]
+[JsonSerializable(typeof(ClusterReport))]
+[JsonSerializable(typeof(SizeReport))]
+internal sealed partial class ApiJson : JsonSerializerContext;

@@ -1,0 +1,101 @@
+using System.Text.Json.Serialization.Metadata;
+using Coordination.WebConsole.Reading;
+
+namespace Coordination.WebConsole.Api;
+
+/// <summary>A parameter of the URL or a header.</summary>
+internal sealed record ApiParameter(string Name, string Type, string Description, bool IsHeader = false);
+
+/// <summary>A route of the API with its description for the OpenAPI document.</summary>
+internal sealed record ApiOperation(string Id, string Summary, JsonTypeInfo Response, Route Route)
+{
+    public ApiParameter[] Parameters { get; init; } = [];
+
+    /// <summary>The statuses other than errors.</summary>
+    public int[] Statuses { get; init; } = [StatusCodes.Status200OK];
+
+    public bool HasBody => Route.Method is "PUT" or "POST";
+
+    public string ContentType { get; init; } = ApiResponse.Json;
+}
+
+/// <summary>The operations of the API. The dispatch and the OpenAPI document both use this list.</summary>
+internal static class ApiRoutes
+{
+    private const string Root = "/api/v1";
+
+    private static readonly ApiParameter _ifMatch = new("If-Match", "string", "The ETag that the znode must have.", IsHeader: true);
+    private static readonly ApiParameter _parents = new("parents", "boolean", "Create missing parents.");
+    private static readonly ApiParameter _recursive = new("recursive", "boolean", "Include the descendants.");
+    private static readonly ApiParameter _limit = new("limit", "integer", "The maximum number of results: 1 to 1000; default 100.");
+
+    public static IReadOnlyList<ApiOperation> Operations { get; } =
+    [
+        new("getZnode", "Read a znode.", Json.ZnodeBody, Read("/znodes/{path}", ZnodeResource.GetAsync))
+        {
+            Parameters = [new("If-None-Match", "string", "Respond with 304 if the znode has this ETag.", IsHeader: true)],
+            Statuses = [200, 304],
+        },
+        new("putZnode", "Set the data of a znode, or create it.", Json.ZnodeBody, Change("PUT", ZnodeResource.PutAsync))
+        {
+            Parameters = [_ifMatch, new("If-None-Match", "string", "*: only create the znode.", IsHeader: true), _parents],
+            Statuses = [200, 201],
+        },
+        new("createZnode", "Create a znode.", Json.ZnodeBody, Change("POST", ZnodeResource.PostAsync))
+        {
+            Parameters = [new("sequential", "boolean", "Append a number to the name."), _parents],
+            Statuses = [201],
+        },
+        new("deleteZnode", "Delete a znode, and return its last data.", Json.ZnodeBody, Change("DELETE", ZnodeResource.DeleteAsync))
+        {
+            Parameters = [_ifMatch, _recursive],
+        },
+        new("getChildren", "List the children in order.", Json.ChildrenBody, Read("/children/{path}", ReadResources.ChildrenAsync))
+        {
+            Parameters =
+            [
+                new("after", "string", "The value of next in the previous page."),
+                new("search", "string", "Only names that contain this text, in any case."), _limit,
+            ],
+        },
+        new("getAcl", "Read the ACL of a znode.", Json.AclBody, Read("/acl/{path}", ReadResources.AclAsync)),
+        new("getHistory", "List past changes, newest first.", Json.HistoryBody, Read("/history/{path}", ReadResources.HistoryAsync))
+        {
+            Parameters = [new("before", "string", "The value of next in the previous page."), _recursive, _limit],
+        },
+        new("getEvents", "Receive changes as server-sent events.", Json.EventBody, Read("/events/{path}", EventStream.SendAsync))
+        {
+            Parameters =
+            [
+                new("after", "string", "Begin after this zxid instead of now."), _recursive,
+                new("Last-Event-ID", "string", "The id of the last processed event. It overrides after.", IsHeader: true),
+            ],
+            ContentType = EventStream.ContentType,
+        },
+        Report("getLocks", "List the locks, elections and queues in a subtree.", "/locks/{path}", Json.RecipeReport,
+            static request => RecipeReport.ReadAsync(request, search: "")),
+        Report("getSize", "Measure a subtree and its largest children.", "/size/{path}", Json.SizeReport, SizeReport.ReadAsync),
+        Report("getSessions", "List the sessions.", "/sessions", Json.SessionList,
+            static request => request.Server.ReadSessionsAsync(request, withEphemerals: true)),
+        Report("getCluster", "Read the state of the servers.", "/cluster", Json.ClusterReport,
+            static request => request.Server.ReadClusterAsync(request.Token)),
+    ];
+
+    public static IReadOnlyList<Route> All { get; } =
+    [
+        .. Operations.Select(static operation => operation.Route),
+        new("GET", $"{Root}/openapi.json", RouteAccess.Public, OpenApiDocument.SendAsync),
+    ];
+
+    private static ApiJson Json => ApiJson.Default;
+
+    private static Route Read(string template, Func<ConsoleRequest, Task> handle) =>
+        new("GET", Root + template, RouteAccess.Read, handle);
+
+    private static Route Change(string method, Func<ConsoleRequest, Task> handle) =>
+        new(method, Root + "/znodes/{path}", RouteAccess.Change, handle);
+
+    private static ApiOperation Report<T>(
+        string id, string summary, string template, JsonTypeInfo<T> type, Func<ConsoleRequest, Task<T>> read) =>
+        new(id, summary, type, Read(template, async request => await ApiResponse.WriteAsync(request, await read(request), type)));
+}

@@ -1,0 +1,106 @@
+using System.Text;
+using System.Text.Json;
+
+namespace Coordination.WebConsole.Api;
+
+/// <summary>Sends the changes of a znode or a subtree as server-sent events.</summary>
+/// <remarks>Only the last event of a zxid has an id, so a client that resumes misses no part of a transaction.</remarks>
+internal static class EventStream
+{
+    public const string ContentType = "text/event-stream";
+
+    // A stream must not outlive its login for long. Clients resume by themselves.
+    private static readonly TimeSpan _maxDuration = TimeSpan.FromHours(1);
+
+    // Proxies close idle connections.
+    private static readonly TimeSpan _keepAlive = TimeSpan.FromSeconds(15);
+
+    public static async Task SendAsync(ConsoleRequest request)
+    {
+        var scope = request.Flag("recursive") ? ChangeScope.Tree : ChangeScope.Znode;
+        string id = request.Http.Request.Headers["Last-Event-ID"].FirstOrDefault() ?? request.Query("after");
+        long? after = id.Length == 0 ? null : Ids.Parse(id, "The zxid");
+        if (after < 0)
+            throw ConsoleException.BadRequest("The zxid must not be negative.");
+        if (!await request.Services.Streams.WaitAsync(TimeSpan.Zero, request.Token))
+            throw new ConsoleException(StatusCodes.Status429TooManyRequests, "Too many event streams are open.");
+        try
+        {
+            var client = await request.GetClientAsync();
+            // Reports missing access with a status, and ensures that the client has seen the current zxid.
+            await client.ExistsAsync(request.Path, request.Token);
+            request.ExtendTimeout(_maxDuration);
+            await SendChangesAsync(request, client, scope, after ?? client.LastZxidSeen);
+        }
+        finally
+        {
+            request.Services.Streams.Release();
+        }
+    }
+
+    public static string NameOf(ZnodeChangeKind kind) => kind switch
+    {
+        ZnodeChangeKind.Created => "create",
+        ZnodeChangeKind.Deleted => "delete",
+        ZnodeChangeKind.DataSet => "setData",
+        ZnodeChangeKind.AclSet => "setAcl",
+        _ => "historyLost",
+    };
+
+    private static async Task SendChangesAsync(ConsoleRequest request, CoordinationClient client, ChangeScope scope, long after)
+    {
+        request.Http.Response.ContentType = ContentType;
+        request.Http.Response.Headers["X-Accel-Buffering"] = "no";
+        if (HttpMethods.IsHead(request.Http.Request.Method))
+            return;
+        // Other servers begin with the event historyLost, when the watch is set.
+        bool hasIds = client.Session?.Extensions.Has(Extension.WatchFrom) == true;
+        if (hasIds)
+            await WriteAsync(request, "ready", new EventBody(request.Path, Ids.Format(after), null, null, null, null), hasId: true);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Token);
+        await using var changes = client.WatchChangesAsync(request.Path, after, scope, end.Token).GetAsyncEnumerator(end.Token);
+        var next = changes.MoveNextAsync().AsTask();
+        try
+        {
+            while (true)
+            {
+                await ((Task)next).WaitAsync(_keepAlive, request.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!next.IsCompleted)
+                {
+                    await WriteAsync(request, ":\n\n");
+                    continue;
+                }
+                if (!await next)
+                    return;
+                var change = changes.Current;
+                await WriteAsync(request, NameOf(change.Kind), BodyOf(change), hasIds && change.IsLastOfZxid);
+                next = changes.MoveNextAsync().AsTask();
+            }
+        }
+        finally
+        {
+            // An enumerator cannot be disposed while it is advancing.
+            await end.CancelAsync();
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static EventBody BodyOf(ZnodeChange change)
+    {
+        var data = change is { IsDataKnown: true, Kind: not ZnodeChangeKind.Deleted }
+            ? EncodedData.Of(change.Data.GetValueOrDefault().Span)
+            : null;
+        return new EventBody(
+            change.Path, change.Zxid < 0 ? null : Ids.Format(change.Zxid), change.Time, data?.Data, data?.Encoding,
+            change.Stat?.Version);
+    }
+
+    private static Task WriteAsync(ConsoleRequest request, string name, EventBody body, bool hasId)
+    {
+        string id = hasId ? $"id: {body.Zxid}\n" : "";
+        return WriteAsync(request, $"event: {name}\n{id}data: {JsonSerializer.Serialize(body, ApiJson.Default.EventBody)}\n\n");
+    }
+
+    private static async Task WriteAsync(ConsoleRequest request, string text) =>
+        await request.Http.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text), request.Token);
+}

@@ -1,0 +1,17 @@
+import { refresh } from "./refresh.js";
+
+// Searches while the user types. A form names the element with its results in data-updates. Without scripts, Enter submits it.
+for (const form of document.querySelectorAll("form[data-updates]")) {
+  let timer;
+  let request;
+  form.addEventListener("input", () => {
+    clearTimeout(timer);
+    request?.abort();
+    timer = setTimeout(async () => {
+      request = new AbortController();
+      const url = new URL(form.getAttribute("action"), location.href);
+      url.search = new URLSearchParams([...new FormData(form)].filter(([, value]) => value !== ""));
+      if (await refresh(form.dataset.updates, url, request.signal)) history.replaceState(null, "", url);
+    }, 150);
+  });
+}

@@ -1,0 +1,56 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Coordination.WebConsole.Changing;
+
+/// <summary>One operation of a <see cref="ChangePlan"/>.</summary>
+/// <param name="Operation">Its name in the audit log.</param>
+/// <param name="Path">The znode.</param>
+public sealed record PlannedChange(string Operation, string Path)
+{
+    public const string Create = "create";
+    public const string SetData = "setData";
+    public const string Delete = "delete";
+
+    public ReadOnlyMemory<byte> Data { get; init; }
+
+    public CreateOptions Options { get; init; } = CreateOptions.Persistent;
+
+    /// <summary>The Stat of the znode that is changed, deleted or copied, as the user has seen it.</summary>
+    public Stat Basis { get; init; }
+}
+
+/// <summary>Changes that the user reviews, and that are then applied in one transaction.</summary>
+/// <param name="Summary">What will happen, in a sentence.</param>
+/// <param name="Changes">The operations, in order.</param>
+/// <param name="ResultPath">The znode that is shown afterwards.</param>
+public sealed record ChangePlan(string Summary, IReadOnlyList<PlannedChange> Changes, string ResultPath)
+{
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    public IReadOnlyList<DiffLine> Diff { get; init; } = [];
+
+    /// <summary>Changes with each znode that the plan depends on. The confirmation contains it, so that only a reviewed plan is
+    /// applied.</summary>
+    public string Fingerprint => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(
+        '\n', Changes.Select(static change => $"{change.Operation} {change.Path} {change.Basis.Mzxid} {change.Basis.Aversion}")))));
+
+    /// <summary>Applies all changes or none, and returns the znode to show.</summary>
+    internal async Task<string> ApplyAsync(ConsoleRequest request)
+    {
+        var transaction = (await request.GetClientAsync()).BeginTransaction();
+        foreach (var change in Changes)
+        {
+            _ = change.Operation switch
+            {
+                PlannedChange.Create => transaction.Create(change.Path, change.Data, change.Options),
+                PlannedChange.SetData => transaction.SetData(change.Path, change.Data, change.Basis.Version),
+                _ => transaction.Delete(change.Path, change.Basis.Version),
+            };
+        }
+        var results = await request.Services.Audit.RecordAsync(
+            request, Changes.Select(static change => (change.Operation, change.Path)),
+            () => transaction.CommitAsync(request.Token).AsTask());
+        return Changes[^1].Options.Mode == CreateMode.PersistentSequential ? ((CreateResult)results[^1]).Path : ResultPath;
+    }
+}

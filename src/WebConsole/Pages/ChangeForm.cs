@@ -1,0 +1,25 @@
+using Coordination.WebConsole.Changing;
+using Microsoft.Extensions.Primitives;
+
+namespace Coordination.WebConsole.Pages;
+
+/// <summary>What the user has entered for a change. Every step of the change sends all fields again.</summary>
+/// <param name="Action">One of <see cref="Actions"/>.</param>
+/// <param name="Fields">The fields of the form.</param>
+public sealed record ChangeForm(string Action, IReadOnlyDictionary<string, StringValues> Fields)
+{
+    public static IReadOnlyList<string> Actions { get; } = ["create", "edit", "copy", "rename", "delete", "restore"];
+
+    /// <summary>Why the change was not applied; null if there was no error.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The plan to review; null while the user fills in the form.</summary>
+    public ChangePlan? Plan { get; init; }
+
+    /// <summary>Whether the user enters something before the review.</summary>
+    public bool HasInput => Action is not ("delete" or "restore");
+
+    public string Title => char.ToUpperInvariant(Action[0]) + Action[1..];
+
+    public string this[string name] => Fields.GetValueOrDefault(name).FirstOrDefault() ?? "";
+}

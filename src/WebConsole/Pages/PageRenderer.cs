@@ -1,0 +1,66 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Unicode;
+using Microsoft.AspNetCore.Components;
+using Microsoft.AspNetCore.Components.Web;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.WebConsole.Pages;
+
+/// <summary>What the frame of every page shows.</summary>
+/// <param name="Server">The name of the server.</param>
+/// <param name="Path">The znode in the URL.</param>
+/// <param name="Url">The URL to return to after a login.</param>
+/// <param name="User">The name of the user; null without a login.</param>
+public sealed record PageFrame(string Server, string Path, string Url, string? User)
+{
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>False for a client certificate, which the browser sends with every request.</summary>
+    public bool CanLogOut { get; init; }
+
+    public bool HasHistory { get; init; }
+
+    public bool HasOrleansDashboard { get; init; }
+}
+
+/// <summary>A page, which shows a model that was read before.</summary>
+public abstract class ConsolePage<TModel> : ComponentBase
+{
+    [Parameter]
+    public required PageFrame Frame { get; set; }
+
+    [Parameter]
+    public required TModel Model { get; set; }
+}
+
+/// <summary>Renders Razor components to HTML. A page keeps no state on the server, so any silo can serve the next
+/// request.</summary>
+internal sealed class PageRenderer(ILoggerFactory loggers)
+{
+    private readonly ServiceProvider _services =
+        new ServiceCollection().AddSingleton(HtmlEncoder.Create(UnicodeRanges.All)).BuildServiceProvider();
+
+    public async Task ShowAsync<TPage, TModel>(ConsoleRequest request, TModel model)
+        where TPage : ConsolePage<TModel>
+    {
+        var http = request.Http.Request;
+        var user = request.Visitor.User;
+        string url = HttpMethods.IsPost(http.Method)
+            ? Urls.Tree(request.Path)
+            : Urls.Of("", http.Path.Value ?? "/") + http.QueryString;
+        var frame = new PageFrame(request.Server.Name, request.Path, "/" + url.TrimStart('/'), user?.Name)
+        {
+            IsReadOnly = user is { IsReadOnly: true },
+            CanLogOut = user is { Scheme: not "x509" },
+            HasHistory = request.Server.History is not null,
+            HasOrleansDashboard = request.Services.Settings.OrleansDashboard is not null,
+        };
+        var parameters = new Dictionary<string, object?> { ["Frame"] = frame, ["Model"] = model };
+        await using var renderer = new HtmlRenderer(_services, loggers);
+        string html = await renderer.Dispatcher.InvokeAsync(async () =>
+            (await renderer.RenderComponentAsync<TPage>(ParameterView.FromDictionary(parameters))).ToHtmlString());
+        await request.Http.Response.WriteAllAsync("text/html; charset=utf-8", Encoding.UTF8.GetBytes(html));
+    }
+}

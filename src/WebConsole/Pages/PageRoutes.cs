@@ -1,0 +1,62 @@
+using Coordination.WebConsole.Access;
+using Coordination.WebConsole.Reading;
+using Coordination.WebConsole.Servers;
+
+namespace Coordination.WebConsole.Pages;
+
+/// <summary>The URLs of the console.</summary>
+internal static class PageRoutes
+{
+    public static IReadOnlyList<Route> All { get; } =
+    [
+        Page<TreePage, TreeModel>("/", TreeModel.ReadAsync),
+        Page<TreePage, TreeModel>("/tree/{path}", TreeModel.ReadAsync),
+        Page<HistoryView, HistoryModel>("/history/{path}", HistoryModel.ReadAsync),
+        Page<LocksPage, LocksModel>("/locks/{path}", async request =>
+            new LocksModel(await RecipeReport.ReadAsync(request, request.Query("search")), request.Query("search"))),
+        Page<SessionsPage, SessionsModel>("/sessions", SessionsModel.ReadAsync),
+        Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
+        Page<ClusterPage, ClusterReport>("/cluster", request => request.Server.ReadClusterAsync(request.Token)),
+        Page<SizePage, SizeReport>("/size/{path}", SizeReport.ReadAsync),
+        new("GET", "/open", RouteAccess.Public, OpenAsync),
+        new("GET", "/download/{path}", RouteAccess.Read, DownloadAsync),
+        new("GET", "/orleans/{path}", RouteAccess.Read, ShowDashboardAsync),
+        new("GET", "/assets/{path}", RouteAccess.Public, StaticFiles.SendAsync),
+        new("GET", "/login", RouteAccess.Public, LoginModel.ShowAsync),
+        new("POST", "/login", RouteAccess.Public, LoginModel.LogInAsync),
+        new("POST", "/logout", RouteAccess.Public, LoginModel.LogOutAsync),
+        .. ChangeForm.Actions.SelectMany(static action => (Route[])
+        [
+            new("GET", $"/{action}/{{path}}", RouteAccess.Change, request => ChangeFlow.OpenAsync(request, action)),
+            new("POST", $"/{action}/{{path}}", RouteAccess.Change, request => ChangeFlow.SubmitAsync(request, action)),
+        ]),
+    ];
+
+    private static Route Page<TPage, TModel>(string template, Func<ConsoleRequest, Task<TModel>> read)
+        where TPage : ConsolePage<TModel> =>
+        new("GET", template, RouteAccess.Read,
+            async request => await request.Services.Pages.ShowAsync<TPage, TModel>(request, await read(request)));
+
+    // The target of the form in which the user types a path.
+    private static Task OpenAsync(ConsoleRequest request)
+    {
+        string path = "/" + request.Query("path").Trim('/');
+        request.Http.Response.SeeOther(request.Query("page") == "history" ? Urls.Of("history", path) : Urls.Tree(path));
+        return Task.CompletedTask;
+    }
+
+    private static async Task DownloadAsync(ConsoleRequest request)
+    {
+        var znode = await (await request.GetClientAsync()).GetDataAsync(request.Path, request.Token);
+        request.Http.Response.Headers.ContentDisposition = "attachment";
+        await request.Http.Response.WriteAllAsync("application/octet-stream", znode.Data);
+    }
+
+    private static Task ShowDashboardAsync(ConsoleRequest request)
+    {
+        var dashboard = request.Services.Settings.OrleansDashboard ?? throw new ConsoleException(
+            StatusCodes.Status404NotFound, "Orleans' dashboard needs a silo with --orleans-dashboard true.");
+        SecurityHeaders.RelaxForDashboard(request.Http.Response.Headers);
+        return dashboard(request.Http);
+    }
+}

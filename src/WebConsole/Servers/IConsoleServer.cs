@@ -1,0 +1,38 @@
+using Coordination.Inspection.Trees;
+using Coordination.WebConsole.Access;
+
+namespace Coordination.WebConsole.Servers;
+
+/// <summary>The service that the console shows: the silo that contains it, or any ZooKeeper.</summary>
+/// <remarks>All changes and most reads use a client, so ACLs apply as for any other. The remaining reads are those that a silo
+/// answers faster or more completely from its memory. They apply the visitor's identities, too.</remarks>
+internal interface IConsoleServer
+{
+    /// <summary>The name at the top of each page.</summary>
+    string Name { get; }
+
+    /// <summary>The maximum length of a request in bytes; <c>jute.maxbuffer</c>.</summary>
+    int MaxRequestLength { get; }
+
+    /// <summary>Whether the server writes the changes of the console to its audit log.</summary>
+    bool AuditsChanges { get; }
+
+    /// <summary>The history in the log; null if the console cannot read it.</summary>
+    IHistorySource? History { get; }
+
+    CoordinationClientOptions ClientOptionsFor(Visitor visitor);
+
+    /// <summary>Lists a znode and everything below it, as <see cref="TreeReader"/> does without data.</summary>
+    IAsyncEnumerable<TreeZnode> ReadTreeAsync(ConsoleRequest request, string root);
+
+    /// <summary>Lists, in order, the names of the first children after a name that contain a text in any case.</summary>
+    Task<List<string>> ListChildrenAsync(ConsoleRequest request, string after, string search, int max);
+
+    /// <summary>Lists the sessions. Counting their ephemeral znodes can be left out, since it may need a scan.</summary>
+    Task<SessionList> ReadSessionsAsync(ConsoleRequest request, bool withEphemerals);
+
+    /// <summary>Lists the first ephemeral znodes of a session.</summary>
+    Task<List<string>> ListEphemeralsAsync(ConsoleRequest request, long session, int max);
+
+    Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken);
+}

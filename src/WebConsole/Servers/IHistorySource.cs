@@ -1,0 +1,50 @@
+namespace Coordination.WebConsole.Servers;
+
+/// <summary>Reads past changes from the log.</summary>
+internal interface IHistorySource
+{
+    /// <summary>Returns the changes of the request's znode that the visitor may read, newest first.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="withDescendants">Whether the changes of descendants are included.</param>
+    /// <param name="cursor">The <see cref="HistoryPage.Next"/> of the previous page; empty for the newest changes.</param>
+    /// <param name="max">The maximum number of changes.</param>
+    Task<HistoryPage> ReadAsync(ConsoleRequest request, bool withDescendants, string cursor, int max);
+
+    /// <summary>Returns a change of the request's znode with its ACL, and searches further than a page for its earlier
+    /// data.</summary>
+    /// <returns>Null if the log no longer contains it.</returns>
+    Task<HistoryEntry?> FindAsync(ConsoleRequest request, string id);
+}
+
+/// <summary>A part of the history.</summary>
+/// <param name="Changes">The changes, newest first.</param>
+/// <param name="Next">The cursor for older changes; null if there are none.</param>
+/// <param name="ReachesBackTo">The time of the oldest entry of the log; null if it is empty.</param>
+public sealed record HistoryPage(IReadOnlyList<HistoryEntry> Changes, string? Next, DateTimeOffset? ReachesBackTo);
+
+/// <summary>A change of a znode.</summary>
+public sealed record HistoryEntry(string Id, long Zxid, DateTimeOffset Time, ZnodeChangeKind Kind, string Path)
+{
+    /// <summary>The session; 0 if the server has made the change.</summary>
+    public long Session { get; init; }
+
+    /// <summary>Why the server has made the change: sessionEnd or server. Null for the request of a client.</summary>
+    public string? Cause { get; init; }
+
+    public IReadOnlyList<string> Identities { get; init; } = [];
+
+    /// <summary>The address of the client; null if the log has not recorded it.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>The data before the change; null if the znode did not exist, or if it is unknown.</summary>
+    public byte[]? Before { get; init; }
+
+    /// <summary>The data after the change; null if the znode was deleted, or if it is unknown.</summary>
+    public byte[]? After { get; init; }
+
+    /// <summary>Why data is unknown: outsideLog, notSearched or withheld. Null if it is known.</summary>
+    public string? MissingData { get; init; }
+
+    /// <summary>The ACL of the znode at that time, without the hashes of passwords; null if it is unknown.</summary>
+    public IReadOnlyList<Acl>? Acl { get; init; }
+}

@@ -1,0 +1,102 @@
+using Deque.AxeCore.Playwright;
+using Microsoft.Playwright;
+
+namespace Coordination.WebConsole.Tests.Browser;
+
+/// <summary>Visits every page of an empty and a filled server: light on a wide screen, and dark at 400 pixels. With
+/// COORDINATION_SCREENSHOTS, it also saves each page in both colors and both widths to that folder.</summary>
+[Collection(SharedServers.Name)]
+[Trait("Length", "long")]
+public sealed class AppearanceTests(SharedServers servers)
+{
+    private static readonly string? s_pictures = Environment.GetEnvironmentVariable("COORDINATION_SCREENSHOTS");
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Every_page_is_accessible_and_fits_400_pixels(ServerKind kind)
+    {
+        await using var console = await ConsoleUnderTest.StartAsync(kind);
+        await using var proxy = new TcpProxy(console.Server.ClientEndPoint);
+        await using var tab = await servers.OpenAsync(console);
+        var problems = new List<string>();
+        string[] pages = ["locks", "sessions", "size", .. kind == ServerKind.Silo ? (string[])["history"] : []];
+        // The pages that need no data from the server are the same for both.
+        if (kind == ServerKind.Silo)
+        {
+            await console.Client.DisposeAsync();
+            foreach (string page in (string[])["tree", "login", .. pages])
+                await VisitAsync($"{page}-empty", $"/{page}");
+            await console.ReconnectAsync();
+        }
+        string session = await SampleData.CreateAsync(console, proxy);
+        await tab.LogInAsync("editor");
+        foreach (string page in pages)
+            await VisitAsync(page, page == "history" ? "/history/conf" : $"/{page}");
+        await VisitAsync("session", $"/session?id={session}");
+        await VisitAsync("tree", "/tree/conf");
+        await tab.GoAsync("/cluster");
+        await ShowLoadAsync(tab, console.Client);
+        await CheckAsync("cluster");
+        if (kind == ServerKind.Silo)
+        {
+            await VisitAsync("bytes", "/tree/reports/2026-01");
+            await VisitAsync("missing", $"/tree/conf/{new string('x', 200)}");
+            await VisitAsync("create", "/create/conf");
+            await VisitAsync("rename", "/rename/conf");
+            await VisitAsync("delete", "/delete/services");
+            await VisitAsync("edit", "/edit/conf/cache");
+            await tab.Field("Data").FillAsync("size=1024m\nttl=300\n");
+            await tab.PressAsync("Review");
+            await CheckAsync("review");
+        }
+        Assert.True(problems.Count == 0, string.Join('\n', problems));
+
+        async Task VisitAsync(string name, string url)
+        {
+            await tab.GoAsync(url);
+            await CheckAsync(name);
+        }
+
+        async Task CheckAsync(string name) =>
+            problems.AddRange(await FindProblemsAsync(tab.Page, $"{kind}-{name}".ToLowerInvariant()));
+    }
+
+    // A picture needs charts with some content.
+    private static async Task ShowLoadAsync(Tab tab, CoordinationClient client)
+    {
+        using var end = new CancellationTokenSource(TimeSpan.FromSeconds(s_pictures is null ? 0 : 40));
+        for (int round = 0; !end.IsCancellationRequested; round++, await Task.Delay(50))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 10 + round / 3 % 60).Select(_ => client.GetDataAsync("/conf").AsTask()));
+            if (round % 100 < 60)
+                await client.SetDataAsync("/services", $"{round}");
+        }
+        await Expect(tab[".line[d]"].First).ToBeAttachedAsync();
+        await tab.Field("Update every second").UncheckAsync();
+    }
+
+    private static async Task<List<string>> FindProblemsAsync(IPage page, string name)
+    {
+        var problems = new List<string>();
+        (ColorScheme Colors, int Width)[] checkedViews = [(ColorScheme.Dark, 400), (ColorScheme.Light, 1200)];
+        (ColorScheme Colors, int Width)[] otherViews = s_pictures is null
+            ? []
+            : [(ColorScheme.Light, 400), (ColorScheme.Dark, 1200)];
+        foreach (var (colors, width) in otherViews.Concat(checkedViews))
+        {
+            string view = $"{name}-{colors}-{width}".ToLowerInvariant();
+            await page.EmulateMediaAsync(new() { ColorScheme = colors });
+            await page.SetViewportSizeAsync(width, 480);
+            if (s_pictures is not null)
+                await page.ScreenshotAsync(new() { Path = Path.Combine(s_pictures, $"{view}.png"), FullPage = true });
+            if (await page.EvaluateAsync<int>("document.documentElement.scrollWidth") > width)
+                problems.Add($"{view}: the page is wider than the screen");
+            if (!checkedViews.Contains((colors, width)))
+                continue;
+            problems.AddRange((await page.RunAxe()).Violations
+                .Select(violation => $"{view}: {violation.Id}: {violation.Help}: {violation.Nodes[0].Html}"));
+        }
+        return problems;
+    }
+}

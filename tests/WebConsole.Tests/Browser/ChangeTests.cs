@@ -1,0 +1,184 @@
+using System.Text;
+using static Coordination.WebConsole.Tests.Support.ConsoleUnderTest;
+
+namespace Coordination.WebConsole.Tests.Browser;
+
+[Collection(SharedServers.Name)]
+[Trait("Length", "long")]
+public sealed class ChangeTests(SharedServers servers)
+{
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Create_copy_rename_and_delete_show_a_summary_first(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        var client = console.Client;
+        string root = await console.CreateRootAsync();
+        await using var tab = await servers.OpenAsync(console, "editor");
+
+        await tab.GoAsync($"/tree{root}");
+        await tab.FollowAsync("Create child");
+        await tab.Field("Name").FillAsync("app//db");
+        await tab.Field("Data").FillAsync("\nhost=db1");
+        await tab.Field("Access").SelectOptionAsync("Only me");
+        await tab.PressAsync("Review");
+        await Expect(tab.Alert).ToContainTextAsync("empty name");
+        await tab.Field("Name").FillAsync("app/db");
+        await tab.PressAsync("Review");
+        await Expect(tab[".changes code"]).ToHaveTextAsync([$"{root}/app", $"{root}/app/db"]);
+        Assert.Null(await client.ExistsAsync($"{root}/app"));
+        await tab.PressAsync("Create");
+        await tab.ShowsAsync("digest:editor: all permissions");
+
+        await client.CreateAsync($"{root}/app/alive", "", CreateOptions.Ephemeral);
+        await tab.FollowAsync("app");
+        await tab.FollowAsync("Copy");
+        await tab.Field("New path").FillAsync($"{root}/copy");
+        await tab.PressAsync("Review");
+        await tab.ShowsAsync("Ephemeral znodes are left out: 1.");
+        await tab.PressAsync("Copy");
+        await tab.FollowAsync("Rename");
+        await tab.Field("New path").FillAsync($"{root}/moved");
+        await tab.PressAsync("Review");
+        await tab.ShowsAsync($"Move 2 znodes from {root}/copy to {root}/moved.");
+        await tab.PressAsync("Rename");
+        Assert.Equal("\nhost=db1", (await client.GetDataAsync($"{root}/moved/db")).Text);
+        Assert.Equal(DigestOf("editor"), Assert.Single((await client.GetAclAsync($"{root}/moved/db")).Entries).Identity);
+
+        await client.CreateAsync($"{root}/kept", "");
+        await tab.FollowAsync(root[1..]);
+        await tab.Field("Select app").CheckAsync();
+        await tab.Field("Select moved").CheckAsync();
+        await tab.PressAsync("Delete selected");
+        await tab.ShowsAsync("Delete 5 znodes.");
+        await client.CreateAsync($"{root}/moved/late", "");
+        await tab.PressAsync("Delete");
+        await Expect(tab.Alert).ToContainTextAsync("Nothing was changed");
+        await tab.ShowsAsync("Delete 6 znodes.");
+        await tab.PressAsync("Delete");
+        Assert.Equal(["kept"], (await client.GetChildrenAsync(root)).Names);
+        await tab.PressAsync("Delete selected");
+        await Expect(tab.Alert).ToContainTextAsync("Select the children");
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Second_user_cannot_overwrite_a_change_unseen(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        string root = await console.CreateRootAsync("same\nold");
+        await using Tab first = await servers.OpenAsync(console, "editor"), second = await servers.OpenAsync(console, "second");
+        foreach (var (tab, text) in ((Tab, string)[])[(first, "same\nfirst"), (second, "same\nsecond")])
+        {
+            await tab.GoAsync($"/edit{root}");
+            await tab.Field("Data").FillAsync(text);
+            await tab.PressAsync("Review");
+            await Expect(tab["del"]).ToHaveTextAsync("old");
+        }
+        await first.PressAsync("Save");
+        await second.PressAsync("Save");
+        await Expect(second.Alert).ToContainTextAsync("Nothing was changed");
+        await Expect(second["del, ins"]).ToHaveTextAsync(["first", "second"]);
+        Assert.Equal("same\nfirst", (await console.Client.GetDataAsync(root)).Text);
+
+        await second.PressAsync("Back");
+        await Expect(second.Field("Data")).ToHaveValueAsync("same\nsecond");
+        await second.PressAsync("Review");
+        await second.ShowsAsync("Another client has changed this znode since you opened the editor.");
+        await second.PressAsync("Save");
+        Assert.Equal("same\nsecond", (await console.Client.GetDataAsync(root)).Text);
+    }
+
+    [Theory]
+    [InlineData("\uFEFFa\r\nb\r\n", "!", "\uFEFFa\r\nb\r\n!")]
+    [InlineData("\n\t</textarea>&amp; שלום 😀\u2028\n", "!", "\n\t</textarea>&amp; שלום 😀\u2028\n!")]
+    [InlineData("a\r\nb\n\0\u0085", " 21", "a\r\nb\n\0\u0085!")]
+    public async Task Editing_changes_only_what_the_user_types(string data, string typed, string saved)
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync(data);
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/edit{root}");
+        await tab.Field("Data").PressAsync("Control+End");
+        await tab.Page.Keyboard.TypeAsync(typed);
+        await tab.PressAsync("Review");
+        await tab.PressAsync("Save");
+        Assert.Equal(Encoding.UTF8.GetBytes(saved), (await console.Client.GetDataAsync(root)).Data.ToArray());
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Keyboard_suffices_to_log_in_create_delete_and_log_out(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        string root = await console.CreateRootAsync();
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/tree{root}");
+
+        await EnterAsync("Create child");
+        await Expect(tab.Field("User name")).ToBeFocusedAsync();
+        await tab.Page.Keyboard.TypeAsync("editor");
+        await tab.Page.Keyboard.PressAsync("Tab");
+        await tab.Page.Keyboard.TypeAsync(PasswordOf("editor"));
+        await EnterAsync("Log in");
+        await Expect(tab.Field("Name")).ToBeFocusedAsync();
+        await tab.Page.Keyboard.TypeAsync("job-");
+        await tab.Page.Keyboard.PressAsync("Tab");
+        await tab.Page.Keyboard.PressAsync("Space");
+        await EnterAsync("Review");
+        await EnterAsync("Create");
+        await Expect(tab["h1"]).ToHaveTextAsync($"{root}/job-0000000000");
+        await EnterAsync("Delete");
+        await EnterAsync("Delete");
+        await tab.ShowsAsync("Deleted.");
+        Assert.Empty((await console.Client.GetChildrenAsync(root)).Names);
+        await EnterAsync("Log out");
+        Assert.Equal(401, await tab.GoAsync($"/edit{root}"));
+
+        async Task EnterAsync(string name)
+        {
+            for (int presses = 0; !await tab.Page.EvaluateAsync<bool>("name => document.activeElement.innerText === name", name);
+                presses++)
+            {
+                Assert.True(presses < 40, $"the key Tab does not reach {name}");
+                await tab.Page.Keyboard.PressAsync("Tab");
+            }
+            await tab.NavigateAsync(() => tab.Page.Keyboard.PressAsync("Enter"));
+        }
+    }
+
+    [Fact]
+    public async Task Read_only_user_sees_no_actions()
+    {
+        var console = await servers.GetAsync();
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync("/tree/zookeeper");
+        await tab.FollowAsync("Log in");
+        await tab.Field("User name").FillAsync("viewer");
+        await tab.PressAsync("Log in");
+        await Expect(tab.Alert).ToContainTextAsync("password is wrong");
+        await tab.Field("Password").FillAsync(PasswordOf("viewer"));
+        await tab.PressAsync("Log in");
+        await Expect(tab["h1"]).ToHaveTextAsync("/zookeeper");
+        await Expect(tab["main .button, main button"]).ToHaveCountAsync(0);
+    }
+
+    [Fact]
+    public async Task Page_of_another_origin_cannot_use_the_login()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await using var tab = await servers.OpenAsync(console, "editor");
+        // Another port of the same host gets the cookie in spite of SameSite.
+        await using var proxy = new TcpProxy(new(System.Net.IPAddress.Loopback, console.Url.Port));
+        await tab.GoAsync($"http://{proxy.EndPoint}/commands");
+        await tab.Page.SetContentAsync(
+            $"<form method=post action='{console.Url}api/v1/znodes{root}/forged'><button>Send</button></form>");
+        var response = await tab.Page.RunAndWaitForResponseAsync(() => tab.Button("Send").ClickAsync(), "**/forged");
+        Assert.Equal(403, response.Status);
+        Assert.Null(await console.Client.ExistsAsync($"{root}/forged"));
+    }
+}

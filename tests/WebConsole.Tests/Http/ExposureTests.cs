@@ -1,0 +1,133 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using static Coordination.WebConsole.Tests.Support.ConsoleUnderTest;
+
+namespace Coordination.WebConsole.Tests.Http;
+
+/// <summary>Which requests reach the console. Every request goes to the test's own silo; other hosts appear only in
+/// headers.</summary>
+[Collection(SharedServers.Name)]
+public sealed class ExposureTests(SharedServers servers)
+{
+    private static readonly string[] s_notLoopback =
+    [
+        "Host: rebound.example", "Host: localhost.example", "X-Forwarded-For: 127.0.0.1", "X-Forwarded-Host: localhost",
+        "Forwarded: for=127.0.0.1", "Via: 1.1 proxy", "X-Real-IP: 127.0.0.1",
+    ];
+
+    [Fact]
+    public async Task Default_console_rejects_other_host_names_and_proxies()
+    {
+        var console = await servers.GetAsync();
+        using var api = console.Api("editor");
+        foreach (string header in s_notLoopback)
+        {
+            (await api.GetAsync("/", header)).Expect(403);
+            Assert.Contains("--console true", (await api.GetAsync("znodes", header)).Expect(403)["detail"]);
+            (await api.GetAsync("/metrics", header)).Expect(200);
+        }
+        (await new ApiClient(console.Url) { Version = new(1, 0) }.GetAsync("znodes")).Expect(403);
+        (await api.GetAsync("znodes", "Host: LOCALHOST:1")).Expect(200);
+        (await api.GetAsync("znodes", "Host: [::1]:1")).Expect(200);
+    }
+
+    [Theory]
+    [InlineData("Sec-Fetch-Site: cross-site")]
+    [InlineData("Sec-Fetch-Site: same-site")]
+    [InlineData("Origin: http://127.0.0.1:1")]
+    [InlineData("Origin: null")]
+    public async Task Change_from_another_origin_is_rejected(string header)
+    {
+        var console = await servers.GetAsync();
+        using var api = console.Api("editor");
+        string url = $"znodes{await console.CreateRootAsync()}";
+        (await api.PutAsync(url, "x", header)).Expect(403);
+        (await api.SendAsync("POST", "/logout", null, header)).Expect(403);
+        Assert.Equal("1", (await api.PutAsync(url, "x", $"Origin: http://{console.Url.Authority}"))["version"]);
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/missing")]
+    [InlineData("/download/zookeeper")]
+    [InlineData("/api/v1/znodes")]
+    public async Task Response_forbids_framing_and_sniffing(string url)
+    {
+        var reply = await (await servers.GetAsync()).Api().GetAsync(url);
+        Assert.Contains("frame-ancestors 'none'", reply.Header("Content-Security-Policy"));
+        Assert.Equal(("DENY", "nosniff"), (reply.Header("X-Frame-Options"), reply.Header("X-Content-Type-Options")));
+    }
+
+    [Theory]
+    [InlineData("--http-address", "0.0.0.0")]
+    [InlineData("--console", "false")]
+    [Trait("Length", "long")]
+    public async Task Console_is_off_but_monitoring_works(string option, string value)
+    {
+        await using var console = await StartAsync(ServerKind.Silo, option, value);
+        using var api = console.Api("super");
+        foreach (string url in (string[])["/", "/api/v1/znodes", "/orleans/"])
+            Assert.Contains("--console true", (await api.GetAsync(url)).Expect(404).Text);
+        foreach (string url in (string[])["/metrics", "/healthz", "/commands", "/commands/ruok"])
+            (await api.GetAsync(url)).Expect(200);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Enabled_console_needs_a_login_except_on_loopback()
+    {
+        await using var console = await StartAsync(ServerKind.Silo, "--console", "true", "--orleans-dashboard", "true");
+        string[] urls = ["/", "/sessions", "/download/zookeeper", "/api/v1/znodes", "/api/v1/cluster", "/orleans/"];
+        foreach (string url in urls)
+        {
+            (await console.Api().GetAsync(url)).Expect(200);
+            foreach (string header in s_notLoopback)
+                (await console.Api().GetAsync(url, header)).Expect(401);
+            (await console.Api("viewer").GetAsync(url, s_notLoopback[0])).Expect(200);
+        }
+        Assert.NotEqual(200, (await console.Api().GetAsync("/ORLEANS/DashboardCounters", s_notLoopback[0])).Status);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Client_certificate_is_a_login_with_its_subject()
+    {
+        using var folder = new TemporaryDirectory();
+        using var authority = new TestAuthority("authority");
+        using var other = new TestAuthority("other");
+        await File.WriteAllTextAsync(folder.Combine("trust.pem"), authority.Pem);
+        await File.WriteAllBytesAsync(folder.Combine("server.p12"), authority.Sign("CN=localhost").Export(X509ContentType.Pkcs12));
+        await using var console = await StartAsync(
+            ServerKind.Silo, "--http-tls", "true", "--tls-key-store", folder.Combine("server.p12"), "--tls-trust",
+            folder.Combine("trust.pem"));
+        await console.Client.CreateAsync("/a", "", OnlyFor(new Identity("x509", "CN=deploy")));
+
+        (await With(authority.Sign("CN=deploy")).PutAsync("znodes/a", "x")).Expect(200);
+        Assert.Equal("NoAuth", (await With(authority.Sign("CN=build")).PutAsync("znodes/a", "x")).Expect(403)["code"]);
+        Assert.Contains(
+            "only read", (await With(authority.Sign("CN=viewer,O=Example")).PutAsync("znodes/b", "x")).Expect(403)["detail"]);
+        (await With(null).PutAsync("znodes/a", "x")).Expect(401);
+        await Assert.ThrowsAsync<HttpRequestException>(() => With(other.Sign("CN=deploy")).PutAsync("znodes/a", "x"));
+        var login =
+            await With(null).SendAsync("POST", "/login", ApiClient.Form(("name", "editor"), ("password", PasswordOf("editor"))));
+        Assert.Contains("secure", login.Header("Set-Cookie"));
+
+        ApiClient With(X509Certificate2? certificate)
+        {
+            var api = new ApiClient(new UriBuilder(console.Url) { Scheme = "https" }.Uri);
+            api.Handler.SslOptions = new SslClientAuthenticationOptions
+            {
+                ClientCertificateContext = certificate is null
+                    ? null
+                    : SslStreamCertificateContext.Create(certificate, null, offline: true),
+                CertificateChainPolicy = new X509ChainPolicy
+                {
+                    TrustMode = X509ChainTrustMode.CustomRootTrust,
+                    RevocationMode = X509RevocationMode.NoCheck,
+                    CustomTrustStore = { X509Certificate2.CreateFromPem(authority.Pem) },
+                },
+            };
+            return api;
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+using static Coordination.WebConsole.Tests.Support.ConsoleUnderTest;
+
+namespace Coordination.WebConsole.Tests.Http;
+
+[Collection(SharedServers.Name)]
+[Trait("Length", "long")]
+public sealed class StartTests(SharedServers servers)
+{
+    [Fact]
+    public async Task Silo_loads_the_console_at_its_first_request()
+    {
+        await using var console = await StartAsync(ServerKind.Silo);
+        await console.Server.ExpectOutputAsync(" as process ");
+        string maps = $"/proc/{Regex.Match(console.Output, @"as process (\d+)").Groups[1].Value}/maps";
+        (await console.Api().GetAsync("/metrics")).Expect(200);
+        Assert.DoesNotMatch(@"Coordination\.(WebConsole|Client)\.dll|AspNetCore\.Components", await File.ReadAllTextAsync(maps));
+        Assert.Contains("console at /", console.Output);
+        (await console.Api().GetAsync("/")).Expect(200);
+        Assert.Contains("Coordination.WebConsole.dll", await File.ReadAllTextAsync(maps));
+    }
+
+    [Theory]
+    [InlineData("--console-read-only misspelled", "--console-read-only contains misspelled")]
+    [InlineData("--console-users-file missing.txt", "cannot read --console-users-file missing.txt")]
+    [InlineData("--orleans-dashboard true --console false", "--orleans-dashboard needs the console")]
+    [InlineData("--http-tls true", "--http-tls needs --tls-certificate")]
+    public async Task Silo_rejects_an_invalid_option(string arguments, string message)
+    {
+        await using var silo = SiloProcess.Launch(new SiloOptions { Arguments = arguments.Split(' '), NeedsNewProcess = true });
+        Assert.NotEqual(0, await silo.WaitForExitAsync(Eventually.Timeout));
+        Assert.Contains(message, silo.Output);
+    }
+
+    [Theory]
+    [InlineData("--http-address 0.0.0.0", 2, "add --console true")]
+    [InlineData("--users-file missing.txt", 2, "cannot read --users-file missing.txt")]
+    [InlineData("--read-only misspelled", 2, "--read-only contains misspelled")]
+    [InlineData("--http-port USED", 1, "cannot listen on 127.0.0.1:")]
+    public async Task Tool_rejects_an_invalid_option(string arguments, int exitCode, string message)
+    {
+        var console = await servers.GetAsync();
+        string[] options = arguments.Replace("USED", $"{console.Url.Port}").Split(' ');
+        await using var tool = new ToolProcess(["--servers", console.Server.HostAndPort, "--timeout", "60", .. options]);
+        Assert.Equal(exitCode, await tool.WaitForExitAsync());
+        Assert.Contains(message, Assert.Single(tool.Output.Trim().Split('\n')));
+    }
+
+    [Fact]
+    public async Task Only_the_operator_has_the_identity_of_the_tool()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await console.Client.CreateAsync($"{root}/a", "", OnlyFor(DigestOf("second")));
+        await using var tool = new ToolProcess(
+            ["--servers", console.Server.HostAndPort + root, "--timeout", "60", "--digest", $"second:{PasswordOf("second")}"]);
+        var url = await tool.ReadUrlAsync();
+        (await new ApiClient(url).GetAsync("znodes/a")).Expect(403);
+        (await new ApiClient(url, "operator", await tool.ReadPasswordAsync()).PutAsync("znodes/a", "x")).Expect(200);
+        Assert.Equal("x", (await console.Client.GetDataAsync($"{root}/a")).Text);
+        tool.Interrupt();
+        Assert.Equal(0, await tool.WaitForExitAsync());
+    }
+}

@@ -1,0 +1,36 @@
+namespace Coordination.WebConsole.Tests.Support;
+
+/// <summary>The servers and the browser of all tests. Each starts when a test first needs it. The tests run one at a
+/// time.</summary>
+public sealed class SharedServers : IAsyncLifetime
+{
+    public const string Name = "servers";
+
+    private readonly Dictionary<ServerKind, ConsoleUnderTest> _consoles = [];
+    private Chromium? _chromium;
+
+    public async Task<ConsoleUnderTest> GetAsync(ServerKind kind = ServerKind.Silo) =>
+        _consoles.GetValueOrDefault(kind) ?? (_consoles[kind] = await ConsoleUnderTest.StartAsync(kind));
+
+    /// <summary>Opens a window with its own cookies.</summary>
+    public async Task<Tab> OpenAsync(ConsoleUnderTest console, string? user = null)
+    {
+        var tab = await (_chromium ??= await Chromium.StartAsync()).OpenAsync(console.Url);
+        if (user is not null)
+            await tab.LogInAsync(user);
+        return tab;
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        if (_chromium is not null)
+            await _chromium.DisposeAsync();
+        foreach (var console in _consoles.Values)
+            await console.DisposeAsync();
+    }
+}
+
+[CollectionDefinition(SharedServers.Name)]
+public sealed class SharedServersCollection : ICollectionFixture<SharedServers>;
