@@ -61,7 +61,7 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
                 "The console and the API serve only direct requests to localhost. For other host names and for requests through "
                 + "a proxy, start the server with --console true.");
         }
-        if (RequestOrigin.IsCrossSiteChange(http.Request))
+        if (RequestOrigin.IsCrossSite(http.Request))
             throw new ConsoleException(Status403Forbidden, "The request comes from another web site.");
         var route = Find(request, isApi ? ApiRoutes.All : PageRoutes.All);
         request.Visitor = request.Visitor with { User = await _services.Logins.FindUserAsync(request) };

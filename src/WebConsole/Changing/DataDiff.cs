@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Unicode;
+using Coordination.WebConsole.Reading;
 using DiffPlex;
 using DiffPlex.Chunkers;
 
@@ -29,7 +29,7 @@ internal static class DataDiff
 
     public static List<DiffLine> Of(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, int maxLines)
     {
-        bool isText = Utf8.IsValid(before) && Utf8.IsValid(after);
+        bool isText = DataView.IsText(before) && DataView.IsText(after);
         string old = isText ? Encoding.UTF8.GetString(before) : EditableData.HexLines(before);
         string now = isText ? Encoding.UTF8.GetString(after) : EditableData.HexLines(after);
         // A carriage return is shown only if it may be the difference.
@@ -40,6 +40,9 @@ internal static class DataDiff
         if (start > 0)
             lines.Add(new DiffLine(DiffKind.Omitted, $"{start:N0} equal characters"));
         Compare(old[start..^end], now[start..^end], maxLines, lines);
+        // The empty line after the last line break.
+        if (lines is [.., { Kind: DiffKind.Same, Text: "" }])
+            lines.RemoveAt(lines.Count - 1);
         if (end > 0)
             lines.Add(new DiffLine(DiffKind.Omitted, $"{end:N0} equal characters"));
         return lines;

@@ -31,7 +31,7 @@ public sealed record DataView(string View, IReadOnlyList<string> Views, string T
             _ => ("", null),
         };
         string[] views =
-            formatted is not null ? [kind, "text", "bytes"] : Utf8.IsValid(data.Span) ? ["text", "bytes"] : ["bytes", "text"];
+            formatted is not null ? [kind, "text", "bytes"] : IsText(data.Span) ? ["text", "bytes"] : ["bytes", "text"];
         string view = views.Contains(requested) ? requested : views[0];
         var shown = view == kind ? formatted : data;
         int length = isComplete ? shown.Length : Math.Min(shown.Length, view == "bytes" ? MaxPreview / 4 : MaxPreview);
@@ -39,8 +39,17 @@ public sealed record DataView(string View, IReadOnlyList<string> Views, string T
             view, views, view == "bytes" ? Dump(shown.Span[..length]) : TextOf(shown.Span[..length]), length < shown.Length);
     }
 
+    /// <summary>Whether data is UTF-8 with so few control characters that it is more readable as text than as bytes.</summary>
+    internal static bool IsText(ReadOnlySpan<byte> data)
+    {
+        int controls = 0;
+        foreach (byte value in data)
+            controls += value is < 0x20 and not ((byte)'\t' or (byte)'\n' or (byte)'\r') ? 1 : 0;
+        return controls <= data.Length / 8 && Utf8.IsValid(data);
+    }
+
     /// <summary>Decodes UTF-8 with escapes for other bytes and for invisible characters. CR LF is a line break.</summary>
-    internal static string TextOf(ReadOnlySpan<byte> data)
+    private static string TextOf(ReadOnlySpan<byte> data)
     {
         var text = new StringBuilder(data.Length);
         for (int end; (end = data.IndexOf("\r\n"u8)) >= 0; data = data[(end + 2)..])

@@ -8,18 +8,25 @@ internal sealed class TreeScan(ConsoleRequest request)
 {
     private long _count;
     private long _unreadable;
+    private string _firstUnreadable = "";
 
     public TimeSpan TimeLimit { get; init; } = TimeSpan.FromSeconds(20);
 
     public bool IsTruncated { get; private set; }
 
-    public List<string> Notes =>
-    [
-        .. IsTruncated ? [$"The result is incomplete: only {_count:N0} znodes were read in time. Choose a smaller subtree."] : None,
-        .. _unreadable > 0 ? [$"The result lacks subtrees whose ACLs do not allow you to read them: {_unreadable:N0}."] : None,
-    ];
-
-    private static string[] None => [];
+    public List<string> Notes
+    {
+        get
+        {
+            var notes = new List<string>();
+            if (IsTruncated)
+                notes.Add($"The result is incomplete: only {_count:N0} znodes were read in time. Choose a smaller subtree.");
+            string others = _unreadable > 1 ? $" and {_unreadable - 1:N0} more" : "";
+            if (_unreadable > 0)
+                notes.Add($"The result lacks what you may not read: {_firstUnreadable}{others}.");
+            return notes;
+        }
+    }
 
     public async IAsyncEnumerable<TreeZnode> ReadAsync(string root)
     {
@@ -29,8 +36,8 @@ internal sealed class TreeScan(ConsoleRequest request)
             long started = Stopwatch.GetTimestamp();
             await foreach (var znode in request.Server.ReadTreeAsync(request, root))
             {
-                if (znode.Stat is null)
-                    _unreadable++;
+                if (znode.Stat is null && _unreadable++ == 0)
+                    _firstUnreadable = znode.Path;
                 yield return znode;
                 if (++_count % 1024 == 0 && Stopwatch.GetElapsedTime(started) > TimeLimit)
                 {

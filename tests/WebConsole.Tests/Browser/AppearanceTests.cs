@@ -1,4 +1,4 @@
-using Deque.AxeCore.Playwright;
+using Deque.AxeCore.Commons;
 using Microsoft.Playwright;
 
 namespace Coordination.WebConsole.Tests.Browser;
@@ -9,6 +9,12 @@ namespace Coordination.WebConsole.Tests.Browser;
 [Trait("Length", "long")]
 public sealed class AppearanceTests(SharedServers servers)
 {
+    private const string FindViolations = """
+        async () => (await axe.run({ resultTypes: ["violations"], iframes: false, preload: false })).violations
+            .map(violation => `${violation.id}: ${violation.help}: ${violation.nodes[0].html}`)
+        """;
+
+    private static readonly string s_axe = new BundledAxeScriptProvider().GetScript();
     private static readonly string? s_pictures = Environment.GetEnvironmentVariable("COORDINATION_SCREENSHOTS");
 
     [Theory]
@@ -32,11 +38,11 @@ public sealed class AppearanceTests(SharedServers servers)
         string session = await SampleData.CreateAsync(console, proxy);
         await tab.LogInAsync("editor");
         foreach (string page in pages)
-            await VisitAsync(page, page == "history" ? "/history/conf" : $"/{page}");
+            await VisitAsync(page, page == "history" ? "/history/conf/x" : $"/{page}");
         await VisitAsync("session", $"/session?id={session}");
         await VisitAsync("tree", "/tree/conf");
         await tab.GoAsync("/cluster");
-        await ShowLoadAsync(tab, console.Client);
+        await ShowLoadAsync(tab, console.Client, TimeSpan.FromSeconds(s_pictures is null ? 0 : kind == ServerKind.Silo ? 60 : 5));
         await CheckAsync("cluster");
         if (kind == ServerKind.Silo)
         {
@@ -62,10 +68,20 @@ public sealed class AppearanceTests(SharedServers servers)
             problems.AddRange(await FindProblemsAsync(tab.Page, $"{kind}-{name}".ToLowerInvariant()));
     }
 
-    // A picture needs charts with some content.
-    private static async Task ShowLoadAsync(Tab tab, CoordinationClient client)
+    [Fact]
+    public async Task Check_finds_a_field_without_a_label_and_a_wide_page()
     {
-        using var end = new CancellationTokenSource(TimeSpan.FromSeconds(s_pictures is null ? 0 : 40));
+        await using var tab = await servers.OpenAsync(await servers.GetAsync());
+        await tab.Page.SetContentAsync("<input size=100>");
+        var problems = await FindProblemsAsync(tab.Page, "broken");
+        Assert.Contains(problems, static problem => problem.Contains(": label: "));
+        Assert.Contains("broken-dark-400: the page is wider than the screen", problems);
+    }
+
+    // A picture needs charts with some content.
+    private static async Task ShowLoadAsync(Tab tab, CoordinationClient client, TimeSpan length)
+    {
+        using var end = new CancellationTokenSource(length);
         for (int round = 0; !end.IsCancellationRequested; round++, await Task.Delay(50))
         {
             await Task.WhenAll(Enumerable.Range(0, 10 + round / 3 % 60).Select(_ => client.GetDataAsync("/conf").AsTask()));
@@ -79,6 +95,7 @@ public sealed class AppearanceTests(SharedServers servers)
     private static async Task<List<string>> FindProblemsAsync(IPage page, string name)
     {
         var problems = new List<string>();
+        await page.EvaluateAsync($"() => {{ {s_axe}\n }}");
         (ColorScheme Colors, int Width)[] checkedViews = [(ColorScheme.Dark, 400), (ColorScheme.Light, 1200)];
         (ColorScheme Colors, int Width)[] otherViews = s_pictures is null
             ? []
@@ -94,8 +111,8 @@ public sealed class AppearanceTests(SharedServers servers)
                 problems.Add($"{view}: the page is wider than the screen");
             if (!checkedViews.Contains((colors, width)))
                 continue;
-            problems.AddRange((await page.RunAxe()).Violations
-                .Select(violation => $"{view}: {violation.Id}: {violation.Help}: {violation.Nodes[0].Html}"));
+            foreach (string violation in await page.EvaluateAsync<string[]>(FindViolations))
+                problems.Add($"{view}: {violation}");
         }
         return problems;
     }

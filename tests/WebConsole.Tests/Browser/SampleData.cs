@@ -26,7 +26,7 @@ internal static class SampleData
         await deploy.CreateAsync("/conf/logging", "<log level=\"info\"><file>app.log</file></log>");
         await deploy.CreateAsync("/conf/features", "checkout=on\nsearch=off\n");
         await deploy.CreateAsync("/conf/x", "endpoint=payments.example.org");
-        await deploy.CreateAsync("/conf/secrets", "", ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("deploy")));
+        await deploy.CreateAsync("/conf/secrets", "", ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("editor")));
         await deploy.CreateAsync("/conf/ترجمة", "مرحبا بالعالم");
         await deploy.EnsurePathAsync("/conf/regions/eu-west");
         await deploy.EnsurePathAsync("/services/api");

@@ -36,13 +36,15 @@ public sealed class ExposureTests(SharedServers servers)
     [InlineData("Sec-Fetch-Site: same-site")]
     [InlineData("Origin: http://127.0.0.1:1")]
     [InlineData("Origin: null")]
-    public async Task Change_from_another_origin_is_rejected(string header)
+    public async Task Request_from_another_origin_is_rejected_unless_it_follows_a_link(string header)
     {
         var console = await servers.GetAsync();
         using var api = console.Api("editor");
         string url = $"znodes{await console.CreateRootAsync()}";
         (await api.PutAsync(url, "x", header)).Expect(403);
-        (await api.SendAsync("POST", "/logout", null, header)).Expect(403);
+        (await api.SendAsync("POST", "/logout", null, header, "Sec-Fetch-Dest: document")).Expect(403);
+        (await api.GetAsync("size", header, "Sec-Fetch-Dest: image")).Expect(403);
+        (await api.GetAsync("/size", header, "Sec-Fetch-Dest: document")).Expect(200);
         Assert.Equal("1", (await api.PutAsync(url, "x", $"Origin: http://{console.Url.Authority}"))["version"]);
     }
 
