@@ -157,6 +157,16 @@ internal sealed class RaftNode
             Leader = MemberId.None;
     }
 
+    /// <summary>Starts an election without waiting for the timeout. Members that still have a leader ignore it.</summary>
+    public void StartElection()
+    {
+        if (Role != NodeRole.Candidate && CanCampaign)
+        {
+            Reset(Term, MemberId.None);
+            Campaign(ElectionKind.PreVote);
+        }
+    }
+
     /// <summary>Reports that messages to a member were lost.</summary>
     public void ReportUnreachable(MemberId member) => _leadership?.ReportUnreachable(member);
 

@@ -275,7 +275,7 @@ internal sealed class CoordinationState
                 // The checkpoint may have the level of an entry after its position.
                 FormatLevel = Math.Max(FormatLevel, change.Number);
                 break;
-            case EntryKind.SiloBatch or EntryKind.ForgetSilos:
+            case EntryKind.Ensemble or EntryKind.SiloBatch or EntryKind.ForgetSilos:
                 break;
             default:
                 throw new InvalidOperationException($"a change of kind {change.Kind} cannot be applied");

@@ -34,6 +34,12 @@ public enum ErrorCode
     /// <summary>The session does not exist.</summary>
     UnknownSession = -12,
 
+    /// <summary>After a reconfig, the servers that run would be no majority.</summary>
+    NewConfigNoQuorum = -13,
+
+    /// <summary>Another reconfig is in progress.</summary>
+    ReconfigInProgress = -14,
+
     /// <summary>The znode does not exist.</summary>
     NoNode = -101,
 

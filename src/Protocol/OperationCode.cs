@@ -118,4 +118,7 @@ public enum OperationCode
 
     /// <summary>Controls a silo that follows a ZooKeeper ensemble.</summary>
     Migrate = 7007,
+
+    /// <summary>Shows or changes the servers of an ensemble of silos.</summary>
+    Ensemble = 7008,
 }

@@ -34,6 +34,9 @@ internal sealed class DataFolder : IDataStore
 
     public ILog Log => _log;
 
+    /// <summary>The log with the methods that the member of an ensemble needs.</summary>
+    public SqliteLog SqliteLog => _log;
+
     public ICheckpoint Checkpoint => _checkpoint;
 
     public ReadOnlyMemory<byte> TicketKey { get; }
@@ -79,7 +82,9 @@ internal sealed class DataFolder : IDataStore
         var held = FolderLock.Take(path);
         try
         {
+            IncomingFiles.Complete(path);
             files.CheckOurs();
+            IncomingFiles.DeleteTemporary(path);
             Complete(files, genesis, znodes);
             return OpenFiles(files, held);
         }
@@ -93,6 +98,17 @@ internal sealed class DataFolder : IDataStore
             held.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Closes the files, and replaces them by those in a subfolder. No other thread may use them.</summary>
+    /// <returns>The folder with the new files, which takes over the lock.</returns>
+    public async Task<DataFolder> ReplaceFilesAsync(string subfolder)
+    {
+        IncomingFiles.Accept(Path, subfolder);
+        await _checkpoint.DisposeAsync();
+        await _log.DisposeAsync();
+        IncomingFiles.Complete(Path);
+        return OpenFiles(new Files(Path), _lock);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,7 +1,7 @@
 namespace Coordination.Storage;
 
 /// <summary>The durable state of a silo: its log and the checkpoint of the log. It is a <see cref="DataFolder"/> with SQLite files,
-/// or a PostgreSQL database that several silos share.</summary>
+/// a PostgreSQL database that several silos share, or the folder of an ensemble's member.</summary>
 /// <remarks>This project stores rows. The encoding of their content belongs to the engine.</remarks>
 internal interface IDataStore : IAsyncDisposable
 {
@@ -16,6 +16,12 @@ internal interface IDataStore : IAsyncDisposable
     ICheckpoint Checkpoint { get; }
 
     ILogNotices Notices { get; }
+
+    /// <summary>The silos that share the log; null for a standalone silo.</summary>
+    ISiloTable? Silos => null;
+
+    /// <summary>The servers that replicate the log; null unless the silo is a member of an ensemble.</summary>
+    IQuorum? Quorum => null;
 
     /// <summary>The secret with which silos sign session tickets. All silos of a cluster have the same, and it survives restarts.
     /// It must never be logged or sent to clients.</summary>

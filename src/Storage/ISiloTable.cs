@@ -1,11 +1,11 @@
 namespace Coordination.Storage;
 
-/// <summary>The silos of a cluster in the shared database, with their heartbeats.</summary>
-/// <remarks>Each method throws <see cref="LogUnavailableException"/> if the database cannot be reached.</remarks>
+/// <summary>The silos of a cluster, with their heartbeats.</summary>
+/// <remarks>Each method throws <see cref="LogUnavailableException"/> if the database or the quorum cannot be reached.</remarks>
 internal interface ISiloTable
 {
     /// <summary>Adds a silo.</summary>
-    /// <returns>A number from 1 to 4,000 that no other silo in the table has.</returns>
+    /// <returns>A number from 1 to 4,000 that no other silo in the table has; in an ensemble, the server id.</returns>
     Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken);
 
     /// <summary>Records a heartbeat.</summary>

@@ -196,6 +196,13 @@ internal sealed class BatchWriter : IDisposable
         WriteGuid(silo);
     }
 
+    internal void WriteEnsemble(ReadOnlySpan<byte> content)
+    {
+        _entryLevel = LogFormat.EnsembleLevel;
+        _buffer.WriteByte((byte)EntryKind.Ensemble);
+        _buffer.WriteBuffer(content);
+    }
+
     internal void WriteFormatLevel(int level)
     {
         _buffer.WriteByte((byte)EntryKind.FormatLevel);

@@ -40,6 +40,9 @@ internal enum EntryKind : byte
     /// <summary>Not a change: precedes the number and the change of an entry, and contains the <see cref="Log.Origin"/> of this
     /// entry and the following ones. It ends with the batch, so that it is never trimmed without them.</summary>
     Origin = 15,
+
+    /// <summary>The servers and silos of an ensemble. Only its store reads them.</summary>
+    Ensemble = 16,
 }
 
 /// <summary>A change in the log. It contains the result of a request, so that applying it needs no decision.</summary>
@@ -51,7 +54,7 @@ internal readonly struct Change
     /// <summary>Create, Delete, SetData, SetAcl: the path.</summary>
     public ReadOnlyMemory<byte> Path { get; private init; }
 
-    /// <summary>Create, SetData: the data. OpenSession: the password. Counter: the name.</summary>
+    /// <summary>Create, SetData: the data. OpenSession: the password. Counter: the name. Ensemble: the content.</summary>
     public ReadOnlyMemory<byte> Data { get; private init; }
 
     /// <summary>Create, SetData: false for null data.</summary>
@@ -131,6 +134,8 @@ internal readonly struct Change
                 return new Change { Kind = kind, Number = reader.ReadInt(), Silo = reader.ReadGuid() };
             case EntryKind.FormatLevel:
                 return new Change { Kind = kind, Number = reader.ReadInt() };
+            case EntryKind.Ensemble:
+                return new Change { Kind = kind, Data = reader.ReadBuffer(out _) };
             case EntryKind.SiloBatch:
                 reader.ReadGuid();
                 reader.ReadLong();

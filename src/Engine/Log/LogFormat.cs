@@ -12,6 +12,9 @@ internal static class LogFormat
     /// <summary>The highest level that this version supports.</summary>
     public const int CurrentLevel = 5;
 
+    /// <summary>The level that an ensemble needs: see <see cref="EntryKind.Ensemble"/>.</summary>
+    public const int EnsembleLevel = 5;
+
     /// <summary>The level of numbered writes: see <see cref="EntryKind.Once"/>.</summary>
     public const int OnceLevel = 3;
 

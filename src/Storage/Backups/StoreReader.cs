@@ -78,20 +78,26 @@ internal sealed class StoreReader : IAsyncDisposable
 
     private sealed class ReadOnlyLog : ILogSource, IAsyncDisposable
     {
+        private readonly SqliteDatabase _database;
         private readonly LogReader _reader;
 
         public ReadOnlyLog(string path)
         {
-            _reader = new LogReader(Open(path, LogFile.Format));
+            _database = Open(path, LogFile.Format);
+            _reader = new LogReader(_database);
             Incarnation = _reader.ReadState().Incarnation;
         }
 
         public Guid Incarnation { get; }
 
-        public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => ValueTask.FromResult(_reader.ReadTail());
+        // The last rows of an ensemble's member may not be committed.
+        private long? Commit => RaftTable.Read(_database) is { HasJoined: true } raft ? raft.Commit : null;
+
+        public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) =>
+            ValueTask.FromResult(Commit is { } commit ? _reader.TryReadAt(commit) ?? default : _reader.ReadTail());
 
         public IAsyncEnumerable<LogRow> ReadAsync(LogTail after, CancellationToken cancellationToken) =>
-            _reader.Read(after, cancellationToken).ToAsyncEnumerable();
+            _reader.Read(after, Commit ?? long.MaxValue, cancellationToken).ToAsyncEnumerable();
 
         public ValueTask DisposeAsync()
         {

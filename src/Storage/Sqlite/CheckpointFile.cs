@@ -114,6 +114,16 @@ internal static class CheckpointFile
         database.Execute("COMMIT");
     }
 
+    /// <summary>Copies a checkpoint that is in use to a new file, which is not flushed.</summary>
+    /// <returns>The state of the copy.</returns>
+    public static CheckpointState Copy(string path, string copy)
+    {
+        using (var source = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 1024))
+            source.CopyTo(copy);
+        using var reader = new CheckpointReader(SqliteDatabase.Open(copy, SqliteAccess.Read, cacheKilobytes: 64));
+        return reader.ReadState().State;
+    }
+
     /// <summary>Creates a checkpoint from a backup in a new file. The file is only valid, and durable, when this returns.</summary>
     public static async Task RestoreAsync(
         string path, Guid incarnation, RestoredContent content, CancellationToken cancellationToken)

@@ -26,6 +26,7 @@ internal sealed class LogAppender : IDisposable
     private readonly SqliteStatement _delete;
     private readonly SqliteStatement _confirm;
     private readonly WalCheckpointer _walCheckpointer;
+    private SqliteStatement? _writeRaft;
 
     public LogAppender(string path, FailureLatch latch, int walLimitPages)
     {
@@ -68,6 +69,46 @@ internal sealed class LogAppender : IDisposable
 
     /// <inheritdoc cref="ILog.AppendAsync"/>
     public bool Append(in LogRow row, in LogTail expected) => TryInsert(row, expected) || IsCommitted(row, expected);
+
+    /// <summary>Writes the rows of an ensemble's member in one transaction. After any failure the file cannot be used.</summary>
+    /// <param name="rows">Consecutive rows. They replace all rows from the first position on.</param>
+    /// <param name="previous">The row before the first one.</param>
+    /// <param name="raft">The new row of the table <c>raft</c>; null to keep it.</param>
+    public void Replace(IReadOnlyList<LogRow> rows, LogTail previous, RaftRow? raft)
+    {
+        try
+        {
+            _begin.Run();
+            foreach (var row in rows)
+            {
+                if (!TryInsert(row, previous))
+                    Overwrite(row, previous);
+                previous = row.AsTail();
+            }
+            if (raft is not null)
+                RaftTable.Write(_writeRaft ??= RaftTable.Prepare(_database), raft);
+            _commit.Run();
+        }
+        catch (Exception failure)
+        {
+            _latch.Set(failure);
+            throw;
+        }
+        _walCheckpointer.Committed(_database.TakePagesWritten());
+    }
+
+    /// <inheritdoc cref="RaftTable.Read"/>
+    public RaftRow? ReadRaft() => RaftTable.Read(_database);
+
+    /// <summary>Appends a row, and makes the file that of a standalone silo in the same transaction.</summary>
+    public void LeaveEnsemble(LogRow row, LogTail previous)
+    {
+        _begin.Run();
+        _database.Execute("DROP TABLE raft");
+        if (!TryInsert(row, previous))
+            Overwrite(row, previous);
+        _commit.Run();
+    }
 
     /// <summary>Commits a change that adds no row to the log.</summary>
     /// <returns>False if the disk is full.</returns>
@@ -185,8 +226,17 @@ internal sealed class LogAppender : IDisposable
             statement.ClearBindings();
         if (sqlite3_changes(_database.Handle) == 0)
             return false;
-        _walCheckpointer.Committed(_database.TakePagesWritten());
+        if (sqlite3_get_autocommit(_database.Handle) != 0)
+            _walCheckpointer.Committed(_database.TakePagesWritten());
         return true;
+    }
+
+    private void Overwrite(in LogRow row, in LogTail previous)
+    {
+        _database.Execute($"DELETE FROM log WHERE position >= {row.Position}");
+        if (!TryInsert(row, previous))
+            throw new LogCorruptException($"{_database.Path}: the row before position {row.Position} is not the expected one");
+        _confirm.Run();
     }
 
     /// <summary>Whether a row that was not inserted is already in the log, from an earlier call.</summary>

@@ -53,7 +53,8 @@ internal static class LogFile
     /// <param name="path">The file.</param>
     /// <param name="incarnation">The incarnation of the log.</param>
     /// <param name="start">The beginning; null for an empty log.</param>
-    public static void Create(string path, Guid incarnation, LogStart? start = null)
+    /// <param name="ticketKey">The key for session tickets; null for a new one.</param>
+    public static void Create(string path, Guid incarnation, LogStart? start = null, byte[]? ticketKey = null)
     {
         using var database = SqliteDatabase.Open(path, SqliteAccess.Create, cacheKilobytes: 256);
         database.Execute("BEGIN IMMEDIATE");
@@ -68,7 +69,7 @@ internal static class LogFile
         insert.Run();
         if (start is { First: var first })
             Insert(database, first);
-        InsertTicketKey(database);
+        InsertTicketKey(database, ticketKey);
         database.Execute("COMMIT");
     }
 
@@ -106,10 +107,10 @@ internal static class LogFile
         return find.Step() ? find.Bytes(0).ToArray() : null;
     }
 
-    private static void InsertTicketKey(SqliteDatabase database)
+    private static void InsertTicketKey(SqliteDatabase database, byte[]? key = null)
     {
         using var insert = database.Prepare("INSERT INTO ticket_key VALUES (1, ?1)");
-        insert.Bind(1, RandomNumberGenerator.GetBytes(IDataStore.TicketKeyLength));
+        insert.Bind(1, key ?? RandomNumberGenerator.GetBytes(IDataStore.TicketKeyLength));
         insert.Run();
     }
 }

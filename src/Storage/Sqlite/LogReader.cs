@@ -106,11 +106,11 @@ internal sealed class LogReader : IDisposable
         return tail;
     });
 
-    /// <summary>Reads the rows after a prefix in chunks.</summary>
+    /// <summary>Reads the rows after a prefix in chunks, up to the tail or an earlier position.</summary>
     /// <inheritdoc cref="ILogSource.ReadAsync" path="/exception"/>
-    public IEnumerable<LogRow> Read(LogTail after, CancellationToken cancellationToken)
+    public IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken)
     {
-        long through = CheckPrefix(after).Position;
+        through = Math.Min(through, CheckPrefix(after).Position);
         var chunk = new List<LogRow>();
         while (after.Position < through)
         {

@@ -137,6 +137,20 @@ internal sealed class SqliteDatabase : IDisposable
         return (length, copied);
     }
 
+    /// <summary>Copies one state of the database, page by page, to a new file, which is not flushed.</summary>
+    public void CopyTo(string path)
+    {
+        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, null);
+        using var copy = new SqliteDatabase(path, handle);
+        if (result != SQLITE_OK)
+            throw copy.Failure(result, "creating it");
+        copy.Execute("PRAGMA journal_mode = OFF; PRAGMA synchronous = 0");
+        using var backup = sqlite3_backup_init(handle, "main", Handle, "main");
+        result = sqlite3_backup_step(backup, -1);
+        if (result != SQLITE_DONE)
+            throw new IOException($"{Path} cannot be copied to {path}: {sqlite3_errstr(result).utf8_to_string()}");
+    }
+
     /// <summary>Keeps the database and its WAL unchanged when the connection is closed. An empty WAL is deleted.</summary>
     public void KeepWalOnClose()
     {

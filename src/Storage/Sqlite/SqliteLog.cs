@@ -66,24 +66,13 @@ internal sealed class SqliteLog : ILog
     public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        lock (_tailGate)
-        {
-            ThrowIfUnusable();
-            return ValueTask.FromResult(_tailReader.ReadTail());
-        }
+        return ValueTask.FromResult(ReadTail());
     }
 
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        lock (_tailGate)
-        {
-            ThrowIfUnusable();
-            var here = _tailReader.TryReadAt(position);
-            var trimmed = _tailReader.ReadState().Trimmed;
-            return ValueTask.FromResult(
-                position == trimmed.Position ? trimmed : position > trimmed.Position ? here : null);
-        }
+        return ValueTask.FromResult(ReadTailAt(position));
     }
 
     public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
@@ -116,7 +105,7 @@ internal sealed class SqliteLog : ILog
     }
 
     public IAsyncEnumerable<LogRow> ReadAsync(LogTail after, CancellationToken cancellationToken) =>
-        Read(after, cancellationToken).ToAsyncEnumerable();
+        Read(after, long.MaxValue, cancellationToken).ToAsyncEnumerable();
 
     public ValueTask<long> FindFirstOfLastAsync(long bytes, CancellationToken cancellationToken)
     {
@@ -158,6 +147,69 @@ internal sealed class SqliteLog : ILog
     {
         Close();
         return ValueTask.CompletedTask;
+    }
+
+    /// <inheritdoc cref="LogReader.Read"/>
+    internal IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken)
+    {
+        var reader = RentReader();
+        try
+        {
+            foreach (var row in reader.Read(after, through, cancellationToken))
+            {
+                ThrowIfUnusable();
+                yield return row;
+            }
+        }
+        finally
+        {
+            Return(reader);
+        }
+    }
+
+    internal LogTail ReadTail()
+    {
+        lock (_tailGate)
+        {
+            ThrowIfUnusable();
+            return _tailReader.ReadTail();
+        }
+    }
+
+    /// <summary>Reads the tail of the prefix that ends at a position; null if it was trimmed, or is after the last row.</summary>
+    internal LogTail? ReadTailAt(long position)
+    {
+        lock (_tailGate)
+        {
+            ThrowIfUnusable();
+            var here = _tailReader.TryReadAt(position);
+            var trimmed = _tailReader.ReadState().Trimmed;
+            return position == trimmed.Position ? trimmed : position > trimmed.Position ? here : null;
+        }
+    }
+
+    /// <inheritdoc cref="LogAppender.Replace"/>
+    internal void Replace(IReadOnlyList<LogRow> rows, LogTail previous, RaftRow? raft)
+    {
+        lock (_appendGate)
+        {
+            ThrowIfUnusable();
+            _appender.Replace(rows, previous, raft);
+        }
+    }
+
+    /// <inheritdoc cref="RaftTable.Read"/>
+    internal RaftRow? ReadRaft()
+    {
+        lock (_appendGate)
+            return _appender.ReadRaft();
+    }
+
+    /// <inheritdoc cref="LogAppender.LeaveEnsemble"/>
+    internal void LeaveEnsemble(LogRow row, LogTail previous)
+    {
+        lock (_appendGate)
+            _appender.LeaveEnsemble(row, previous);
     }
 
     /// <inheritdoc cref="LogAppender.TakeOver"/>
@@ -214,7 +266,8 @@ internal sealed class SqliteLog : ILog
             _appender.LimitPages(pages);
     }
 
-    private static void CheckArguments(in LogRow row, in LogTail expected)
+    /// <exception cref="ArgumentException">The row cannot follow the tail.</exception>
+    internal static void CheckArguments(in LogRow row, in LogTail expected)
     {
         if (row.Position != expected.Position + 1)
             throw new ArgumentException($"row {row.Position} cannot follow row {expected.Position}", nameof(row));
@@ -226,23 +279,6 @@ internal sealed class SqliteLog : ILog
             throw new ArgumentException("the row's zxids do not follow those of the tail", nameof(row));
         Debug.Assert(
             row == expected.Next(row.FirstZxid, row.LastZxid, row.Body), "the row's checksum is not chained to the tail");
-    }
-
-    private IEnumerable<LogRow> Read(LogTail after, CancellationToken cancellationToken)
-    {
-        var reader = RentReader();
-        try
-        {
-            foreach (var row in reader.Read(after, cancellationToken))
-            {
-                ThrowIfUnusable();
-                yield return row;
-            }
-        }
-        finally
-        {
-            Return(reader);
-        }
     }
 
     private LogReader RentReader()

@@ -1,0 +1,50 @@
+using Coordination.Storage.Sqlite;
+
+namespace Coordination.Storage;
+
+/// <summary>Replaces both files of a data folder by those in a subfolder. One rename decides between the old and the new
+/// files.</summary>
+internal static class IncomingFiles
+{
+    /// <summary>The beginning of the names of temporary files and subfolders, which a start deletes.</summary>
+    public const string TemporaryPrefix = "transfer-";
+
+    private const string AcceptedName = "accepted";
+
+    /// <summary>Decides for the files in a subfolder. They must be closed and flushed.</summary>
+    public static void Accept(string folder, string subfolder)
+    {
+        FolderSync.Flush(subfolder);
+        Directory.Move(subfolder, Path.Combine(folder, AcceptedName));
+        FolderSync.Flush(folder);
+    }
+
+    /// <summary>Moves accepted files to their places, also after an interruption. The files of the folder must be closed.</summary>
+    public static void Complete(string folder)
+    {
+        string accepted = Path.Combine(folder, AcceptedName);
+        if (!Directory.Exists(accepted))
+            return;
+        foreach (string name in (string[])[CheckpointFile.Name, LogFile.Name])
+        {
+            string source = Path.Combine(accepted, name);
+            string target = Path.Combine(folder, name);
+            if (!File.Exists(source))
+                continue;
+            // SQLite would apply the WAL of the old file to the new one.
+            File.Delete($"{target}-wal");
+            File.Delete($"{target}-shm");
+            FolderSync.Flush(folder);
+            File.Move(source, target, overwrite: true);
+        }
+        FolderSync.Flush(folder);
+        Directory.Delete(accepted, recursive: true);
+        FolderSync.Flush(folder);
+    }
+
+    public static void DeleteTemporary(string folder)
+    {
+        foreach (string subfolder in Directory.EnumerateDirectories(folder, $"{TemporaryPrefix}*"))
+            Directory.Delete(subfolder, recursive: true);
+    }
+}
