@@ -1,0 +1,142 @@
+using Coordination.Consensus;
+using Coordination.Consensus.Messages;
+using Coordination.Protocol;
+using Coordination.Quorum.Messages;
+
+namespace Coordination.Quorum.Transport;
+
+/// <summary>Carries messages to and from another member. No sender waits: a connection that falls behind is closed.</summary>
+internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId peer)
+{
+    private const long MaxQueuedBytes = 256 << 20;
+    private const int CostOfMessage = 256;
+    private const int MaxSilentChecks = 20;
+
+    private readonly Lock _lock = new();
+    private readonly JuteBuffer _buffer = new();
+    // Null stands for an empty frame, which shows that this side is alive.
+    private List<Message?> _queued = [];
+    private List<Message?> _sending = [];
+    private long _queuedBytes;
+    private bool _isWriting;
+    private bool _hasSent;
+    private long _bytesAtCheck;
+    private int _silentChecks;
+    private volatile string? _closeReason;
+
+    public MemberId Peer => peer;
+
+    /// <summary>Queues a message until the next <see cref="Flush"/>.</summary>
+    public void Enqueue(Message? message)
+    {
+        lock (_lock)
+        {
+            _hasSent = true;
+            if (_queuedBytes > MaxQueuedBytes)
+                return;
+            _queued.Add(message);
+            _queuedBytes += CostOfMessage + message switch
+            {
+                AppendRequest request => request.Entries.Sum(static entry => (long)entry.Size),
+                ProposalRequest request => request.Entry.Size,
+                _ => 0,
+            };
+        }
+    }
+
+    /// <summary>Sends the queued messages, on the calling thread as far as the socket has room.</summary>
+    public void Flush()
+    {
+        lock (_lock)
+        {
+            if (_isWriting || _queued.Count == 0)
+                return;
+            _isWriting = true;
+        }
+        _ = WriteAsync();
+    }
+
+    /// <summary>Keeps an idle connection alive, and closes a silent one. Called regularly, but not while the process is
+    /// paused.</summary>
+    public void Check()
+    {
+        if (!_hasSent)
+            Enqueue(null);
+        _hasSent = false;
+        _silentChecks = frames.BytesRead == _bytesAtCheck ? _silentChecks + 1 : 0;
+        _bytesAtCheck = frames.BytesRead;
+        if (_silentChecks >= MaxSilentChecks)
+            Close("it does not respond");
+        else if (Volatile.Read(ref _queuedBytes) > MaxQueuedBytes)
+            Close("it does not read its messages");
+    }
+
+    /// <summary>Delivers the messages of the other member, until the connection is closed.</summary>
+    /// <returns>Why it is closed.</returns>
+    public async Task<string> ReceiveAsync(Action<List<Message>> deliver, CancellationToken cancellationToken)
+    {
+        var messages = new List<Message>();
+        try
+        {
+            while (true)
+            {
+                var frame = await frames.ReadAsync(FrameStream.MaxLength, cancellationToken);
+                do
+                {
+                    if (!frame.IsEmpty)
+                        messages.Add(MessageCodec.Read(frame.Span, peer, self));
+                }
+                while (frames.TryTake(FrameStream.MaxLength, out frame));
+                if (messages.Count > 0)
+                    deliver(messages);
+                messages.Clear();
+            }
+        }
+        catch (Exception failure) when (FrameStream.IsConnectionFailure(failure))
+        {
+            Close(failure.Message);
+            return _closeReason!;
+        }
+    }
+
+    public void Close(string reason)
+    {
+        _closeReason ??= reason;
+        frames.Dispose();
+    }
+
+    private async Task WriteAsync()
+    {
+        try
+        {
+            while (TakeQueued())
+            {
+                foreach (var message in _sending)
+                    FrameStream.Encode(_buffer, message, Encode);
+                _sending.Clear();
+                await frames.WriteAsync(_buffer, CancellationToken.None);
+                _buffer.Clear(keepCapacity: 2 << 20);
+            }
+        }
+        catch (Exception failure)
+        {
+            // No caller awaits this task. The receiving side reports the reason.
+            Close(failure.Message);
+        }
+    }
+
+    private static void Encode(JuteBuffer buffer, Message? message)
+    {
+        if (message is not null)
+            MessageCodec.Write(buffer, message);
+    }
+
+    private bool TakeQueued()
+    {
+        lock (_lock)
+        {
+            (_queued, _sending, _queuedBytes) = (_sending, _queued, 0);
+            return _isWriting = _sending.Count > 0;
+        }
+    }
+}
