@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: "No silo of {{ $labels.job }} serves writes"
-          description: "Check the database and the log of the silos."
+          description: "Check the log of the silos, and their database if they have one."
 
       - alert: CoordinationSiloDown
         expr: up{job=~"coordination.*"} == 0
@@ -29,7 +29,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} runs, but serves no writes"
-          description: "Check its connection to the database. /healthz names the cause."
+          description: "Check its connection to the database or the other servers. /healthz names the cause."
 
       - alert: CoordinationSiloRestarts
         expr: resets(uptime{job=~"coordination.*"}[30m]) >= 3

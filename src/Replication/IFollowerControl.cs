@@ -1,6 +1,3 @@
-using System.Net;
-using Coordination.Engine.Requests;
-
 namespace Coordination.Replication;
 
 /// <summary>What the gateway needs of a silo that follows a ZooKeeper ensemble during a migration.</summary>
@@ -10,8 +7,5 @@ internal interface IFollowerControl
     TimeSpan? Lag { get; }
 
     /// <summary>Answers a request of <c>coordination migrate</c>.</summary>
-    Task<(ErrorCode Error, byte[] Response)> AnswerAsync(byte[] request, FollowerCaller caller, CancellationToken cancellationToken);
+    Task<(ErrorCode Error, byte[] Response)> AnswerAsync(byte[] request, ControlCaller caller, CancellationToken cancellationToken);
 }
-
-/// <summary>The session and the address from which a request came.</summary>
-internal readonly record struct FollowerCaller(Caller Session, EndPoint? Remote);

@@ -21,6 +21,7 @@ internal sealed class ClusterService(IServiceProvider services, Replica replica,
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        await services.GetRequiredService<EnsemblePublisher>().WithdrawAsync(CancellationToken.None);
         List<Task> parts =
         [
             services.GetRequiredService<FormatLevelKeeper>().RunAsync(cancellationToken),

@@ -12,7 +12,6 @@ using Coordination.Grains;
 using Coordination.Replication.Background;
 using Coordination.Replication.Backups;
 using Coordination.Replication.Checkpoints;
-using Coordination.Replication.Cluster;
 using Coordination.Grains.Connections;
 using Coordination.Replication.History;
 using Coordination.Replication.Memory;
@@ -24,9 +23,9 @@ using Coordination.Silo.Clustering;
 using Coordination.Silo.Http;
 using Coordination.Silo.Http.ConsoleHosting;
 using Coordination.Silo.Options;
+using Coordination.Silo.Replicating;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
-using Coordination.Storage.Postgres;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -55,7 +54,8 @@ internal static class SiloHost
             log.Started();
             await StopAsync(app, service);
         }
-        log.Stopped(service.ExitCode);
+        if (app.Services.GetService<SiloRestart>()?.Reason is null)
+            log.Stopped(service.ExitCode);
         return service.ExitCode;
     }
 
@@ -70,7 +70,7 @@ internal static class SiloHost
         var permission = new ServingPermission(options.TickTime, TimeProvider.System);
         var tracker = new SessionTracker(identity, options.TickTime, permission)
         {
-            MaxHandover = store.Log.IsShared ? SyncLimitOf(options) : TimeSpan.Zero,
+            MaxHandover = store.Log.IsShared ? ClusterHosting.SyncLimitOf(options) : TimeSpan.Zero,
         };
         long began = permission.Now;
         var replica = await ReplicaLoader.LoadAsync(identity, store.Log, store.Checkpoint, tracker, cancellationToken);
@@ -82,7 +82,7 @@ internal static class SiloHost
 
         // The replica contains at least what the log contained when the load started.
         if (store.Log.IsShared)
-            permission.SetFreshUntil(began + (long)SyncLimitOf(options).TotalMilliseconds);
+            permission.SetFreshUntil(began + (long)ClusterHosting.SyncLimitOf(options).TotalMilliseconds);
 
         // Other builders watch the working directory for changed settings, and would be notified of every write to the data there.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -96,9 +96,18 @@ internal static class SiloHost
         options = endpoints.Options;
         builder.Services.AddSingleton(_ => endpoints).AddSingleton(options);
         AddState(builder.Services, options, store, replica, tracker, permission);
-        await builder.AddGrainsAsync(options, store, endpoints, cancellationToken);
-        cancellationToken.ThrowIfCancellationRequested();
-        await AddClusterAsync(builder.Services, options, store, replica, permission);
+        try
+        {
+            await builder.AddGrainsAsync(options, store, endpoints, cancellationToken);
+            cancellationToken.ThrowIfCancellationRequested();
+            await builder.Services.AddClusterAsync(options, store, replica, permission);
+        }
+        catch
+        {
+            // The server of an ensemble tries again.
+            endpoints.Dispose();
+            throw;
+        }
         // The response of a database continues on the thread that polls the sockets. The rest of the start would block the
         // heartbeats there, until the other silos declare this one dead.
         await Task.Yield();
@@ -200,7 +209,8 @@ internal static class SiloHost
             var validator = new WriteValidator(replica.State, replica.Identity, quotas)
             {
                 IsTimeToLiveEnabled = options.ExtendedTypesEnabled,
-                BeginsEpoch = options.PeerType == SiloRole.Participant,
+                // In an ensemble, each leader begins an epoch.
+                BeginsEpoch = options.PeerType == SiloRole.Participant && store.Quorum is null,
             };
             return new WritePipeline(replica, TimeProvider.System, validator, options.GlobalOutstandingLimit);
         });
@@ -232,44 +242,6 @@ internal static class SiloHost
         services.AddSingleton<LifetimeLog>();
         services.AddSingleton<SiloService>();
         services.AddHostedService(provider => provider.GetRequiredService<SiloService>());
-    }
-
-    private static async Task AddClusterAsync(
-        IServiceCollection services, SiloOptions options, IDataStore store, Replica replica, ServingPermission permission)
-    {
-        services.AddSingleton<ClusterService>();
-        var lease = new SiloLease(options.SiloLease);
-        services.AddSingleton(lease);
-        services.AddSingleton(
-            provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, options.FormatLevel));
-        services.AddSingleton<ExtensionsPublisher>();
-        if (store is not PostgresDatabase database)
-        {
-            services.AddSingleton(new SiloNumber(1));
-            services.AddSingleton(Ensemble.Alone(replica.Identity));
-            return;
-        }
-        long requested = permission.Now;
-        var entry = new SiloEntry(replica.Identity, options.AdvertisedClientAddress, options.PeerType, options.FormatLevel);
-        int number = await database.Silos.RegisterAsync(entry, CancellationToken.None);
-        permission.SetLeaseEnd(lease.EndOfService(requested));
-        // From now on, an outage of the database is noticed, also before LogFollower reads the log.
-        permission.LogResponded(requested);
-        var entered = await database.Silos.ReadAsync(CancellationToken.None);
-        services.AddSingleton(new SiloNumber(number));
-        services.AddSingleton(new Ensemble(replica.Identity, options.PeerType, entered));
-        services.AddSingleton(database.Silos);
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<LogFollower>(provider, SyncLimitOf(options)));
-        services.AddSingleton<LeaseGuard>();
-        services.AddSingleton<SiloLiveness>();
-        services.AddSingleton<EnsemblePublisher>();
-    }
-
-    // An older replica may contain sessions that another silo has taken over after the lease expired.
-    private static TimeSpan SyncLimitOf(SiloOptions options)
-    {
-        var maximum = new SiloLease(options.SiloLease).HeartbeatTimeout;
-        return options.SyncLimit < maximum ? options.SyncLimit : maximum;
     }
 
     private static void AddGateway(IServiceCollection services, SiloOptions options)

@@ -1,5 +1,6 @@
 using Coordination.Silo.Migrating;
 using Coordination.Silo.Options;
+using Coordination.Silo.Replicating;
 
 namespace Coordination.Silo;
 
@@ -46,8 +47,14 @@ internal static class SiloProgram
     /// <summary>Runs a silo that accepts writes.</summary>
     public static async Task<int> ServeAsync(SiloOptions options, OptionSources sources, CancellationToken stop)
     {
+        bool awaitsImport = false;
         if (sources.ZooCfg is { } zooCfg)
-            await ZooCfgStart.PrepareAsync(zooCfg, options, stop);
+        {
+            options = ZooCfgStart.AddEnsemble(zooCfg.File, options);
+            awaitsImport = await ZooCfgStart.PrepareAsync(zooCfg, options, stop);
+        }
+        if (options.IsEnsemble)
+            return await EnsembleSilo.RunAsync(options, sources.Configuration, awaitsImport, stop);
         await using var store = await SiloStore.OpenAsync(options, stop);
         return await SiloHost.RunAsync(options, sources.Configuration, store, stop);
     }

@@ -6,6 +6,7 @@ using Coordination.Replication.Memory;
 using Coordination.Replication.Sessions;
 using Coordination.Replication.Sweeping;
 using Coordination.Replication.Writing;
+using Coordination.Silo.Replicating;
 using Coordination.Storage;
 using Microsoft.Extensions.Options;
 
@@ -17,7 +18,7 @@ internal sealed partial class SiloService(
     CommitLoop commits, SessionExpiry expiry, Checkpointer checkpointer, Sweeper sweeper, MemoryMonitor memory,
     ClusterService cluster, ILog log, ServingMonitor serving, FullDiskMonitor disk, IHostApplicationLifetime lifetime, IOptions<HostOptions> host,
     ILogger<SiloService> logger, ReadOnlySessions readOnlySessions, ScheduledBackups? backups = null,
-    EnsembleFollower? follower = null) : IHostedService
+    EnsembleFollower? follower = null, SiloRestart? restart = null) : IHostedService
 {
     private static readonly TimeSpan _failureShutdownTimeout = TimeSpan.FromSeconds(1);
 
@@ -51,10 +52,13 @@ internal sealed partial class SiloService(
     /// <summary>Shuts the silo down because of a failure.</summary>
     public void Fail(Exception failure)
     {
-        if (failure is SiloIsolatedException)
-            Exit(failure);
-        LogFailed(failure);
-        if (failure is LogHistoryChangedException or SiloDeclaredDeadException)
+        if (restart?.TryRequest(failure) != true)
+        {
+            if (failure is SiloIsolatedException)
+                Exit(failure);
+            LogFailed(failure);
+        }
+        if (failure is LogHistoryChangedException or SiloDeclaredDeadException or SiloIsolatedException)
             cluster.EndService();
         Volatile.Write(ref _exitCode, 1);
         // Requests in flight will not complete, so the shutdown need not wait for them.

@@ -15,21 +15,21 @@ internal static class SiloStore
 
     public static async Task<IDataStore> OpenAsync(SiloOptions options, CancellationToken cancellationToken)
     {
-        if (options.Database is null && new FollowerFile(options.DataDir).Exists)
-        {
-            throw new OptionException(
-                $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
-                + "Continue with 'coordination migrate follow', then 'migrate takeover'");
-        }
-        var genesis = Genesis.State with { FormatLevel = options.FormatLevel };
-        var znodes = Genesis.Znodes(options.FormatLevel);
         // Npgsql does not always observe the cancellation token while it connects, hence WaitAsync.
         IDataStore store = options.Database is { } database
-            ? await PostgresDatabase.OpenAsync(database, options.Cluster, genesis, znodes, options.DatabaseAssumeDurable, cancellationToken)
+            ? await PostgresDatabase.OpenAsync(
+                    database, options.Cluster, GenesisOf(options), Genesis.Znodes(options.FormatLevel),
+                    options.DatabaseAssumeDurable, cancellationToken)
                 .WaitAsync(cancellationToken)
-            : DataFolder.Open(options.DataDir, genesis, znodes);
+            : OpenFolder(options);
         try
         {
+            if (store is DataFolder folder && folder.SqliteLog.ReadRaft() is { HasJoined: true } raft)
+            {
+                throw new OptionException(
+                    $"{folder.Path} is the data folder of server {raft.Server} of an ensemble. Set --ensemble and --server-id, "
+                    + "or take it out with 'coordination ensemble recover'");
+            }
             if (options.FirstZxid != 0)
                 await BeginAtAsync(store, options.FirstZxid, cancellationToken);
             return store;
@@ -40,6 +40,21 @@ internal static class SiloStore
             throw;
         }
     }
+
+    public static DataFolder OpenFolder(SiloOptions options) => new FollowerFile(options.DataDir).Exists
+        ? throw new OptionException(
+            $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
+            + "Continue with 'coordination migrate follow', then 'migrate takeover'")
+        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options.FormatLevel));
+
+    /// <exception cref="OptionException">The log ends before the zxid.</exception>
+    public static async Task CheckFirstZxidAsync(IDataStore store, long zxid, CancellationToken cancellationToken)
+    {
+        if (zxid != 0 && (await store.Log.ReadTailAsync(cancellationToken)).LastZxid is var last && last < zxid)
+            throw new OptionException($"--first-zxid needs a new server, but {store.Description} has data up to zxid 0x{last:x}");
+    }
+
+    private static CheckpointState GenesisOf(SiloOptions options) => Genesis.State with { FormatLevel = options.FormatLevel };
 
     private static async Task BeginAtAsync(IDataStore store, long zxid, CancellationToken cancellationToken)
     {
@@ -53,7 +68,6 @@ internal static class SiloStore
             await Task.Run(() => store.Log.AppendAsync(NewLog.SkipTo(default, zxid, DateTimeOffset.UtcNow), default).AsTask());
             tail = await store.Log.ReadTailAsync(cancellationToken);
         }
-        if (tail.LastZxid < zxid)
-            throw new OptionException($"--first-zxid needs a new server, but {store.Description} has data up to zxid 0x{tail.LastZxid:x}");
+        await CheckFirstZxidAsync(store, zxid, cancellationToken);
     }
 }

@@ -4,6 +4,7 @@ using Coordination.Tool.Commands;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Commands.Coordinating;
 using Coordination.Tool.Commands.Data;
+using Coordination.Tool.Commands.Ensembles;
 using Coordination.Tool.Commands.Migrating;
 using Coordination.Tool.Commands.Transactions;
 using Coordination.Tool.Connecting;
@@ -65,6 +66,7 @@ internal static class ToolProgram
             AclCommand.Create(),
             QuotaCommand.Create(),
             MigrateCommand.Create(),
+            EnsembleCommand.Create(),
         };
         foreach (var command in DataCommands.CreateAll().Concat(BackupCommands.CreateAll()).Concat(CoordinatingCommands.CreateAll()))
             root.Subcommands.Add(command);

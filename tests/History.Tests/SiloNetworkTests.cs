@@ -10,4 +10,9 @@ public sealed class SiloNetworkTests(ITestOutputHelper output)
     [NetworkFact]
     public Task Cluster_keeps_all_promises_when_silos_lose_each_other() => HistoryRounds.RunClustersAsync(
         output, maxFault => ClusterServers.StartWithSiloNetworksAsync(HistoryRounds.Tick, maxFault));
+
+    [NetworkFact]
+    public Task Ensemble_keeps_all_promises() => HistoryRounds.RunAsync(
+        output, static settings => EnsembleServers.StartAsync(HistoryRounds.Tick, settings.MaxFaultDuration), clients: 9,
+        static _ => TimeSpan.FromMinutes(2));
 }

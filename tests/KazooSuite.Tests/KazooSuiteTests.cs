@@ -45,7 +45,9 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
     [InlineData("threading_handler")]
     [InlineData("utils")]
     [InlineData("watchers")]
-    public async Task Module_passes(string module)
+    public Task Module_passes(string module) => RunAsync(module, server, output);
+
+    internal static async Task RunAsync(string module, SuiteServer server, ITestOutputHelper output)
     {
         var startInfo = new ProcessStartInfo(
             Python,
@@ -56,7 +58,7 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
         {
             WorkingDirectory = s_folder,
         };
-        Configure(startInfo);
+        Configure(startInfo, server);
         await Rounds.RetryAsync(
             async _ => output.WriteLine(await ClientProgram.RunAsync(startInfo, Packages, s_longest)), maxRounds: 3);
     }
@@ -69,16 +71,20 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
             + "names = [module.name for module in pkgutil.iter_modules(tests.__path__)]; "
             + "print(' '.join(sorted(name[5:] for name in names if name.startswith('test_'))))";
         string modules = await ClientProgram.RunAsync(new ProcessStartInfo(Python, ["-c", List]), Packages, s_longest);
-        var method = typeof(KazooSuiteTests).GetMethod(nameof(Module_passes))!;
-        var run = method.GetCustomAttributes<InlineDataAttribute>().Select(data => data.GetData(method).Single()[0]);
-        Assert.Equal(modules.Trim(), string.Join(' ', run));
+        Assert.Equal(modules.Trim(), string.Join(' ', ListModules()));
     }
 
-    private void Configure(ProcessStartInfo startInfo)
+    internal static IEnumerable<string> ListModules()
     {
-        startInfo.Environment["COORDINATION_SERVER"] = server.HostAndPort;
+        var method = typeof(KazooSuiteTests).GetMethod(nameof(Module_passes))!;
+        return method.GetCustomAttributes<InlineDataAttribute>().Select(data => (string)data.GetData(method).Single()[0]);
+    }
+
+    private static void Configure(ProcessStartInfo startInfo, SuiteServer server)
+    {
+        startInfo.Environment["COORDINATION_SERVER"] = server.Addresses;
         startInfo.Environment["COORDINATION_CONTROL"] = server.ControlPort;
-        startInfo.Environment["COORDINATION_LEFT_OUT"] = Path.Combine(s_folder, "left-out.txt");
+        startInfo.Environment["COORDINATION_LEFT_OUT"] = Path.Combine(s_folder, server.LeftOut);
         startInfo.Environment["PYTHONPATH"] = Path.Combine(s_folder, "adapter");
         startInfo.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
         startInfo.Environment["PYTHONIOENCODING"] = "utf-8";

@@ -8,7 +8,7 @@ namespace Coordination.KazooSuite.Tests;
 
 /// <summary>The server that kazoo's tests share, which some of them stop and run again.</summary>
 /// <remarks>Configured as kazoo's harness does, as far as its tests notice.</remarks>
-public sealed class SuiteServer : IAsyncLifetime
+public class SuiteServer : IAsyncLifetime
 {
     private static readonly TimeSpan s_longestStop = TimeSpan.FromSeconds(60);
 
@@ -26,45 +26,46 @@ public sealed class SuiteServer : IAsyncLifetime
     private readonly TemporaryDirectory _directory = new();
     private readonly TcpListener _control = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stopping = new();
-    private SiloProcess? _server;
+    private IReadOnlyList<SiloProcess> _servers = [];
     private Task? _controlled;
 
-    public string HostAndPort => Server.HostAndPort;
+    public string Addresses => string.Join(',', _servers.Select(static server => server.HostAndPort));
+
+    /// <summary>The file with the tests that are not run.</summary>
+    public virtual string LeftOut => "left-out.txt";
 
     /// <summary>Where the adapter asks for the server to be stopped, and to be run again.</summary>
     public string ControlPort =>
         ((IPEndPoint)_control.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
 
-    private SiloProcess Server => _server ?? throw new InvalidOperationException("the server was never started");
-
     public async Task InitializeAsync()
     {
         string users = _directory.Combine("jaas.conf");
         await File.WriteAllTextAsync(users, Users);
-        _server = await SiloProcess.StartAsync(new SiloOptions
-        {
-            TickTime = TimeSpan.FromSeconds(2),
-            Arguments =
+        _servers = await StartAsync(
+            TimeSpan.FromSeconds(2),
             [
                 "--four-letter-words", "*", "--max-client-connections", "0", "--super-digest", SuperDigest,
                 "--sasl-users-file", users,
-            ],
-        });
+            ]);
         _control.Start();
         _controlled = AnswerAsync(_stopping.Token);
     }
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         await _stopping.CancelAsync();
         if (_controlled is not null)
             await _controlled;
         _control.Dispose();
         _stopping.Dispose();
-        if (_server is not null)
-            await _server.DisposeAsync();
+        foreach (var server in _servers)
+            await server.DisposeAsync();
         _directory.Dispose();
     }
+
+    protected virtual async Task<IReadOnlyList<SiloProcess>> StartAsync(TimeSpan tick, IReadOnlyList<string> arguments) =>
+        [await SiloProcess.StartAsync(new SiloOptions { TickTime = tick, Arguments = arguments })];
 
     private async Task AnswerAsync(CancellationToken cancellationToken)
     {
@@ -89,13 +90,13 @@ public sealed class SuiteServer : IAsyncLifetime
     {
         try
         {
-            switch (word)
+            switch (word?.Split(' '))
             {
-                case "stop":
-                    await Server.TerminateAsync(s_longestStop);
+                case ["stop", var address]:
+                    await _servers.Single(server => server.HostAndPort == address).TerminateAsync(s_longestStop);
                     return "done";
-                case "run":
-                    await Server.StartAgainAsync();
+                case ["run", var address]:
+                    await _servers.Single(server => server.HostAndPort == address).StartAgainAsync();
                     return "done";
                 default:
                     return $"unknown word: {word}";

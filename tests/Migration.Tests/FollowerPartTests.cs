@@ -86,7 +86,7 @@ public sealed class FollowerPartTests : IDisposable
     public async Task Client_on_another_machine_cannot_control_the_follower()
     {
         // An address for documentation. The request is rejected before the follower is needed.
-        var caller = new FollowerCaller(new Caller(1, 0, []), IPEndPoint.Parse("203.0.113.7:5000"));
+        var caller = new ControlCaller(new Caller(1, 0, []), IPEndPoint.Parse("203.0.113.7:5000"));
         var control = new FollowerControl(null!, null!, null!);
         Assert.Equal(Protocol.ErrorCode.NoAuth, (await control.AnswerAsync([], caller, default)).Error);
         caller = caller with { Remote = new IPEndPoint(IPAddress.Loopback, 5000) };

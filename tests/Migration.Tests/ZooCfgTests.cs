@@ -91,7 +91,7 @@ public sealed class ZooCfgTests : IDisposable
     {
         using var running = new System.Net.Sockets.TcpListener(IPAddress.Loopback, FreePort.Take());
         running.Start();
-        await ExpectRejectedAsync(Ensemble, Data, "would become independent silos");
+        await ExpectRejectedAsync(Ensemble, Data, "lists 2 servers, but its dataDir has no myid");
         await ExpectRejectedAsync($"dataDir={_files.Path}/", _files.Path, "is ZooKeeper's folder");
         await ExpectRejectedAsync($"dataDir={_files.Path}\nclientPort={((IPEndPoint)running.LocalEndpoint).Port}", Data, "Stop it first");
         Assert.False(DataFolder.HasData(Data));
@@ -108,6 +108,35 @@ public sealed class ZooCfgTests : IDisposable
         await silo.StartAgainAsync();
         await using var again = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         Assert.Equal(ErrorCode.NoNode, (await again.ExistsAsync("/a")).Error);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Server_lines_become_an_ensemble_that_waits_for_the_import()
+    {
+        string servers =
+            $"server.1=localhost:{FreePort.Take()}:1\r\nserver.2 = 127.0.0.1:{FreePort.Take()}:2|[::1]:1:2:participant\r\n";
+        await using var first = Launch(1, _folder.Combine("empty"));
+        await using var second = Launch(2, _files.Path);
+        await first.ExpectOutputAsync("run 'coordination migrate import'");
+
+        await second.KillAsync();
+        Directory.Delete(second.DataDirectory, recursive: true);
+        await ZooCfgStart.PrepareAsync(
+            Read($"dataDir={_files.Path}").ZooCfg!, Options(Read("", "--data-dir", second.DataDirectory)), default);
+        second.LaunchAgain();
+        await first.WaitUntilReadyAsync();
+        await using var client = await RawZooKeeperClient.ConnectAsync(first.ClientEndPoint);
+        Assert.True((await client.ExistsAsync("/a")).IsOk);
+
+        SiloProcess Launch(int id, string dataDir)
+        {
+            File.WriteAllText(
+                Path.Combine(Directory.CreateDirectory(dataDir).FullName, "myid"), $"{id}\r\n", System.Text.Encoding.UTF8);
+            File.WriteAllText(_folder.Combine($"{id}.cfg"), $"{servers}dataDir={dataDir}\nclientPortAddress=127.0.0.1");
+            return SiloProcess.Launch(
+                new() { DataDirectory = _folder.Combine($"data{id}"), Arguments = ["--zoo-cfg", _folder.Combine($"{id}.cfg")] });
+        }
     }
 
     [Fact]
@@ -146,7 +175,9 @@ public sealed class ZooCfgTests : IDisposable
     private async Task ExpectRejectedAsync(string text, string data, string reason)
     {
         var sources = Read(text, "--data-dir", data);
-        var failure = await Assert.ThrowsAsync<OptionException>(() => ZooCfgStart.PrepareAsync(sources.ZooCfg!, Options(sources), default));
+        var failure = await Assert.ThrowsAsync<OptionException>(
+            () => ZooCfgStart.PrepareAsync(
+                sources.ZooCfg!, ZooCfgStart.AddEnsemble(sources.ZooCfg!.File, Options(sources)), default));
         Assert.Contains(reason, failure.Message);
     }
 }

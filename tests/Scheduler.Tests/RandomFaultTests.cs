@@ -28,12 +28,15 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
         await CheckAsync(cluster, injector);
     }
 
-    [Fact]
-    public async Task Every_tick_runs_to_completion_once_when_silos_are_killed()
+    [Theory]
+    [InlineData("database")]
+    [InlineData("ensemble")]
+    public async Task Every_tick_runs_to_completion_once_when_silos_are_killed(string store)
     {
         int seed = Read("COORDINATION_SCHEDULER_SEED", Random.Shared.Next());
         output.WriteLine($"seed {seed}");
-        await using var cluster = await SchedulerCluster.StartAsync(3, Settings(), await ThreeSilos.StartAsync());
+        var silos = store == "ensemble" ? await EnsembleOfSilos.StartAsync() : await ThreeSilos.StartAsync();
+        await using var cluster = await SchedulerCluster.StartAsync(3, Settings(), silos);
         await cluster.EventuallyAsync("a node leads", cluster.LeaderAsync);
         var injector = new FaultInjector(cluster, new Random(seed));
         for (int silo = 0; silo < 3; silo++)

@@ -124,8 +124,6 @@ internal sealed class ConnectionReads(
                     EphemeralsResponse.Begin(buffer, header, ref record, state, authentication.Caller.SessionId));
             case OperationCode.Multi or OperationCode.Once:
                 return Respond(header, state, ErrorCode.MarshallingError);
-            case OperationCode.Reconfig:
-                return Respond(header, state, ErrorCode.ReconfigDisabled);
             default:
                 Respond(header, state, ErrorCode.Unimplemented);
                 return Close($"unknown operation {(int)header.Operation}");
@@ -142,7 +140,8 @@ internal sealed class ConnectionReads(
     // Requests that must wait for earlier writes, or are not answered from the state.
     private static bool IsBarrier(OperationCode operation) =>
         WriteDecoder.IsWrite(operation) || WatchRenewal.IsRenewal(operation)
-        || operation is OperationCode.Sync or OperationCode.Backup or OperationCode.Migrate or OperationCode.CloseSession;
+        || operation is OperationCode.Sync or OperationCode.Backup or OperationCode.CloseSession
+            or OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble;
 
     // A request that touches several znodes, or sets a watch without looking at the znode, waits until the entry is applied.
     private bool IsSettled(RequestHeader header, JuteReader record) => header.Operation switch

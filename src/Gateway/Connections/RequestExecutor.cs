@@ -23,7 +23,7 @@ internal sealed class RequestExecutor(
         RequestStepKind.CatchUp => reads.CatchUpAsync(cancellationToken),
         RequestStepKind.Sync => SyncAsync(step.Xid, step.Record, cancellationToken),
         RequestStepKind.Backup => SendBackupAsync(step.Xid, step.Chunk, cancellationToken),
-        RequestStepKind.Migrate => MigrateAsync(step.Xid, step.Record, cancellationToken),
+        RequestStepKind.Control => ControlAsync(step.Xid, step.ControlRequest, cancellationToken),
         RequestStepKind.SetWatches => SetWatchesAsync(step.Watches, cancellationToken),
         RequestStepKind.CompleteRead => CompleteAsync(step.Read, cancellationToken),
         RequestStepKind.CompleteResponse => CompleteAsync(step.Response),
@@ -94,13 +94,18 @@ internal sealed class RequestExecutor(
         _outbox.Flush();
     }
 
-    private async Task MigrateAsync(int xid, byte[] record, CancellationToken cancellationToken)
+    private async Task ControlAsync(int xid, (OperationCode Operation, byte[] Record) request, CancellationToken cancellationToken)
     {
         await Task.Yield();
-        var caller = new FollowerCaller(authentication.Caller, channel.Remote);
-        var (error, response) = _services.Follower is { } follower
-            ? await follower.AnswerAsync(record, caller, cancellationToken)
-            : (ErrorCode.Unimplemented, []);
+        var caller = new ControlCaller(authentication.Caller, channel.Remote);
+        var (error, response) = (request.Operation, _services.Follower, _services.Ensemble) switch
+        {
+            (OperationCode.Migrate, { } follower, _) => await follower.AnswerAsync(request.Record, caller, cancellationToken),
+            (OperationCode.Ensemble, _, { } ensemble) => await ensemble.AnswerAsync(request.Record, caller, cancellationToken),
+            (OperationCode.Reconfig, _, { } ensemble) => await ensemble.ReconfigureAsync(request.Record, caller, cancellationToken),
+            (OperationCode.Reconfig, _, _) => (ErrorCode.ReconfigDisabled, []),
+            _ => (ErrorCode.Unimplemented, []),
+        };
         lock (_outbox.Gate)
         {
             int start = ResponseFrame.Begin(_outbox.Buffer, xid, _services.Replica.LastZxid, error);

@@ -1,4 +1,5 @@
 using Coordination.Gateway.Requests;
+using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
 
@@ -32,8 +33,8 @@ internal enum RequestStepKind
     /// <summary>Send a chunk of a backup.</summary>
     Backup,
 
-    /// <summary>Pass a request on to the follower of a ZooKeeper ensemble.</summary>
-    Migrate,
+    /// <summary>Pass an operator's request on: a migrate, a reconfig, or a command for the ensemble.</summary>
+    Control,
 
     /// <summary>Carry out a setWatches.</summary>
     SetWatches,
@@ -65,11 +66,14 @@ internal readonly struct RequestStep
 
     public RequestStepKind Kind { get; }
 
-    /// <summary>The xid of a sync, a backup, a migrate or a closeSession.</summary>
+    /// <summary>The xid of a sync, a backup, a control request or a closeSession.</summary>
     public int Xid { get; }
 
-    /// <summary>The record of a sync or a migrate.</summary>
+    /// <summary>The record of a sync.</summary>
     public byte[] Record => (byte[])_data!;
+
+    /// <summary>The operation and the record of a control request.</summary>
+    public (OperationCode Operation, byte[] Record) ControlRequest => ((OperationCode, byte[]))_data!;
 
     /// <summary>The number of the chunk of a backup.</summary>
     public int Chunk => (int)_data!;
@@ -89,7 +93,8 @@ internal readonly struct RequestStep
 
     public static RequestStep Backup(int xid, int chunk) => new(RequestStepKind.Backup, xid, chunk);
 
-    public static RequestStep Migrate(int xid, byte[] record) => new(RequestStepKind.Migrate, xid, record);
+    public static RequestStep Control(RequestHeader header, byte[] record) =>
+        new(RequestStepKind.Control, header.Xid, (header.Operation, record));
 
     public static RequestStep CloseSession(int xid) => new(RequestStepKind.CloseSession, xid);
 

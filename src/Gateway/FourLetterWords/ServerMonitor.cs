@@ -98,21 +98,21 @@ internal sealed class ServerMonitor(
     /// <summary>Whether a metric is a counter, which only <c>srst</c> resets.</summary>
     public static bool IsCounter(string name) => _counters.Contains(name);
 
-    // Every silo counts as synced, since one that cannot reach the log does not serve clients.
     private IEnumerable<KeyValuePair<string, object>> EnsembleValues()
     {
-        var silos = ensemble.Present;
-        int participants = silos.Count(static silo => silo.Entry.Role == SiloRole.Participant);
-        yield return new("quorum_size", participants);
+        var members = ensemble.Members;
+        yield return new("quorum_size", members.Count(static member => member.Role == SiloRole.Participant));
         string state = ensemble.Role == SiloRole.Observer ? "observing" : ensemble.IsLeader ? "leading" : "following";
         yield return new("peer_state", $"{state} - broadcast");
         if (!ensemble.IsLeader)
             yield break;
-        yield return new("learners", silos.Count - 1);
+        var synced = members.Where(static member => member.IsSynced).ToList();
+        int participants = synced.Count(static member => member.Role == SiloRole.Participant);
+        yield return new("learners", synced.Count - 1);
         yield return new("synced_followers", participants - 1);
         yield return new("synced_non_voting_followers", 0);
-        yield return new("synced_observers", silos.Count - participants);
-        // A sync asks the log, not the leader.
+        yield return new("synced_observers", synced.Count - participants);
+        // No sync waits in a queue of the leader.
         yield return new("pending_syncs", 0);
     }
 

@@ -36,7 +36,8 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         if (servers > 1)
         {
             yield return new Finding(
-                "server.N", $"{servers} servers. Silos that form a cluster share a PostgreSQL database instead: see clustering.md");
+                "server.N",
+                $"{servers} servers. Silos form an ensemble with a secret or certificates, or share a database: see ensemble.md");
         }
         foreach (var finding in FindUnsupported())
             yield return finding;
@@ -74,7 +75,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         "localSessionsEnabled" => IsTrue(value) ? "sessions without ephemeral znodes are in no file of ZooKeeper, so they expire" : null,
         "ssl.crl" or "ssl.ocsp" or "ssl.clientHostnameVerification" or "client.portUnification" =>
             IsTrue(value) ? "not supported" : null,
-        "reconfigEnabled" => IsTrue(value) ? "silos reject reconfig: they join and leave by themselves" : null,
+        "reconfigEnabled" => IsTrue(value) ? "with --database, silos reject reconfig: they join and leave by themselves" : null,
         "quorum.auth.enableSasl" or "sslQuorum" =>
             IsTrue(value) ? "migrate follow cannot join such an ensemble: use migrate import. Between silos, use --silo-tls" : null,
         "metricsProvider.className" => value.EndsWith("PrometheusMetricsProvider", StringComparison.Ordinal)

@@ -14,6 +14,14 @@ internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> S
     public IEnumerable<QuorumServer> QuorumServers =>
         Servers.SelectMany(static server => QuorumServer.ParseAll($"{server.Key}={server.Value}", "localhost"));
 
+    /// <summary>The <c>server.N</c> lines, each with its first address only.</summary>
+    public IEnumerable<string> ServerLines => Servers.Select(static server =>
+        $"{server.Key}={string.Join(';', server.Value.Split(';').Select(static part => part.Split('|')[0].Trim()))}");
+
+    /// <summary>The content of the file <c>myid</c>; null if there is none.</summary>
+    public string? MyId =>
+        System.IO.Path.Join(DataDir, "myid") is var path && File.Exists(path) ? File.ReadAllText(path).Trim() : null;
+
     private IEnumerable<KeyValuePair<string, string>> Servers =>
         Settings.Where(static setting => setting.Key.StartsWith("server.", StringComparison.Ordinal));
 
@@ -37,10 +45,7 @@ internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> S
     /// <summary>Finds the <c>[ADDRESS:]PORT</c> for clients at the end of this server's <c>server.N</c> line.</summary>
     public string? FindClientAddress()
     {
-        string myId = System.IO.Path.Join(DataDir, "myid");
-        string? line = ServerCount == 1 ? Servers.First().Value
-            : File.Exists(myId) ? this[$"server.{File.ReadAllText(myId).Trim()}"]
-            : null;
+        string? line = ServerCount == 1 ? Servers.First().Value : this[$"server.{MyId}"];
         return line?.Split(';', StringSplitOptions.TrimEntries) is [_, { Length: > 0 } address, ..] ? address : null;
     }
 }

@@ -1,6 +1,4 @@
 using System.Buffers;
-using System.Net;
-using System.Net.NetworkInformation;
 using Coordination.Engine.Security;
 using Coordination.Protocol;
 using Coordination.Replication;
@@ -20,9 +18,9 @@ internal sealed class FollowerControl(EnsembleFollower follower, EnsembleObserve
     public TimeSpan? Lag => follower.HasTakenOver ? null : follower.Lag;
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
-        byte[] request, FollowerCaller caller, CancellationToken cancellationToken)
+        byte[] request, ControlCaller caller, CancellationToken cancellationToken)
     {
-        if (!AccessRules.IsSuperuser(caller.Session.Identities) && !IsThisMachine(caller.Remote))
+        if (!AccessRules.IsSuperuser(caller.Session.Identities) && !caller.IsThisMachine)
             return (ErrorCode.NoAuth, []);
         try
         {
@@ -39,10 +37,6 @@ internal sealed class FollowerControl(EnsembleFollower follower, EnsembleObserve
             return (ErrorCode.BadArguments, []);
         }
     }
-
-    private static bool IsThisMachine(EndPoint? remote) => remote is IPEndPoint { Address: var address }
-        && (IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces()
-            .SelectMany(static network => network.GetIPProperties().UnicastAddresses).Any(own => own.Address.Equals(address)));
 
     // Returns the servers that were found running.
     private async Task<string> ExecuteAsync(

@@ -9,8 +9,8 @@ namespace Coordination.Replication.Checkpoints;
 /// <summary>Applies the log to the checkpoint, and trims rows that the checkpoint contains.</summary>
 /// <remarks>It works in small steps with pauses, so that reads and commits are not delayed. The pauses get shorter as the
 /// checkpoint falls behind, since a restart has to apply the rest of the log. It reads everything from the log, except the stored
-/// responses of sessions, which only the replica has. In a cluster the leader does this; another silo takes over if the checkpoint
-/// has not advanced for twice the usual time.</remarks>
+/// responses of sessions, which only the replica has. With a database the leader does this; another silo takes over if the
+/// checkpoint has not advanced for twice the usual time.</remarks>
 internal sealed partial class Checkpointer(
     ILog log, ICheckpoint checkpoint, Replica replica, Ensemble ensemble, CheckpointOptions options,
     TimeProvider time, ILogger<Checkpointer> logger, BackgroundTasks? tasks = null)
@@ -81,9 +81,9 @@ internal sealed partial class Checkpointer(
         Volatile.Write(ref _lag, target.Position - state.Position);
         if (target.Position != _lastPosition)
             (_lastPosition, _lastRowSeen) = (target.Position, time.GetTimestamp());
-        int factor = ensemble.IsLeader ? 1 : 2;
+        int factor = ensemble.OwnsCheckpoint ? 1 : 2;
         bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * options.MaxLagBytes;
-        bool isQuiet = ensemble.IsLeader && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
+        bool isQuiet = ensemble.OwnsCheckpoint && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
         // After a failure, the checkpoint remains due.
         if (_advance.Cause is null && !isFarBehind && (Lag == 0 || (!isQuiet && time.GetElapsedTime(_lastAdvance) < factor * options.MaxAge)))
         {
@@ -91,7 +91,7 @@ internal sealed partial class Checkpointer(
                 await TrimAsync(cancellationToken);
             return false;
         }
-        if (!ensemble.IsLeader)
+        if (!ensemble.OwnsCheckpoint)
         {
             var previous = state;
             _foldedBytes = replica.AppliedBytes;
@@ -112,7 +112,7 @@ internal sealed partial class Checkpointer(
     /// <exception cref="LogHistoryChangedException">The log no longer contains what this silo has applied.</exception>
     public async Task FinishAsync(CancellationToken cancellationToken)
     {
-        if (!ensemble.IsLeader)
+        if (!ensemble.OwnsCheckpoint)
             return;
         using var timeout = new CancellationTokenSource(options.StopTimeout, time);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);

@@ -2,22 +2,26 @@ using Coordination.Storage;
 
 namespace Coordination.Replication.Cluster;
 
-/// <summary>The silos of the cluster as last read from the database, and which of them is the leader.</summary>
+/// <summary>The silos of the cluster as last read from their table, and which of them is the leader.</summary>
 /// <remarks>The leader does what one silo is enough for, such as updating the checkpoint. Two silos may both consider themselves
 /// the leader for a while: each of these tasks tolerates that.</remarks>
 internal sealed class Ensemble
 {
     private readonly Guid _identity;
-    private volatile Members _members;
+    private readonly SiloRole _role;
+    private volatile Table _table;
 
     /// <param name="identity">The identity of this silo incarnation.</param>
     /// <param name="role">Its role.</param>
-    /// <param name="entered">All silos in the database, including this one.</param>
-    public Ensemble(Guid identity, SiloRole role, IReadOnlyList<SiloRecord> entered)
+    /// <param name="entered">All silos in the table, including this one.</param>
+    /// <param name="quorum">The servers that replicate the log; null if it is in a database.</param>
+    public Ensemble(Guid identity, SiloRole role, IReadOnlyList<SiloRecord> entered, IQuorum? quorum = null)
     {
         _identity = identity;
-        Role = role;
-        _members = Members.Of(entered);
+        _role = role;
+        _table = Table.Of(entered);
+        Quorum = quorum;
+        Order = Self?.Order ?? 0;
     }
 
     /// <summary>Creates the ensemble of a silo with a log of its own.</summary>
@@ -26,34 +30,47 @@ internal sealed class Ensemble
     /// <summary>Whether the silo has a log of its own.</summary>
     public bool IsAlone { get; private init; }
 
-    public SiloRole Role { get; }
+    public IQuorum? Quorum { get; }
+
+    /// <summary>The <see cref="SiloRecord.Order"/> that this silo has received.</summary>
+    public long Order { get; }
+
+    /// <summary>The role of this silo, which a reconfig can change.</summary>
+    public SiloRole Role => Quorum?.Members.FirstOrDefault(member => member.Id == Quorum.ServerId)?.Role ?? _role;
+
+    /// <summary>The servers in ZooKeeper's terms. With a database, these are the present silos.</summary>
+    public IReadOnlyList<QuorumMember> Members => Quorum?.Members ?? [.. Present.Select(EnsembleText.MemberOf)];
 
     /// <summary>All silos by number; empty if the silo is alone.</summary>
-    public IReadOnlyList<SiloRecord> Silos => _members.Silos;
+    public IReadOnlyList<SiloRecord> Silos => _table.Silos;
 
     /// <summary>The silos that clients can connect to, by number. If a silo has restarted before its previous incarnation was
     /// declared dead, which the equal address shows, only the new one is included.</summary>
-    public IReadOnlyList<SiloRecord> Present => _members.Present;
+    public IReadOnlyList<SiloRecord> Present => _table.Present;
 
-    /// <summary>The participant that entered first; null if there is none, or if the silo is alone.</summary>
-    public SiloRecord? Leader => _members.Leader;
+    /// <summary>The silo of the elected server, or with a database the participant that entered first; null if there is none,
+    /// or if the silo is alone.</summary>
+    public SiloRecord? Leader => Quorum is null ? _table.Leader : Silos.LastOrDefault(silo => silo.Number == Quorum.LeaderId);
 
     /// <summary>Whether every silo signs session tickets, so that an unsigned ticket cannot be genuine.</summary>
-    public bool SignsTickets => _members.SignTickets;
+    public bool SignsTickets => _table.SignTickets;
 
-    /// <summary>This silo; null if it is alone, or was removed from the database.</summary>
+    /// <summary>This silo; null if it is alone, or was removed from the table.</summary>
     public SiloRecord? Self => Silos.FirstOrDefault(silo => silo.Identity == _identity);
 
     public bool IsLeader => IsAlone || Leader?.Identity == _identity;
 
-    public void Update(IReadOnlyList<SiloRecord> entered) => _members = Members.Of(entered);
+    /// <summary>Whether this silo is the one to update its checkpoint. Only silos with a database share theirs.</summary>
+    public bool OwnsCheckpoint => Quorum is not null || IsLeader;
 
-    private sealed record Members(
+    public void Update(IReadOnlyList<SiloRecord> entered) => _table = Table.Of(entered);
+
+    private sealed record Table(
         IReadOnlyList<SiloRecord> Silos, IReadOnlyList<SiloRecord> Present, SiloRecord? Leader)
     {
         public bool SignTickets { get; } = Silos.All(silo => silo.Entry.SignsTickets);
 
-        public static Members Of(IReadOnlyList<SiloRecord> entered) => new(
+        public static Table Of(IReadOnlyList<SiloRecord> entered) => new(
             entered, [.. entered.Where(silo => !entered.Any(other => IsRestarted(other, silo)))],
             entered.Where(silo => silo.Entry.Role == SiloRole.Participant).MinBy(silo => silo.Order));
 

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Replication.Cluster;
 
 /// <summary>Updates <c>/zookeeper/config</c> when silos join or leave, if this silo is the leader.</summary>
-/// <remarks>Clients such as Curator replace their list of servers with that value. So the last remaining silo does not shorten it
-/// to one address. If a silo does not advertise an address, the value is empty, which clients ignore.</remarks>
+/// <remarks>Clients such as Curator replace their list of servers with that value. So with a database, the last remaining silo
+/// does not shorten it to one address, and if a silo advertises no address, the value is empty, which clients ignore.</remarks>
 internal sealed partial class EnsemblePublisher(
     Ensemble ensemble, Replica replica, SiloWriter writer, SiloLease lease, TimeProvider time,
     ILogger<EnsemblePublisher> logger, BackgroundTasks? tasks = null)
@@ -19,10 +19,26 @@ internal sealed partial class EnsemblePublisher(
 
     public Task RunAsync(CancellationToken cancellationToken)
     {
-        if (ensemble.Self is { } self && !EnsembleText.IsReachable(self.Entry.ClientAddress))
+        if (ensemble is { Quorum: null, Self: { } self } && !EnsembleText.IsReachable(self.Entry.ClientAddress))
             LogUnreachable(self.Entry.ClientAddress);
         return new LeaderTask(ensemble, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("ensemble configuration")).RunAsync(
             Due, written: null, cancellationToken);
+    }
+
+    /// <summary>Updates the znode now, also if this silo is not the leader.</summary>
+    public Task PublishAsync(CancellationToken cancellationToken) =>
+        Due() is { } write ? writer.WriteAsync(Caller.Service, write, cancellationToken) : Task.CompletedTask;
+
+    /// <summary>Empties the znode of a standalone silo whose data comes from a cluster. Clients would return to its
+    /// servers.</summary>
+    public Task WithdrawAsync(CancellationToken cancellationToken)
+    {
+        using (replica.Lock.EnterRead())
+        {
+            if (!ensemble.IsAlone || !replica.State.Tree.Find(_path)!.Data.StartsWith("server."u8))
+                return Task.CompletedTask;
+        }
+        return PublishAsync(cancellationToken);
     }
 
     // The version makes the write fail if another silo has written meanwhile; the next check repeats it.
@@ -38,6 +54,8 @@ internal sealed partial class EnsemblePublisher(
             version = node.Stat.Version;
             zxid = replica.State.LastZxid;
         }
+        if (ensemble.Quorum?.Configuration is { } configuration)
+            return configuration == current ? null : new SetDataOperation(_path, Encoding.UTF8.GetBytes(configuration), version);
         var silos = ensemble.Present;
         if (!silos.All(silo => EnsembleText.IsReachable(silo.Entry.ClientAddress)))
             silos = [];

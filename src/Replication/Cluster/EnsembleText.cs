@@ -34,14 +34,16 @@ internal static class EnsembleText
     public static bool IsReachable(string address) =>
         !IPAddress.TryParse(HostOf(address), out var host) || !(host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any));
 
-    public static string QuorumAddressOf(SiloRecord silo) => WithPort(silo, QuorumPort);
-
-    public static string ElectionAddressOf(SiloRecord silo) => WithPort(silo, ElectionPort);
+    /// <summary>Describes a silo with a database. It counts as synced, since one that cannot reach the log serves no
+    /// clients.</summary>
+    public static QuorumMember MemberOf(SiloRecord silo) => new(
+        silo.Number, silo.Entry.Role, WithPort(silo, QuorumPort), WithPort(silo, ElectionPort), silo.Entry.ClientAddress,
+        silo.Entry.FormatLevel, IsSynced: true);
 
     private static string Line(SiloRecord silo)
     {
-        string election = ElectionAddressOf(silo);
-        return $"server.{silo.Number}={QuorumAddressOf(silo)}{election[election.LastIndexOf(':')..]}"
+        string election = WithPort(silo, ElectionPort);
+        return $"server.{silo.Number}={WithPort(silo, QuorumPort)}{election[election.LastIndexOf(':')..]}"
             + $":{RoleOf(silo)};{silo.Entry.ClientAddress}";
     }
 

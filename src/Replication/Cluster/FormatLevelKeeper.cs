@@ -21,7 +21,9 @@ internal sealed partial class FormatLevelKeeper(
         int current;
         using (replica.Lock.EnterRead())
             current = replica.State.FormatLevel;
-        int supported = ensemble.Silos.Select(silo => silo.Entry.FormatLevel).Append(maxLevel).Min();
+        // The servers of an ensemble count also while they are down, because the ensemble needs them back.
+        int supported = ensemble.Silos.Select(silo => silo.Entry.FormatLevel)
+            .Concat(ensemble.Members.Select(member => member.FormatLevel)).Append(maxLevel).Min();
         return supported > current ? new RaiseFormatLevelOperation(supported) : null;
     }
 

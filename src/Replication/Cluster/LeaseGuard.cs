@@ -33,7 +33,9 @@ internal sealed partial class LeaseGuard(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Disconnecting all clients: the lease of this silo expired, or its state is older than the sync limit")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Disconnecting all clients: the lease of this silo expired, or it cannot confirm that its state is current")]
     private partial void LogDisconnecting();
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Serving clients again")]

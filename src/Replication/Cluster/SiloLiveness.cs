@@ -90,7 +90,8 @@ internal sealed partial class SiloLiveness(
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new LogUnavailableException(
-                $"no response from the database for {lease.RequestTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s");
+                "no response from the database or the leader for "
+                + $"{lease.RequestTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s");
         }
     }
 

@@ -1,12 +1,16 @@
 using System.Data.Common;
 using System.Net;
+using Coordination.Quorum.Store;
 using Coordination.Replication.Cluster;
+using Coordination.Silo.Replicating;
 using Coordination.Storage;
 using Coordination.Storage.Postgres;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
+using Orleans.Providers;
 using Orleans.Runtime;
+using Orleans.Runtime.Hosting;
 using Orleans.Runtime.MembershipService;
 using SiloOptions = Coordination.Silo.Options.SiloOptions;
 
@@ -19,8 +23,8 @@ internal static class GrainHosting
     private const int DirectoryCacheSize = 10_000;
 
     /// <summary>Adds the grains and Orleans.</summary>
-    /// <remarks>Silos that share a database form an Orleans cluster, whose membership table is in the cluster's schema. A
-    /// standalone silo has a gateway for Orleans clients, but no silo port unless one is configured.</remarks>
+    /// <remarks>Silos that share a log form an Orleans cluster, whose tables are in the database or the tree. A standalone
+    /// silo has a gateway for Orleans clients, but no silo port unless one is configured.</remarks>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public static async Task AddGrainsAsync(
         this WebApplicationBuilder builder, SiloOptions options, IDataStore store, ListenEndpoints places,
@@ -41,38 +45,60 @@ internal static class GrainHosting
             if (options.SiloTls is { } tls)
                 SiloTls.Install(silo, tls, options.Cluster);
             if (store is PostgresDatabase database)
-                Join(silo, options, database.OrleansSource, generation);
+                JoinByDatabase(silo, options, database.OrleansSource, generation);
+            else if (store.Quorum is not null)
+                JoinByEnsemble(silo, options, store);
             else
                 StandAlone(silo, options);
         });
         OrleansStart.Install(builder.Services);
     }
 
-    private static void Join(ISiloBuilder silo, SiloOptions options, DbDataSource database, int? loopbackGeneration)
+    private static void JoinByDatabase(ISiloBuilder silo, SiloOptions options, DbDataSource database, int? loopbackGeneration)
     {
         if (loopbackGeneration is { } generation)
         {
             silo.Services.AddSingleton<ILocalSiloDetails>(
                 provider => ActivatorUtilities.CreateInstance<LoopbackSilo>(provider, generation));
         }
-        silo.Configure<EndpointOptions>(endpoint =>
-        {
-            endpoint.AdvertisedIPAddress = options.SiloAddress;
-            endpoint.SiloPort = options.SiloPort;
-            endpoint.GatewayPort = options.GatewayPort;
-        });
         silo.UseAdoNetClustering(table =>
         {
             table.Invariant = Invariant;
             table.DataSource = database;
         });
-        silo.Services.AddSingleton<StartRetry>();
         ShutdownMembershipTable.Install<AdoNetClusteringTable>(silo.Services);
         silo.UseAdoNetReminderService(reminders =>
         {
             reminders.Invariant = Invariant;
             reminders.DataSource = database;
         });
+        Join(silo, options);
+    }
+
+    private static void JoinByEnsemble(ISiloBuilder silo, SiloOptions options, IDataStore store)
+    {
+        // Orleans' own generations count seconds, and a silo can start again within one.
+        silo.Services.AddSingleton<ILocalSiloDetails>(static provider => ActivatorUtilities.CreateInstance<LoopbackSilo>(
+            provider, (int)provider.GetRequiredService<Ensemble>().Order));
+        silo.Services.AddSingleton((EnsembleStore)store).AddSingleton<OrleansZnodes>();
+        ShutdownMembershipTable.Install<ZnodeMembershipTable>(silo.Services);
+        silo.AddReminders();
+        silo.Services.AddSingleton<IReminderTable, ZnodeReminderTable>();
+        silo.Services.AddGrainStorage(
+            ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME,
+            static (provider, _) => ActivatorUtilities.CreateInstance<ZnodeGrainStorage>(provider));
+        Join(silo, options);
+    }
+
+    private static void Join(ISiloBuilder silo, SiloOptions options)
+    {
+        silo.Configure<EndpointOptions>(endpoint =>
+        {
+            endpoint.AdvertisedIPAddress = options.SiloAddress;
+            endpoint.SiloPort = options.SiloPort;
+            endpoint.GatewayPort = options.GatewayPort;
+        });
+        silo.Services.AddSingleton<StartRetry>();
         SharedReminderTable.Install(silo.Services);
         silo.Configure<ClusterMembershipOptions>(membership => Tune(membership, options.SiloLease));
         silo.AddGrainService<ServingService>();

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Coordination.Replication.Background;
 using Coordination.Replication.Sessions;
+using Coordination.Storage;
 
 namespace Coordination.Silo.Clustering;
 
@@ -32,7 +33,8 @@ internal sealed class StartRetry(GrainReadiness readiness, IHostApplicationLifet
 
     // Other errors, such as a missing privilege, are not retried. A server that stops closes its connections with 57P01 or 57P02.
     private static bool IsOutage(Exception failure) =>
-        failure is TimeoutException or DbException { IsTransient: true } or DbException { SqlState: "57P01" or "57P02" };
+        failure is TimeoutException or LogUnavailableException or DbException { IsTransient: true }
+            or DbException { SqlState: "57P01" or "57P02" };
 
     public Task CallAsync(Func<Task> call) => CallAsync(async () =>
     {

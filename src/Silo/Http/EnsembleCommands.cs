@@ -17,13 +17,13 @@ internal sealed class EnsembleCommands(Ensemble ensemble)
     public void WriteVotingView(Utf8JsonWriter json)
     {
         json.WriteStartObject("current_config");
-        foreach (var silo in ensemble.Present.Where(static silo => silo.Entry.Role == SiloRole.Participant))
+        foreach (var member in ensemble.Members.Where(static member => member.Role == SiloRole.Participant))
         {
-            json.WriteStartObject($"{silo.Number}");
-            Write(json, "server_addresses", EnsembleText.QuorumAddressOf(silo));
-            Write(json, "election_addresses", EnsembleText.ElectionAddressOf(silo));
-            json.WriteString("client_address", silo.Entry.ClientAddress);
-            json.WriteString("learner_type", EnsembleText.RoleOf(silo));
+            json.WriteStartObject($"{member.Id}");
+            Write(json, "server_addresses", member.QuorumAddress);
+            Write(json, "election_addresses", member.ElectionAddress);
+            json.WriteString("client_address", member.ClientAddress);
+            json.WriteString("learner_type", "participant");
             json.WriteEndObject();
         }
         json.WriteEndObject();
@@ -33,15 +33,15 @@ internal sealed class EnsembleCommands(Ensemble ensemble)
     public void WriteObservers(Utf8JsonWriter json)
     {
         var observers = ensemble.IsLeader
-            ? ensemble.Present.Where(static silo => silo.Entry.Role == SiloRole.Observer).ToArray()
+            ? ensemble.Members.Where(static member => member is { Role: SiloRole.Observer, IsSynced: true }).ToArray()
             : [];
         json.WriteNumber("synced_observers", observers.Length);
         json.WriteStartArray("observers");
         foreach (var observer in observers)
         {
             json.WriteStartObject();
-            json.WriteString("remote_socket_address", observer.Entry.ClientAddress);
-            json.WriteNumber("sid", observer.Number);
+            json.WriteString("remote_socket_address", observer.ClientAddress);
+            json.WriteNumber("sid", observer.Id);
             json.WriteEndObject();
         }
         json.WriteEndArray();

@@ -15,8 +15,8 @@ internal sealed class FollowingSilo(Func<CancellationToken, Task<IEnumerable<Quo
 {
     public async Task<int> RunAsync(SiloOptions options, OptionSources sources, CancellationToken stop)
     {
-        if (options.Database is not null || options.FirstZxid != 0 || options.FormatLevel != LogFormat.CurrentLevel)
-            throw new OptionException("migrate follow cannot be used with --database, --first-zxid or --format-level");
+        if (KnownOptions.IsCluster(options.Values) || options.FirstZxid != 0 || options.FormatLevel != LogFormat.CurrentLevel)
+            throw new OptionException("migrate follow cannot be used with --database, --ensemble, --first-zxid or --format-level");
         var file = new FollowerFile(options.DataDir);
         // A service manager repeats the same command.
         if (file.HasTakenOver)

@@ -12,27 +12,44 @@ namespace Coordination.Silo.Migrating;
 /// ensemble.</summary>
 internal static class ZooCfgStart
 {
-    /// <summary>Imports the data of a single server, if the silo has none.</summary>
+    /// <summary>Makes the <c>server.N</c> lines the ensemble, unless the silo has a database or has taken over alone.</summary>
     /// <exception cref="OptionException">The silo must not start.</exception>
-    public static async Task PrepareAsync(ZooCfgOptions zooCfg, SiloOptions options, CancellationToken cancellationToken)
+    public static SiloOptions AddEnsemble(ZooCfg file, SiloOptions options)
+    {
+        var values = options.Values;
+        if (file.ServerCount > 1 && !KnownOptions.IsCluster(values) && !new FollowerFile(options.DataDir).HasTakenOver)
+            values[KnownOptions.Ensemble.Name] = string.Join(',', file.ServerLines);
+        if (KnownOptions.Ensemble.Text(values) is not null && KnownOptions.ServerId.Text(values) is null)
+        {
+            values[KnownOptions.ServerId.Name] = file.MyId is { Length: > 0 } id
+                ? id
+                : throw new OptionException(
+                    $"{file.Path} lists {file.ServerCount} servers, but its dataDir has no myid. Set --server-id");
+        }
+        options = SiloOptionsReader.Read(values) with { DataDir = options.DataDir };
+        SiloOptionsReader.CheckClusterOptions(options);
+        return options;
+    }
+
+    /// <summary>Imports the data of a single server, if the silo has none.</summary>
+    /// <returns>Whether the silo is a server of an ensemble that must not begin without the data of ZooKeeper.</returns>
+    /// <exception cref="OptionException">The silo must not start.</exception>
+    public static async Task<bool> PrepareAsync(ZooCfgOptions zooCfg, SiloOptions options, CancellationToken cancellationToken)
     {
         var file = zooCfg.File;
-        if (file.ServerCount > 1 && options.Database is null && !new FollowerFile(options.DataDir).HasTakenOver)
-        {
-            throw new OptionException(
-                $"{file.Path} lists {file.ServerCount} servers, which would become independent silos. "
-                + "Set --database for a cluster, or remove the server.N lines for a single silo");
-        }
         if (file.DataDir is not { } source)
-            return;
+            return false;
         if (options.Database is null && (IsSame(options.DataDir, source) || IsSame(options.DataDir, file.DataLogDir ?? source)))
             throw new OptionException($"{options.DataDir} is ZooKeeper's folder in {file.Path}. Set --data-dir to another one");
+        bool hasSource = ServerFolder.HasData(source) || ServerFolder.HasData(file.DataLogDir ?? source);
+        if (options.IsEnsemble)
+            return hasSource;
         if (await HasDataAsync(options, cancellationToken))
-            return;
-        if (!ServerFolder.HasData(source) && !ServerFolder.HasData(file.DataLogDir ?? source))
+            return false;
+        if (!hasSource)
         {
             SiloProgram.Report($"the dataDir {source} has no data of ZooKeeper; starting with an empty tree");
-            return;
+            return false;
         }
         if (file.ServerCount > 1)
             throw new OptionException($"{source} has the data of an ensemble. Run 'coordination migrate import' first");
@@ -41,6 +58,7 @@ internal static class ZooCfgStart
             throw new OptionException($"{source} is not imported, because its server seems to listen on {used}. Stop it first");
         var folder = ServerFolder.Open(source, file.DataLogDir ?? source);
         await Task.Run(() => ImportAsync(folder, options, cancellationToken), cancellationToken);
+        return false;
     }
 
     private static bool IsSame(string one, string other) => Path.GetRelativePath(one, other) == ".";

@@ -16,6 +16,17 @@ internal static class KnownOptions
         Help = "connection string of a PostgreSQL database, for a cluster of silos",
     };
 
+    public static readonly Option Ensemble = new("ensemble")
+    {
+        ExampleValue = "1=HOST:2888,...",
+        Help = "the servers of a cluster without a database (preview)",
+    };
+    public static readonly NumberOption ServerId =
+        new("server-id", 0, 0, 4000) { ExampleValue = "N", Help = "this server in --ensemble" };
+    public static readonly Option EnsembleSecretFile = new("ensemble-secret-file");
+    public static readonly NumberOption ElectionTimeout = new("election-timeout", 400, 200, 60_000);
+    public static readonly FlagOption ReconfigEnabled = new("reconfig-enabled", true);
+
     public static readonly Option ZooCfg = new("zoo-cfg") { ExampleValue = "FILE", Help = "apply the settings of a ZooKeeper server" };
     public static readonly Option FirstZxid = new("first-zxid");
     public static readonly FlagOption ZooKeeperPasswords = new("zookeeper-passwords", false);
@@ -32,11 +43,11 @@ internal static class KnownOptions
 
     public static readonly AddressOption SiloAddress = new("silo-address");
     public static readonly NumberOption SiloPort =
-        new("silo-port", static values => Database.Text(values) is null ? 0 : 11_111, 0, 65_535);
+        new("silo-port", static values => IsCluster(values) ? 11_111 : 0, 0, 65_535);
     // It authenticates no caller: a standalone silo opens it on an address that others can reach only if it is set.
     public static readonly NumberOption GatewayPort = new(
         "gateway-port",
-        static values => Database.Text(values) is null && !IPAddress.IsLoopback(SiloAddress.Read(values)) ? 0 : 30_000, 0, 65_535);
+        static values => !IsCluster(values) && !IPAddress.IsLoopback(SiloAddress.Read(values)) ? 0 : 30_000, 0, 65_535);
     public static readonly FlagOption LogGrain = new("log-grain", false);
     public static readonly FlagOption SiloTls = new("silo-tls", false);
     public static readonly Option SiloTlsTrust = new("silo-tls-trust");
@@ -133,6 +144,8 @@ internal static class KnownOptions
     /// <summary>All options, in the order of their declarations.</summary>
     public static IReadOnlyList<Option> All { get; } =
         [.. typeof(KnownOptions).GetFields().Select(static field => (Option)field.GetValue(null)!)];
+
+    public static bool IsCluster(IConfiguration values) => (Database.Text(values) ?? Ensemble.Text(values)) is not null;
 
     private static Func<IConfiguration, int> Ticks(int count) => values => count * TickTime.Read(values);
 

@@ -21,8 +21,10 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     public string DataDir { get; init; } = KnownOptions.DataDir.Text(Values) ?? DefaultDataDir;
 
-    /// <summary>The Npgsql connection string; null for a standalone silo, whose data is in <see cref="DataDir"/>.</summary>
+    /// <summary>The Npgsql connection string; null if the data is in <see cref="DataDir"/>.</summary>
     public string? Database { get; init; } = KnownOptions.Database.Text(Values);
+    public bool IsEnsemble { get; init; } = KnownOptions.Ensemble.Text(Values) is not null;
+    public bool ReconfigEnabled { get; init; } = KnownOptions.ReconfigEnabled.Read(Values);
     public bool DatabaseAssumeDurable { get; init; } = KnownOptions.DatabaseAssumeDurable.Read(Values);
     public long LogRetention { get; init; } = KnownOptions.LogRetention.ReadMegabytes(Values);
 
@@ -47,7 +49,7 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     public IPAddress SiloAddress { get; init; } = KnownOptions.SiloAddress.Read(Values);
     public int SiloPort { get; init; } =
-        KnownOptions.SiloPort.Read(Values, min: KnownOptions.Database.Text(Values) is null ? 0 : 1);
+        KnownOptions.SiloPort.Read(Values, min: KnownOptions.IsCluster(Values) ? 1 : 0);
     public int GatewayPort { get; init; } = KnownOptions.GatewayPort.Read(Values);
     public bool LogGrain { get; init; } = KnownOptions.LogGrain.Read(Values);
 

@@ -32,11 +32,22 @@ internal static class SiloOptionsReader
         if (options.SecureClientPort != 0
             && (options.SecureClientPort == options.ClientPort || (options.SecureClientPort == options.HttpPort && isHttpPortSet)))
             throw new OptionException("--secure-client-port is the same as --client-port or --http-port");
-        if (options.PeerType == SiloRole.Observer && options.Database is null)
-            throw new OptionException("--peer-type observer needs --database");
+        // A zoo.cfg can list the servers.
+        if (KnownOptions.ZooCfg.Text(values) is null)
+            CheckClusterOptions(options);
         if (options.AuditFile is not null && !options.AuditEnable)
             throw new OptionException("--audit-file needs --audit-enable true");
         return options;
+    }
+
+    /// <exception cref="OptionException">An option needs a cluster, but the silo is standalone.</exception>
+    public static void CheckClusterOptions(SiloOptions options)
+    {
+        if (options.PeerType == SiloRole.Observer && !KnownOptions.IsCluster(options.Values))
+            throw new OptionException("--peer-type observer needs --database or --ensemble");
+        // Otherwise a forgotten --ensemble would make three servers three independent silos.
+        if (KnownOptions.ServerId.Text(options.Values) is not null && !KnownOptions.IsCluster(options.Values))
+            throw new OptionException("--server-id needs --ensemble");
     }
 
     public static long FirstZxid(IConfiguration values)

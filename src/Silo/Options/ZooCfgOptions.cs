@@ -29,7 +29,8 @@ internal sealed class ZooCfgOptions
         {
             if (name is KeyStorePassword or TrustStorePassword)
                 Values[name] = value;
-            else if (OptionNames.Find(name) is { } option && option != KnownOptions.DataDir.Name)
+            else if (OptionNames.Find(name) is { } option && option != KnownOptions.DataDir.Name
+                && option != KnownOptions.ServerId.Name)
                 Values[option] = value;
         }
         ConvertValues();
@@ -50,6 +51,7 @@ internal sealed class ZooCfgOptions
         [KnownOptions.EnforceQuota.Name] = "false",
         [KnownOptions.ExtendedTypesEnabled.Name] = "false",
         [KnownOptions.ReadOnlyMode.Name] = "false",
+        [KnownOptions.ReconfigEnabled.Name] = "false",
     };
 
     /// <summary>A line for each setting that does not apply.</summary>

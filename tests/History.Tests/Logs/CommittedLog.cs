@@ -31,7 +31,7 @@ internal sealed class CommittedLog
 
     public long LastZxid => Entries.Count == 0 ? 0 : Entries[^1].Header.Zxid;
 
-    public static async Task<CommittedLog> ReadAsync(ILog log, CancellationToken cancellationToken)
+    public static async Task<CommittedLog> ReadAsync(ILogSource log, CancellationToken cancellationToken)
     {
         var entries = new List<LogEntry>();
         await foreach (var row in log.ReadAsync(default, cancellationToken))

@@ -7,7 +7,8 @@ using Coordination.History.Tests.Logs;
 namespace Coordination.History.Tests.Promises;
 
 /// <summary>Each entry of a session matches a request of its client. The service itself only opens, attaches and closes sessions,
-/// begins epochs, updates the configuration and the extensions, and deletes unused containers and expired znodes.</summary>
+/// begins epochs, updates the configuration, the extensions and the tables of Orleans, and deletes unused containers and expired
+/// znodes.</summary>
 internal sealed class EntriesMatchRequests : IPromise
 {
     public IEnumerable<string> FindViolations(RunHistory history)
@@ -36,12 +37,17 @@ internal sealed class EntriesMatchRequests : IPromise
 
     private static bool IsForTheServiceToDo(LogEntry entry, CoordinationState before) => entry.Change.Kind switch
     {
+        _ when IsForOrleans(entry.Change) => true,
         EntryKind.SetData => entry.Change.Path.Span.SequenceEqual("/zookeeper/config"u8)
             || entry.Change.Path.Span.SequenceEqual("/zookeeper/extensions"u8),
         EntryKind.Delete => before.Tree.Find(entry.Change.Path.Span) is { ChildCount: 0 } znode && IsOver(znode, entry.Header.Time),
         EntryKind.Create or EntryKind.SetAcl or EntryKind.Multi => false,
         _ => true,
     };
+
+    private static bool IsForOrleans(Change change) => change.Kind == EntryKind.Multi
+        ? change.Items.Count > 0 && change.Items.All(IsForOrleans)
+        : change.Path.Span.StartsWith("/zookeeper/orleans"u8);
 
     // A container is deleted only after its last child.
     private static bool IsOver(Znode znode, long time) => znode.Owner == EphemeralType.Container

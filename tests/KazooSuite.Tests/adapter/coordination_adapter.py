@@ -1,9 +1,9 @@
 """A pytest plugin that runs kazoo's own tests against a server that is already running.
 
-kazoo's harness starts ZooKeeper servers itself, from their jars. Here it is handed one server, of which it is told:
+kazoo's harness starts ZooKeeper servers itself, from their jars. Here it gets running servers from these variables:
 
-    COORDINATION_SERVER    its host and port
-    COORDINATION_CONTROL   where whoever runs it listens for "stop" and "run", a line each, answered by "done"
+    COORDINATION_SERVER    their hosts and ports, separated by commas
+    COORDINATION_CONTROL   the port that answers the lines "stop ADDRESS" and "run ADDRESS" with "done"
     COORDINATION_LEFT_OUT  a file with the tests that are not run, one a line, each with its reason
 
 A test that skips itself fails: what is missing must be heard of.
@@ -39,7 +39,7 @@ class RunningServer:
 
     def _ask(self, what):
         with socket.create_connection(("127.0.0.1", self._control_port), timeout=60) as control:
-            control.sendall(what.encode("ascii") + b"\n")
+            control.sendall(("%s %s\n" % (what, self.address)).encode("ascii"))
             answer = control.makefile("r", encoding="ascii").readline()
         if answer != "done\n":
             raise RuntimeError("the server did not %s: %s" % (what, answer))
@@ -102,7 +102,7 @@ class Suite:
 
 
 def pytest_configure(config):
-    server = RunningServer(os.environ["COORDINATION_SERVER"], int(os.environ["COORDINATION_CONTROL"]))
-    cluster = RunningCluster([server])
+    control = int(os.environ["COORDINATION_CONTROL"])
+    cluster = RunningCluster(RunningServer(address, control) for address in os.environ["COORDINATION_SERVER"].split(","))
     harness.get_global_cluster = lambda: cluster
     config.pluginmanager.register(Suite(_read_names(os.environ["COORDINATION_LEFT_OUT"])))

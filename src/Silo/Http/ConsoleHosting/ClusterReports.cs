@@ -45,6 +45,13 @@ internal sealed class ClusterReports(IServiceProvider services)
                 $"{silo.Entry.ClientAddress} does not respond to this silo.",
                 "Unless it is just starting or has an earlier version, check its process and its silo port."));
         }
+        // The server of an ensemble is still needed when its silo has left.
+        foreach (var member in Ensemble.Members.Where(member => Ensemble.Silos.All(silo => silo.Number != member.Id)))
+        {
+            problems.Add(new ClusterProblem(
+                $"Server {member.Id} at {member.QuorumAddress} does not serve clients.",
+                "Start it. If its data folder is lost, run coordination ensemble replace."));
+        }
         return new ClusterReport([.. servers.OrderBy(static server => server.Address, StringComparer.Ordinal)], problems, []);
     }
 

@@ -96,19 +96,20 @@ internal sealed class SiloReporter(
 
     private IEnumerable<ClusterProblem> FindProblems()
     {
+        const string CheckLog = "Check the network, and the database or the other servers of the ensemble.";
         if (serving.Mode != ServingMode.ReadWrite)
         {
             yield return log.IsShared
                 ? new(
                     $"{Address} accepts no writes: its lease has expired, or it cannot read the log.",
-                    "Check the database and the network.")
+                    CheckLog)
                 : new(
                     $"{Address} follows ZooKeeper and accepts no writes.", "Run coordination migrate takeover when you are ready.");
         }
         else if (tracker.IsLogUnavailable(tracker.Now))
         {
             yield return new(
-                $"{Address} receives no response from the log, so writes wait.", "Check the database and the network.");
+                $"{Address} receives no response from the log, so writes wait.", CheckLog);
         }
         if (!log.IsWritable)
             yield return new(

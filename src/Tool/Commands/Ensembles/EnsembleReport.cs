@@ -1,0 +1,87 @@
+using System.Text.Json;
+using Coordination.Protocol;
+using Coordination.Quorum.Messages;
+using Coordination.Quorum.Servers;
+using Coordination.Storage;
+using Coordination.Tool.Output;
+
+namespace Coordination.Tool.Commands.Ensembles;
+
+/// <summary>The servers of an ensemble, and what is wrong with them.</summary>
+internal sealed class EnsembleReport(CommandResult result)
+{
+    public IEnumerable<string> Problems => HasLeader ? result.State.Servers.Select(ProblemOf).OfType<string>() : [result.Reason];
+
+    private bool HasLeader => result.Error == ErrorCode.Ok;
+
+    public void Write(bool isJson)
+    {
+        if (isJson)
+        {
+            JsonOutput.Write(WriteJson);
+            return;
+        }
+        var table = new ConsoleTable("#ID", "ADDRESS", "ROLE", "STATE", "#LAG", "CLIENTS");
+        foreach (var server in result.State.Servers)
+            table.Add(
+                $"{server.Id}", server.Address, RoleOf(server), StateOf(server), $"{LagOf(server)?.ToString() ?? "-"}",
+                ClientsOf(server) ?? "-");
+        table.Write();
+    }
+
+    private void WriteJson(Utf8JsonWriter json)
+    {
+        json.WriteStartObject();
+        json.WriteString("version", ZnodeJson.Hex(result.State.Version));
+        json.WriteStartArray("servers");
+        foreach (var server in result.State.Servers)
+        {
+            json.WriteStartObject();
+            json.WriteNumber("id", server.Id);
+            json.WriteString("address", server.Address);
+            json.WriteString("role", RoleOf(server));
+            json.WriteString("state", StateOf(server));
+            if (LagOf(server) is { } lag)
+                json.WriteNumber("lag", lag);
+            else
+                json.WriteNull("lag");
+            json.WriteString("clients", ClientsOf(server));
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteStartArray("problems");
+        foreach (string problem in Problems)
+            json.WriteStringValue(problem);
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    private string RoleOf(Server server) =>
+        server.Role == SiloRole.Observer ? "observer"
+        : !server.IsVoter ? "learner"
+        : !HasLeader ? "voter"
+        : server.Id == result.Leader ? "leader" : "follower";
+
+    private string StateOf(Server server) =>
+        !HasLeader ? "unknown"
+        : server.Folder == 0 ? "awaited"
+        : LagOf(server) is null ? "down"
+        : SiloOf(server) is null ? "loading" : "serving";
+
+    private string? ProblemOf(Server server) => StateOf(server) switch
+    {
+        "awaited" => $"server {server.Id} has not joined yet: start it with an empty data folder",
+        "down" =>
+            $"server {server.Id} does not respond. If its data folder is lost, run 'coordination ensemble replace {server.Id}'",
+        "loading" => $"server {server.Id} does not serve clients yet",
+        _ => RoleOf(server) == "learner" ? $"server {server.Id} does not vote yet" : null,
+    };
+
+    private long? LagOf(Server server) => result.Lags.TryGetValue(server.Id, out long lag) ? lag : null;
+
+    private RegisteredSilo? SiloOf(Server server) =>
+        result.State.Silos.FirstOrDefault(silo => (silo.Server, silo.Folder) == (server.Id, server.Folder));
+
+    private string? ClientsOf(Server server) =>
+        server.ClientAddress.Length > 0 ? server.ClientAddress : SiloOf(server)?.Entry.ClientAddress;
+}

@@ -1,0 +1,52 @@
+using Coordination.Client;
+using Coordination.Client.Requests;
+using Coordination.Protocol;
+using Coordination.Quorum.Messages;
+using Coordination.Quorum.Servers;
+using Coordination.Quorum.Store;
+
+namespace Coordination.Tool.Commands.Ensembles;
+
+/// <summary>A request to any silo of an ensemble.</summary>
+internal sealed class EnsembleRequest(OperatorCommand command, string servers) : PendingRequest<CommandResult>
+{
+    internal override string Name => "ensemble";
+
+    internal override OperationCode Operation => OperationCode.Ensemble;
+
+    // Repeating a command has no further effect.
+    internal override bool IsRead => true;
+
+    /// <exception cref="ToolException">The server is not a member of an ensemble, or the client may not change it.</exception>
+    public static async Task<CommandResult> SendAsync(
+        CoordinationClient client, OperatorCommand command, string servers, CancellationToken cancellationToken)
+    {
+        var unsupported = new ToolException(ExitCode.ConditionFailed, "the server is not a silo that was started with --ensemble");
+        try
+        {
+            // Other servers close the connection for an unknown operation.
+            return await client.ExistsAsync(ExtensionList.Path, cancellationToken) is not null
+                ? await client.SendAsync(new EnsembleRequest(command, servers), cancellationToken)
+                : throw unsupported;
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.Unimplemented)
+        {
+            throw unsupported;
+        }
+        catch (AccessDeniedException)
+        {
+            throw new ToolException(
+                ExitCode.AccessDenied,
+                "run this command as the superuser (--digest super:PASSWORD), or on the silo's machine if it has none");
+        }
+    }
+
+    protected override void WriteBody(JuteBuffer buffer)
+    {
+        buffer.WriteInt((int)command);
+        buffer.WriteString(servers);
+    }
+
+    protected override CommandResult Read(ErrorCode error, ref JuteReader body) =>
+        EnsembleJson.Decode<CommandResult>(body.Take(body.Remaining));
+}

@@ -1,0 +1,122 @@
+using System.Net;
+using System.Net.Sockets;
+using Coordination.Quorum;
+using Coordination.Silo;
+using Coordination.Silo.Options;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans;
+using Orleans.Runtime;
+using Orleans.Storage;
+
+namespace Coordination.Gateway.Tests;
+
+/// <summary>The tables of Orleans in the tree of an ensemble, here of a single server.</summary>
+[Trait("Length", "long")]
+public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassFixture<OrleansTableTests.Server>
+{
+    private static readonly GrainId s_grain = GrainId.Create("job", "a/\u0001é");
+
+    [Fact]
+    public async Task Reminders_are_found_by_grain_and_by_range()
+    {
+        var table = server.Services.GetRequiredService<IReminderTable>();
+        var entry = new ReminderEntry
+        {
+            GrainId = s_grain, ReminderName = "daily", StartAt = DateTime.UnixEpoch, Period = TimeSpan.FromDays(1),
+        };
+        string first = (await table.UpsertRow(entry))!;
+        string second = (await table.UpsertRow(entry))!;
+        uint hash = s_grain.GetUniformHashCode();
+
+        var read = Assert.Single((await table.ReadRows(s_grain)).Reminders);
+        Assert.Equal(
+            (s_grain, "daily", entry.StartAt, entry.Period, second),
+            (read.GrainId, read.ReminderName, read.StartAt, read.Period, read.ETag));
+        Assert.Single((await table.ReadRows(hash, hash)).Reminders);
+        Assert.Empty((await table.ReadRows(hash, hash - 1)).Reminders);
+        Assert.False(await table.RemoveRow(s_grain, "daily", first));
+        Assert.True(await table.RemoveRow(s_grain, "daily", second));
+        Assert.Null(await table.ReadRow(s_grain, "daily"));
+    }
+
+    [Fact]
+    public async Task Grain_state_is_written_only_by_its_last_reader()
+    {
+        var storage = server.Services.GetRequiredService<IGrainStorage>();
+        var (one, other) = (new GrainState<List<int>>([1]), new GrainState<List<int>>([]));
+        await storage.WriteStateAsync("state", s_grain, one);
+        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("state", s_grain, other));
+        await storage.ReadStateAsync("state", s_grain, other);
+        Assert.Equal([1], other.State);
+
+        await storage.ClearStateAsync("state", s_grain, other);
+        await storage.WriteStateAsync("state", s_grain, other);
+        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("state", s_grain, one));
+        await storage.ReadStateAsync("state", s_grain, one);
+        Assert.Equal((true, 0), (one.RecordExists, one.State!.Count));
+    }
+
+    [Fact]
+    public async Task Membership_changes_only_from_the_version_that_was_read()
+    {
+        var table = server.Services.GetRequiredService<IMembershipTable>();
+        var before = await table.ReadAllAsync(default);
+        var self = Assert.Single(before.Members).Item1;
+        Assert.Equal(SiloStatus.Active, self.Status);
+        var dead = new MembershipEntry
+        {
+            SiloAddress = SiloAddress.New(IPAddress.Loopback, 1, 99), Status = SiloStatus.Dead, SiloName = self.SiloName,
+            HostName = self.HostName, StartTime = DateTime.UtcNow.AddHours(-1),
+        };
+        Assert.True(await table.InsertRowAsync(dead, before.Version.Next(), default));
+        Assert.False(await table.UpdateRowAsync(self, before.Members[0].Item2, before.Version.Next(), default));
+
+        var after = await table.ReadAllAsync(default);
+        Assert.False(await table.InsertRowAsync(dead, after.Version.Next(), default));
+        Assert.Equal(
+            (before.Version.Version + 1, dead.StartTime),
+            (after.Version.Version, after.TryGet(dead.SiloAddress)!.Item1.IAmAliveTime));
+        await table.CleanupDefunctSiloEntriesAsync(DateTimeOffset.UtcNow, default);
+        Assert.Single((await table.ReadAllAsync(default)).Members);
+    }
+
+    public sealed class Server : IAsyncLifetime
+    {
+        private readonly TemporaryDirectory _folder = new();
+        private EnsembleNode _node = null!;
+        private WebApplication _silo = null!;
+
+        public IServiceProvider Services => _silo.Services;
+
+        public async Task InitializeAsync()
+        {
+            var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
+            listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            listener.Listen();
+            string[] arguments =
+            [
+                "--data-dir", _folder.Path, "--ensemble", "1=localhost:1", "--server-id", "1", "--election-timeout", "5000",
+                "--http-port", "0", "--client-port", $"{FreePort.Take()}", "--silo-port", $"{FreePort.Take()}",
+                "--gateway-port", "0", "--silo-lease", "120000",
+            ];
+            var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+            var options = SiloOptionsReader.Read(values);
+            _node = new EnsembleNode(
+                SiloStore.OpenFolder(options), listener, EnsembleOptionsReader.Read(options), NullLogger<EnsembleNode>.Instance);
+            _silo = await SiloHost.BuildAsync(
+                options, values, await _node.OpenStoreAsync(default), default, static builder => builder.Logging.ClearProviders());
+            await _silo.StartAsync();
+        }
+
+        public async Task DisposeAsync()
+        {
+            await _silo.StopAsync();
+            await _silo.DisposeAsync();
+            await _node.DisposeAsync();
+            _folder.Dispose();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+namespace Coordination.Java.Tests;
+
+/// <summary>ZooKeeper's Java client, its shell and Curator on three silos without a database.</summary>
+/// <remarks>With COORDINATION_ENSEMBLE_SUITES=all, all of Curator's scenarios run.</remarks>
+public sealed class EnsembleTests(EnsembleTests.Servers servers, ITestOutputHelper output) : IClassFixture<EnsembleTests.Servers>
+{
+    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(150);
+
+    public static TheoryData<string> Scenarios => Environment.GetEnvironmentVariable("COORDINATION_ENSEMBLE_SUITES") == "all"
+        ? CuratorTests.Scenarios
+        : ["MutexExcludes", "LatchLeads"];
+
+    [Theory(Timeout = 600_000)]
+    [MemberData(nameof(Scenarios))]
+    public Task Scenario_holds_when_the_leader_is_killed(string scenario) =>
+        Rounds.RetryAsync(_ => RunAsync(scenario), maxRounds: 3);
+
+    [Fact(Timeout = 600_000)]
+    public Task Curator_and_the_shell_reconfigure() => Rounds.RetryAsync(_ => RunAsync("EnsembleIsReconfigured"), maxRounds: 3);
+
+    private async Task RunAsync(string scenario)
+    {
+        var ensemble = servers.Ensemble;
+        await ensemble.WaitUntilReadyAsync();
+        string written = await JavaPrograms.RunAsync(
+            scenario, [string.Join(',', ensemble.EndPoints)], s_longest, ensemble.Silos[await ensemble.FindLeaderAsync()]);
+        output.WriteLine(written);
+        Assert.Contains("holds\n", written);
+    }
+
+    public sealed class Servers : IAsyncLifetime
+    {
+        // Session timeouts of 10 s have to be allowed.
+        public SiloEnsemble Ensemble { get; } = new(new ClusterOptions
+        {
+            TickTime = TimeSpan.FromSeconds(1),
+            Lease = TimeSpan.FromSeconds(10),
+            Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="],
+        });
+
+        public Task InitializeAsync() => Ensemble.StartAllAsync();
+
+        public Task DisposeAsync() => Ensemble.DisposeAsync().AsTask();
+    }
+}
