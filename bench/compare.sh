@@ -2,7 +2,7 @@
 # Compares Coordination with Apache ZooKeeper under the same loads, one server after the other, on this machine:
 #
 #   dotnet build -c Release src/Silo
-#   bench/compare.sh [standalone|cluster] [SECONDS]
+#   bench/compare.sh [standalone|cluster|ensemble] [SECONDS]
 #
 # bench/README.md describes the modes, the variables and the output.
 set -euo pipefail
@@ -12,7 +12,8 @@ silo=src/Silo/bin/Release/net10.0/Coordination.Silo.dll
 case $mode in
   standalone) servers=1 ;;
   cluster) servers=3; : "${DATABASE:?must be the connection string of a PostgreSQL database}" ;;
-  *) echo "Unknown mode $mode: use standalone or cluster" >&2; exit 2 ;;
+  ensemble) servers=3 ;;
+  *) echo "Unknown mode $mode: use standalone, cluster or ensemble" >&2; exit 2 ;;
 esac
 [ -e "$silo" ] || { echo "$silo is missing: run dotnet build -c Release src/Silo" >&2; exit 1; }
 [ -e /usr/share/java/zookeeper.jar ] || { echo "ZooKeeper is missing: run apt-get install libzookeeper-java" >&2; exit 1; }
@@ -81,6 +82,7 @@ start_silos() {
   for number in $(seq $servers); do
     storage=(--data-dir "$work/silo$number")
     [ "$mode" = cluster ] && storage=(--database "$DATABASE" --cluster "$cluster")
+    [ "$mode" = ensemble ] && storage+=(--ensemble 1=127.0.0.1:23881,2=127.0.0.1:23882,3=127.0.0.1:23883 --server-id "$number")
     dotnet "$silo" --client-port $((22910 + number)) --http-port 0 "${storage[@]}" >"$work/silo$number.log" 2>&1 &
     processes+=($!)
   done
@@ -91,8 +93,9 @@ start_silos() {
 }
 
 loads=("get 50 16" "set 50 16" "create 50 16" "mix 50 16" "get 50 1" "set 50 1" "get 1 1" "set 1 1" "fanout 1000 1")
+[ -z "${LOADS:-}" ] || IFS=, read -ra loads <<<"$LOADS"
 measure() { # FILE
-  local load operation sessions depth all_pids
+  local load operation sessions depth all_pids role host
   "$work/zkload" -h "$hosts" -o get -t "$seconds" -w 4 -c 50 -R warm-get >/dev/null
   "$work/zkload" -h "$hosts" -o set -t "$seconds" -w 4 -c 50 -R warm-set >/dev/null
   for load in "${loads[@]}"; do
@@ -105,6 +108,15 @@ measure() { # FILE
     "$work/zkload" -h "$hosts" -o "$operation" -c "$sessions" -d "$depth" -t "$seconds" -w 2 -p "$all_pids" \
       -R "$operation-${sessions}x$depth" >>"$work/$1.json" ||
       echo "{\"op\": \"$operation\", \"failed\": true}" >>"$work/$1.json"
+  done
+  [ "$mode" = ensemble ] || return 0
+  # A single session is served by one server, and it matters whether that is the leader.
+  for role in leader follower; do
+    for host in ${hosts//,/ }; do
+      [[ $(exec 3<>"/dev/tcp/${host/://}" && echo srvr >&3 && cat <&3 2>/dev/null) == *"Mode: $role"* ]] && break
+    done
+    "$work/zkload" -h "$host" -o set -c 1 -d 1 -t "$seconds" -w 2 -p "$pids" -R "$role" |
+      sed "s/\"set\"/\"$role set\"/" >>"$work/$1.json"
   done
 }
 
@@ -121,19 +133,19 @@ import sys
 def ratio(ours, theirs):
     return ours / max(theirs, 0.01)
 
-print(f"{'load':<16}{'zookeeper':>12}{'silos':>12}{'ratio':>8}   {'CPU us/op z':>12}{'silos':>8}{'ratio':>8}"
+print(f"{'load':<18}{'zookeeper':>12}{'silos':>12}{'ratio':>8}   {'CPU us/op z':>12}{'silos':>8}{'ratio':>8}"
       f"   {'p50 ms z':>9}{'silos':>8}   {'p99 ms z':>9}{'silos':>8}")
 zookeeper, silos = ([json.loads(line) for line in open(file)] for file in sys.argv[1:])
 for z, s in zip(zookeeper, silos):
     if z.get("failed") or s.get("failed"):
-        print(f"{z['op']:<16} failed:", *(name for name, result in (("zookeeper", z), ("silos", s)) if result.get("failed")))
+        print(f"{z['op']:<18} failed:", *(name for name, result in (("zookeeper", z), ("silos", s)) if result.get("failed")))
     elif z["op"] == "fanout":
         cpu = "server_cpu_us_per_event"
-        print(f"fanout {z['watchers']:<9}{z['mean_ms']:>10.2f}ms{s['mean_ms']:>10.2f}ms{ratio(s['mean_ms'], z['mean_ms']):>8.2f}"
+        print(f"fanout {z['watchers']:<11}{z['mean_ms']:>10.2f}ms{s['mean_ms']:>10.2f}ms{ratio(s['mean_ms'], z['mean_ms']):>8.2f}"
               f"   {z[cpu]:>12.2f}{s[cpu]:>8.2f}{ratio(s[cpu], z[cpu]):>8.2f}   (time to the last watcher; lower is better)")
     else:
         cpu = "server_cpu_us_per_op"
-        print(f"{z['op']} {z['sessions']}x{z['depth']}".ljust(16) +
+        print(f"{z['op']} {z['sessions']}x{z['depth']}".ljust(18) +
               f"{z['ops_per_s']:>12,}{s['ops_per_s']:>12,}{ratio(s['ops_per_s'], z['ops_per_s']):>8.2f}"
               f"   {z[cpu]:>12.2f}{s[cpu]:>8.2f}{ratio(s[cpu], z[cpu]):>8.2f}"
               f"   {z['p50_ms']:>9.2f}{s['p50_ms']:>8.2f}   {z['p99_ms']:>9.2f}{s['p99_ms']:>8.2f}" +

@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""Measures how long the clients of the other silos wait when one server of an ensemble fails.
+
+    bench/failover.py [ROUNDS] [FAULT...]
+
+It needs root: each server has a network namespace of its own. The ensemble has 100,000 znodes. During each fault, 20 sessions with
+4 sets in flight load the other two silos, and one more client of each sends one set after the other. The result of a round is the
+longest time without a response to these two.
+"""
+import contextlib
+import os
+import pathlib
+import signal
+import socket
+import statistics
+import struct
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+SILO = ROOT / "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
+NAME = f"fo{os.getpid() % 100000}"
+# The range for benchmarks of networks, RFC 2544.
+NETWORK = "198.18.77"
+SERVERS = (1, 2, 3)
+FAULTS = ("follower-killed", "leader-killed", "leader-frozen", "leader-disconnected")
+
+
+def ip(command, check=True):
+    subprocess.run(["ip", *command.split()], check=check)
+
+
+@contextlib.contextmanager
+def networks():
+    try:
+        ip(f"link add {NAME} type bridge")
+        ip(f"address add {NETWORK}.254/24 dev {NAME}")
+        ip(f"link set {NAME} up")
+        for server in SERVERS:
+            name = f"{NAME}s{server}"
+            ip(f"netns add {name}")
+            ip(f"link add {name} type veth peer name wire netns {name}")
+            ip(f"link set {name} master {NAME} up")
+            ip(f"-n {name} address add {NETWORK}.{server}/24 dev wire")
+            ip(f"-n {name} link set wire up")
+            ip(f"-n {name} link set lo up")
+        yield
+    finally:
+        for server in SERVERS:
+            ip(f"netns delete {NAME}s{server}", check=False)
+        ip(f"link delete {NAME}", check=False)
+
+
+def start(work, server):
+    ensemble = ",".join(f"{each}={NETWORK}.{each}:2888" for each in SERVERS)
+    with open(work / f"{server}.log", "a") as log:
+        return subprocess.Popen(
+            ["ip", "netns", "exec", f"{NAME}s{server}", "dotnet", SILO, "--data-dir", work / str(server), "--http-port", "0",
+             "--client-address", f"{NETWORK}.{server}", "--ensemble", ensemble, "--server-id", str(server),
+             "--ensemble-secret-file", work / "secret"], stdout=log, stderr=log)
+
+
+def mode_of(server):
+    try:
+        with socket.create_connection((f"{NETWORK}.{server}", 2181), timeout=2) as connection:
+            connection.sendall(b"srvr")
+            return connection.makefile().read().partition("Mode: ")[2].partition("\n")[0]
+    except OSError:
+        return ""
+
+
+def wait_for_leader():
+    for _ in range(600):
+        modes = [mode_of(server) for server in SERVERS]
+        if sorted(modes) == ["follower", "follower", "leader"]:
+            return SERVERS[modes.index("leader")]
+        time.sleep(0.1)
+    sys.exit(f"The ensemble does not serve: {modes}")
+
+
+class Probe(threading.Thread):
+    """Sets the data of the root, and records when each response arrives."""
+
+    def __init__(self, server):
+        super().__init__(daemon=True)
+        self.connection = socket.create_connection((f"{NETWORK}.{server}", 2181), timeout=10)
+        self.responses = self.connection.makefile("rb")
+        self.call(struct.pack(">iqiqi16s", 0, 0, 10000, 0, 16, b""))
+        self.times = []
+        self.is_stopping = self.is_complete = False
+        self.start()
+
+    def call(self, request):
+        self.connection.sendall(struct.pack(">i", len(request)) + request)
+        return self.responses.read(struct.unpack(">i", self.responses.read(4))[0])
+
+    def run(self):
+        while not self.is_stopping:
+            error = struct.unpack_from(">iqi", self.call(struct.pack(">iii1sii", 1, 5, 1, b"/", 0, -1)))[2]
+            assert error == 0, f"a set failed with {error}"
+            self.times.append(time.monotonic())
+        self.call(struct.pack(">ii", 2, -11))
+        self.is_complete = True
+
+    def longest_wait(self, since):
+        self.is_stopping = True
+        self.join()
+        if not self.is_complete:
+            sys.exit("A client of a silo that did not fail has lost its connection or a write")
+        return max(end - begin for begin, end in zip(self.times, self.times[1:]) if end > since)
+
+
+def measure(work, processes, fault):
+    leader = wait_for_leader()
+    victim = leader % 3 + 1 if fault == "follower-killed" else leader
+    others = [server for server in SERVERS if server != victim]
+    hosts = ",".join(f"{NETWORK}.{server}:2181" for server in others)
+    load = subprocess.Popen([work / "zkload", "-h", hosts, *"-o set -c 20 -d 4 -t 60 -w 0".split()], stdout=subprocess.DEVNULL)
+    try:
+        probes = [Probe(server) for server in others]
+        time.sleep(1.5)
+        since = time.monotonic()
+        if fault == "leader-disconnected":
+            ip(f"link set {NAME}s{victim} down")
+        else:
+            processes[victim].send_signal(signal.SIGSTOP if fault == "leader-frozen" else signal.SIGKILL)
+        time.sleep(1.5)
+        result = max(probe.longest_wait(since) for probe in probes)
+    finally:
+        load.kill()
+        load.wait()
+    if fault.endswith("killed"):
+        processes[victim].wait()
+        processes[victim] = start(work, victim)
+    processes[victim].send_signal(signal.SIGCONT)
+    ip(f"link set {NAME}s{victim} up")
+    return 1000 * result
+
+
+def main(rounds="10", *faults):
+    if not set(faults) <= set(FAULTS):
+        sys.exit(f"The faults are {', '.join(FAULTS)}")
+    with tempfile.TemporaryDirectory() as folder, networks():
+        work = pathlib.Path(folder)
+        (work / "secret").write_text(os.urandom(16).hex())
+        subprocess.run(["gcc", "-O2", "-o", work / "zkload", ROOT / "bench/zkload.c"], check=True)
+        processes = {server: start(work, server) for server in SERVERS}
+        try:
+            leader = wait_for_leader()
+            subprocess.run([work / "zkload", "-h", f"{NETWORK}.{leader}:2181", *"-o create -n 100000 -R tree".split()],
+                           check=True, stdout=subprocess.DEVNULL)
+            for fault in faults or FAULTS:
+                waits = [measure(work, processes, fault) for _ in range(int(rounds))]
+                print(f"{fault:<20} median {statistics.median(waits):5.0f} ms   all:", *(f"{wait:.0f}" for wait in waits), flush=True)
+        finally:
+            for process in processes.values():
+                process.kill()
+                process.wait()
+
+
+main(*sys.argv[1:])
