@@ -20,9 +20,9 @@ internal static class EnsembleOptionsReader
         if (options.FormatLevel < LogFormat.EnsembleLevel)
             throw new OptionException($"--ensemble needs --format-level {LogFormat.EnsembleLevel} or higher");
         var servers = Parse(KnownOptions.Ensemble.Text(values)!);
-        if (KnownOptions.ServerId.Text(values) is null)
-            throw new OptionException("--ensemble needs --server-id, the number of this server in the list");
-        int id = KnownOptions.ServerId.Read(values);
+        string text = KnownOptions.ServerId.Text(values)
+            ?? throw new OptionException("--ensemble needs --server-id, the number of this server in the list");
+        int id = int.TryParse(text, out int number) ? number : throw KnownOptions.ServerId.Invalid(text, "an id in --ensemble");
         var self = servers.FirstOrDefault(server => server.Id == id)
             ?? throw new OptionException(
                 $"--server-id is {id}, but --ensemble lists {string.Join(", ", servers.Select(static server => server.Id))}");

@@ -21,8 +21,7 @@ internal static class KnownOptions
         ExampleValue = "1=HOST:2888,...",
         Help = "the servers of a cluster without a database (preview)",
     };
-    public static readonly NumberOption ServerId =
-        new("server-id", 0, 0, 4000) { ExampleValue = "N", Help = "this server in --ensemble" };
+    public static readonly Option ServerId = new("server-id") { ExampleValue = "N", Help = "this server in --ensemble" };
     public static readonly Option EnsembleSecretFile = new("ensemble-secret-file");
     public static readonly NumberOption ElectionTimeout = new("election-timeout", 400, 200, 60_000);
     public static readonly FlagOption ReconfigEnabled = new("reconfig-enabled", true);

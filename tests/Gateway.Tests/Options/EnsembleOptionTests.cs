@@ -10,6 +10,7 @@ public sealed class EnsembleOptionTests : IDisposable
     [InlineData("--server-id 1", "--server-id needs --ensemble")]
     [InlineData("--ensemble 1=localhost:1", "--ensemble needs --server-id")]
     [InlineData("--ensemble 1=localhost:1,2=localhost:2 --server-id 3", "--server-id is 3, but --ensemble lists 1, 2")]
+    [InlineData("--ensemble 1=localhost:1 --server-id one", "--server-id is one, but must be an id in --ensemble")]
     [InlineData("--ensemble localhost:1 --server-id 1", "--ensemble: 'localhost:1' is not ID=HOST:PORT")]
     [InlineData("--ensemble 1=localhost:1 --server-id 1 --database Host=a", "cannot be used together")]
     [InlineData("--ensemble 1=localhost:1 --server-id 1 --format-level 4", "needs --format-level 5 or higher")]
