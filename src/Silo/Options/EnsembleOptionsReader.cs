@@ -42,7 +42,7 @@ internal static class EnsembleOptionsReader
         {
             Cluster = options.Cluster,
             ClientAddress = options.AdvertisedClientAddress,
-            ElectionTimeout = KnownOptions.ElectionTimeout.ReadMilliseconds(values),
+            ElectionTimeout = options.ElectionTimeout,
             Tls = secretFile is null || options.SiloTls is not null ? null : new SecretTls(ReadSecret(secretFile)),
             LastEpoch = Engine.Zxid.EpochOf(options.FirstZxid),
         };

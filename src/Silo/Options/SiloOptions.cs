@@ -24,6 +24,7 @@ internal sealed record SiloOptions(IConfiguration Values)
     /// <summary>The Npgsql connection string; null if the data is in <see cref="DataDir"/>.</summary>
     public string? Database { get; init; } = KnownOptions.Database.Text(Values);
     public bool IsEnsemble { get; init; } = KnownOptions.Ensemble.Text(Values) is not null;
+    public TimeSpan ElectionTimeout { get; init; } = KnownOptions.ElectionTimeout.ReadMilliseconds(Values);
     public bool ReconfigEnabled { get; init; } = KnownOptions.ReconfigEnabled.Read(Values);
     public bool DatabaseAssumeDurable { get; init; } = KnownOptions.DatabaseAssumeDurable.Read(Values);
     public long LogRetention { get; init; } = KnownOptions.LogRetention.ReadMegabytes(Values);
