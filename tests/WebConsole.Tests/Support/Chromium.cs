@@ -7,9 +7,9 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
 {
     public static async Task<Chromium> StartAsync()
     {
-        string program = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-            .Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists)
-            ?? throw new MissingProgramException("chromium", "chromium");
+        // The variant without a user interface needs less CPU time.
+        string program = Find("chromium-headless-shell") ?? Find("chromium")
+            ?? throw new MissingProgramException("chromium", "chromium-headless-shell");
         SetDefaultExpectTimeout((float)Eventually.Timeout.TotalMilliseconds);
         var playwright = await Playwright.CreateAsync();
         var browser = await playwright.Chromium.LaunchAsync(new()
@@ -37,4 +37,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
         await browser.DisposeAsync();
         playwright.Dispose();
     }
+
+    private static string? Find(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
 }
