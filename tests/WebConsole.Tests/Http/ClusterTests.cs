@@ -48,7 +48,7 @@ public sealed class ClusterTests
         Assert.Contains($"{cluster.Silos[1].HostAndPort} does not respond", report["problems"]!.ToJsonString());
 
         await cluster.Database.KillAsync();
-        await WaitAsync(first, "cluster", static json => json["problems"]!.ToJsonString().Contains("Check the database"));
+        await WaitAsync(first, "cluster", static json => json["problems"]!.ToJsonString().Contains("and the database"));
     }
 
     private static JsonArray Servers(JsonNode report) => report["servers"]!.AsArray();
