@@ -160,7 +160,7 @@ internal sealed class RaftNode
     /// <summary>Starts an election without waiting for the timeout. Members that still have a leader ignore it.</summary>
     public void StartElection()
     {
-        if (Role != NodeRole.Candidate && CanCampaign)
+        if (CanCampaign)
         {
             Reset(Term, MemberId.None);
             Campaign(ElectionKind.PreVote);

@@ -181,6 +181,8 @@ internal sealed class Member
             case ProposalRequest or TurnRequest or TurnRelease or CommandRequest:
                 _leader?.Receive(message);
                 break;
+            case VoteRequest request when _election.TryPreempt(request):
+                break;
             case not (TurnGrant or CommandResponse) when TakesPart:
                 _raft.Receive(message);
                 _leader?.Contacts.Record(message);
