@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
-"""Compares the throughput of two builds of the silo in ten alternating pairs of runs for each load.
+"""Compares the throughput of two builds of the silo in ten pairs of runs for each load.
 
     bench/pairs.py OLD/Coordination.Silo.dll NEW/Coordination.Silo.dll [LOAD ...]
+
+The speed of a shared machine drifts within seconds. So the two runs of a pair take turns every 50 ms: while one silo and its load
+generator run, the others are stopped. The environment variable ZKLOAD names another build of the load generator.
 """
 import contextlib
 import json
+import os
 import pathlib
 import signal
 import socket
@@ -14,8 +18,16 @@ import sys
 import tempfile
 import time
 
-LOADS = ["get-50-16", "set-50-16", "create-50-16", "mix-50-16", "get-50-1", "set-50-1", "get-1-1", "set-1-1", "fanout-1000-1"]
+# The measured seconds of a pair. Loads with checkpoints and garbage collections need more, to contain several of them.
+LOADS = {
+    "get-50-16": 3, "set-50-16": 8, "create-50-16": 8, "mix-50-16": 6, "get-50-1": 3, "set-50-1": 3, "get-1-1": 3, "set-1-1": 3,
+    "fanout-1000-1": None,
+}
 PAIRS = 10
+TURN_SECONDS = 0.05
+FANOUT_TURNS = 6
+FANOUT_ROUNDS = 25
+TIMEOUT_SECONDS = 60
 
 
 def free_port():
@@ -24,55 +36,104 @@ def free_port():
 
 
 @contextlib.contextmanager
+def start(arguments, output):
+    process = subprocess.Popen(arguments, stdout=output)
+    try:
+        yield process
+    finally:
+        process.kill()
+        process.wait()
+
+
+@contextlib.contextmanager
 def start_silo(assembly):
+    """Returns a stopped silo and its port."""
     port = free_port()
     with tempfile.TemporaryDirectory() as data, tempfile.NamedTemporaryFile() as log:
         arguments = ["--client-port", str(port), "--http-port", "0", "--gateway-port", "0", "--data-dir", data]
-        process = subprocess.Popen(["dotnet", assembly, *arguments], stdout=log)
-        try:
-            deadline = time.monotonic() + 30
+        with start(["dotnet", assembly, *arguments], log) as process:
+            deadline = time.monotonic() + TIMEOUT_SECONDS
             while b"  connect  " not in pathlib.Path(log.name).read_bytes():
                 if process.poll() is not None or time.monotonic() > deadline:
                     sys.exit(f"{assembly} does not start")
                 time.sleep(0.1)
+            process.send_signal(signal.SIGSTOP)
             yield process, port
-        finally:
-            process.kill()
-            process.wait()
 
 
-def measure(zkload, silo, load, root):
-    """Returns the speed of a silo. It is paused between its runs, so that its checkpoints do not slow down the other one."""
-    process, port = silo
+@contextlib.contextmanager
+def turn(*processes):
+    for process in processes:
+        process.send_signal(signal.SIGCONT)
+    yield
+    for process in reversed(processes):
+        process.send_signal(signal.SIGSTOP)
+
+
+def command(zkload, port, load, root):
     operation, sessions, depth = load.split("-")
-    rounds = ["-n", "100"] if operation == "fanout" else []
-    process.send_signal(signal.SIGCONT)
-    arguments = ["-h", f"127.0.0.1:{port}", "-o", operation, "-c", sessions, "-d", depth, "-t", "2", "-w", "1", "-R", root]
-    output = subprocess.check_output([zkload, *arguments, *rounds])
-    process.send_signal(signal.SIGSTOP)
-    result = json.loads(output.splitlines()[-1])
-    if result.get("errors"):
-        sys.exit(f"{load} had {result['errors']} errors")
-    return 1 / result["mean_ms"] if operation == "fanout" else result["ops_per_s"]
+    return [zkload, "-h", f"127.0.0.1:{port}", "-o", operation, "-c", sessions, "-d", depth, "-R", root]
+
+
+def measure_throughput(zkload, silos, load, root):
+    """Returns the operations of each silo per second of its turns."""
+    with contextlib.ExitStack() as stack:
+        generators = []
+        for _, port in silos:
+            arguments = [*command(zkload, port, load, root), "-w", "1", "-t", str(LOADS[load])]
+            generators.append(stack.enter_context(start(arguments, subprocess.PIPE)))
+            generators[-1].send_signal(signal.SIGSTOP)
+        # Both get equal turns until both have ended, so that neither runs alone.
+        began = time.monotonic()
+        turns = 0
+        while any(generator.poll() is None for generator in generators):
+            if time.monotonic() > began + TIMEOUT_SECONDS:
+                sys.exit(f"{load} does not end")
+            with turn(silos[turns % 2][0], generators[turns % 2]):
+                turns += 1
+                time.sleep(max(0, began + turns * TURN_SECONDS - time.monotonic()))
+        if any(generator.returncode for generator in generators):
+            sys.exit(f"{load} has failed")
+        results = [json.loads(generator.stdout.read().splitlines()[-1]) for generator in generators]
+    if any(result["errors"] for result in results):
+        sys.exit(f"{load} had errors")
+    return [2 * result["ops"] / LOADS[load] for result in results]
+
+
+def measure_fanout(zkload, silos, load, root):
+    """Returns the rounds of each silo per second. A stop would count as latency, so each turn is a short run of its own."""
+    milliseconds = [0, 0]
+    for number in range(2 * FANOUT_TURNS):
+        process, port = silos[number % 2]
+        arguments = [*command(zkload, port, load, f"{root}-{number}"), "-n", str(FANOUT_ROUNDS)]
+        with turn(process):
+            output = subprocess.check_output(arguments, timeout=TIMEOUT_SECONDS)
+        milliseconds[number % 2] += json.loads(output.splitlines()[-1])["mean_ms"]
+    return [1000 * FANOUT_TURNS / total for total in milliseconds]
 
 
 def compare(zkload, old_assembly, new_assembly, load):
+    measure = measure_throughput if LOADS[load] else measure_fanout
     with start_silo(old_assembly) as old, start_silo(new_assembly) as new:
         ratios = []
         for pair in range(PAIRS + 1):
-            speeds = {silo: measure(zkload, silo, load, f"pair{pair}") for silo in ((old, new) if pair % 2 else (new, old))}
+            silos = (old, new) if pair % 2 else (new, old)
+            speeds = dict(zip(silos, measure(zkload, silos, load, f"pair{pair}")))
             ratios.append(speeds[new] / speeds[old])
     # The first pair warms up. Of ten values, the second and the ninth enclose the median with a probability above 95 %.
-    ratios = sorted(ratios[1:])
-    print(f"{load:<14} {statistics.median(ratios):.2f} ({ratios[1]:.2f} to {ratios[-2]:.2f})", flush=True)
+    ordered = sorted(ratios[1:])
+    pairs = " ".join(f"{ratio:.2f}" for ratio in ratios[1:])
+    print(f"{load:<14} {statistics.median(ordered):.3f} ({ordered[1]:.3f} to {ordered[-2]:.3f})   pairs: {pairs}", flush=True)
 
 
 def main():
-    if len(sys.argv) < 3:
-        sys.exit(__doc__)
+    if len(sys.argv) < 3 or not set(sys.argv[3:]) <= set(LOADS):
+        sys.exit(f"{__doc__}\nLoads: {' '.join(LOADS)}")
     with tempfile.TemporaryDirectory() as folder:
-        zkload = f"{folder}/zkload"
-        subprocess.check_call(["gcc", "-O2", "-o", zkload, pathlib.Path(__file__).with_name("zkload.c")])
+        zkload = os.environ.get("ZKLOAD")
+        if not zkload:
+            zkload = f"{folder}/zkload"
+            subprocess.check_call(["gcc", "-O2", "-o", zkload, pathlib.Path(__file__).with_name("zkload.c")])
         for load in sys.argv[3:] or LOADS:
             compare(zkload, sys.argv[1], sys.argv[2], load)
 
