@@ -20,7 +20,7 @@ import time
 
 # The measured seconds of a pair. Loads with checkpoints and garbage collections need more, to contain several of them.
 LOADS = {
-    "get-50-16": 3, "set-50-16": 8, "create-50-16": 8, "mix-50-16": 6, "get-50-1": 3, "set-50-1": 3, "get-1-1": 3, "set-1-1": 3,
+    "get-50-16": 3, "set-50-16": 8, "create-50-16": 6, "mix-50-16": 6, "get-50-1": 3, "set-50-1": 3, "get-1-1": 3, "set-1-1": 3,
     "fanout-1000-1": None,
 }
 PAIRS = 10
@@ -75,12 +75,12 @@ def command(zkload, port, load, root):
     return [zkload, "-h", f"127.0.0.1:{port}", "-o", operation, "-c", sessions, "-d", depth, "-R", root]
 
 
-def measure_throughput(zkload, silos, load, root):
+def measure_throughput(zkload, silos, load, root, warm_up):
     """Returns the operations of each silo per second of its turns."""
     with contextlib.ExitStack() as stack:
         generators = []
         for _, port in silos:
-            arguments = [*command(zkload, port, load, root), "-w", "1", "-t", str(LOADS[load])]
+            arguments = [*command(zkload, port, load, root), "-w", str(warm_up), "-t", str(LOADS[load])]
             generators.append(stack.enter_context(start(arguments, subprocess.PIPE)))
             generators[-1].send_signal(signal.SIGSTOP)
         # Both get equal turns until both have ended, so that neither runs alone.
@@ -112,17 +112,31 @@ def measure_fanout(zkload, silos, load, root):
     return [1000 * FANOUT_TURNS / total for total in milliseconds]
 
 
-def compare(zkload, old_assembly, new_assembly, load):
-    measure = measure_throughput if LOADS[load] else measure_fanout
-    with start_silo(old_assembly) as old, start_silo(new_assembly) as new:
+def measure_ratios(zkload, assemblies, load, pairs, warm_up):
+    """Starts two silos, and returns the ratio of each pair of runs."""
+    with start_silo(assemblies[0]) as old, start_silo(assemblies[1]) as new:
         ratios = []
-        for pair in range(PAIRS + 1):
+        for pair in pairs:
             silos = (old, new) if pair % 2 else (new, old)
-            speeds = dict(zip(silos, measure(zkload, silos, load, f"pair{pair}")))
+            if LOADS[load]:
+                measured = measure_throughput(zkload, silos, load, f"pair{pair}", warm_up)
+            else:
+                measured = measure_fanout(zkload, silos, load, f"pair{pair}")
+            speeds = dict(zip(silos, measured))
             ratios.append(speeds[new] / speeds[old])
-    # The first pair warms up. Of ten values, the second and the ninth enclose the median with a probability above 95 %.
-    ordered = sorted(ratios[1:])
-    pairs = " ".join(f"{ratio:.2f}" for ratio in ratios[1:])
+        return ratios
+
+
+def compare(zkload, assemblies, load):
+    if load.startswith("create"):
+        # New silos for each pair. In trees that keep growing, a full garbage collection takes seconds, and hits only one run.
+        ratios = [measure_ratios(zkload, assemblies, load, [pair], warm_up=3)[0] for pair in range(PAIRS)]
+    else:
+        # The first pair warms up.
+        ratios = measure_ratios(zkload, assemblies, load, range(PAIRS + 1), warm_up=1)[1:]
+    # Of ten values, the second and the ninth enclose the median with a probability above 95 %.
+    ordered = sorted(ratios)
+    pairs = " ".join(f"{ratio:.2f}" for ratio in ratios)
     print(f"{load:<14} {statistics.median(ordered):.3f} ({ordered[1]:.3f} to {ordered[-2]:.3f})   pairs: {pairs}", flush=True)
 
 
@@ -135,7 +149,7 @@ def main():
             zkload = f"{folder}/zkload"
             subprocess.check_call(["gcc", "-O2", "-o", zkload, pathlib.Path(__file__).with_name("zkload.c")])
         for load in sys.argv[3:] or LOADS:
-            compare(zkload, sys.argv[1], sys.argv[2], load)
+            compare(zkload, sys.argv[1:3], load)
 
 
 if __name__ == "__main__":
