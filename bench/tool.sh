@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|copy|migration
+# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|verify|copy|migration
+# backup and verify take the absolute path of a data folder, which they fill if it is missing, and keep for the next run.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tool=src/Tool/bin/Release/net10.0/coordination
@@ -20,7 +21,8 @@ gcc -O2 -o "$work/zkload" bench/zkload.c
 measure() { /usr/bin/time -f "$1: %e s, %M kB" "$tool" "${@:2}" >/dev/null; }
 connect() { "$tool" ls / --servers "$1" --timeout 120 >/dev/null; }
 fill() { "$work/zkload" -h "$1" -o create -c 50 -s 100 -n "$2" >/dev/null; }
-write() { "$work/zkload" -h $silo -o set -c 50 -R writes -w 0 -t "$1" | grep -o '"\(ops_per_s\|p999_ms\)":[0-9.]*' | xargs; }
+write() { exec "$work/zkload" -h $silo -o set -c 50 -R writes -w 0 -t "$1" >"$work/writes"; }
+report() { echo "$1: $(grep -o '"\(ops_per_s\|p999_ms\|max_ms\)":[0-9.]*' "$work/writes" | xargs)"; }
 since() { echo "$1: $(((${EPOCHREALTIME//[.,]/} - ${2//[.,]/}) / 1000)) ms"; }
 resident() { awk "/$1/ { print \$2 }" "/proc/$silo_process/status"; }
 start_silo() {
@@ -28,6 +30,13 @@ start_silo() {
   silo_process=$!
   for _ in $(seq 12000); do is_open 22911 && break || sleep 0.01; done
   connect $silo
+}
+start_large_silo() { # FOLDER
+  [[ -e $1 ]] && is_new=false || is_new=true
+  start_silo serve --data-dir "$1"
+  ! $is_new || fill $silo 5000000
+  # It waits until the checkpoint has caught up.
+  measure "backup without writes" backup "$work/backup" "${superuser[@]}"
 }
 start_zookeeper() { # NUMBER [OPTIONS]
   tests/Testing/zookeeper.sh --client-port "2281$1" --data-dir "$work/zookeeper$1" "${@:2}" >/dev/null 2>&1 &
@@ -41,20 +50,23 @@ start)
   hyperfine -N -w 3 -r 15 "$tool ls /" "$tool ls / --servers $zookeeper" "/usr/share/zookeeper/bin/zkCli.sh -server $zookeeper ls /"
   ;;
 backup)
-  start_silo serve --data-dir "$work/data"
-  fill $silo 5000000
-  # It waits until the checkpoint has caught up.
-  measure "first backup" backup "$work/backup" "${superuser[@]}"
+  start_large_silo "${2:-$work/data}"
   for _ in 1 2 3; do
-    echo "writes without a backup: $(write 10)"
+    (write 10)
+    report "writes without a backup"
     rm "$work/backup"
     echo 5 >"/proc/$silo_process/clear_refs"
     before=$(resident VmRSS)
-    measure backup backup "$work/backup" "${superuser[@]}" &
-    echo "writes during the backup: $(write 10)"
-    wait $!
+    write 3600 &
+    writer=$!
+    measure backup backup "$work/backup" "${superuser[@]}"
+    kill $writer && wait $writer
+    report "writes during the backup"
     echo "additional memory of the silo: $(($(resident VmHWM) - before)) kB"
   done
+  ;;
+verify)
+  start_large_silo "${2:-$work/data}"
   measure verify verify "$work/backup"
   ;;
 copy)
@@ -87,5 +99,5 @@ migration)
     measure export migrate export "$work/back" --data-dir "$work/imported"
   done
   ;;
-*) echo "usage: bench/tool.sh start|backup|copy|migration" >&2 && exit 2 ;;
+*) echo "usage: bench/tool.sh start|backup [FOLDER]|verify [FOLDER]|copy|migration" >&2 && exit 2 ;;
 esac

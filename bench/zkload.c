@@ -15,7 +15,7 @@
 //
 // fanout: every session sets a data watch on one node, one session sets it; prints the time from the write
 // to the last notification, per round. hold: opens the sessions and pings them, prints server RSS.
-// The last line is one JSON object.
+// SIGTERM ends the measured seconds early. The last line is one JSON object.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>
@@ -63,6 +63,9 @@ static int lasterr;
 static uint8_t *value;
 static struct sockaddr_in servers[64];
 static int nservers;
+static volatile sig_atomic_t terminated;
+
+static void on_terminate(int number) { terminated = number; }
 
 static uint64_t now(void) {
   struct timespec t;
@@ -457,9 +460,10 @@ static void measure_load(void) {
     flush_session(&sessions[i]);
   }
   started = now();
+  int counted = ntotal && !strcmp(op, "create");
+  if (!counted) signal(SIGTERM, on_terminate);
   uint64_t m0 = 0;
   double cpu0 = 0, cpu1, rss;
-  int counted = ntotal && !strcmp(op, "create");
   if (counted) {
     warm = 0;
     measuring = 1;
@@ -478,7 +482,7 @@ static void measure_load(void) {
       m0 = t;
       read_cpu(&cpu0, &rss);
     }
-    if (measuring && t - m0 > secs * 1000000000ull) break;
+    if (measuring && (terminated || t - m0 > secs * 1000000000ull)) break;
   }
   double el = (now() - m0) / 1e9;
   measuring = 0;
@@ -487,10 +491,10 @@ static void measure_load(void) {
   uint64_t n = measured;
   drain();
   printf("{\"op\":\"%s\",\"sessions\":%d,\"depth\":%d,\"value\":%d,\"ops\":%lu,\"seconds\":%.2f,\"ops_per_s\":%.0f,"
-         "\"p50_ms\":%.3f,\"p99_ms\":%.3f,\"p999_ms\":%.3f,\"errors\":%lu,\"last_error\":%d,"
+         "\"p50_ms\":%.3f,\"p99_ms\":%.3f,\"p999_ms\":%.3f,\"max_ms\":%.3f,\"errors\":%lu,\"last_error\":%d,"
          "\"server_cpu_us_per_op\":%.2f,\"server_rss_mb\":%.1f}\n",
-         op, nsess, depth, vsize, n, el, n / el, percentile(0.5), percentile(0.99), percentile(0.999), errs, lasterr,
-         n ? (cpu1 - cpu0) * 1e6 / n : 0, rss);
+         op, nsess, depth, vsize, n, el, n / el, percentile(0.5), percentile(0.99), percentile(0.999), percentile(1), errs,
+         lasterr, n ? (cpu1 - cpu0) * 1e6 / n : 0, rss);
 }
 
 int main(int argc, char **argv) {

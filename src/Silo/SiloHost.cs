@@ -176,7 +176,7 @@ internal static class SiloHost
         services.AddSingleton(store.Checkpoint);
         services.AddSingleton(store.Notices);
         services.AddSingleton(new StoreMonitor(store));
-        services.AddSingleton(new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System));
+        services.AddSingleton(new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System) { Replica = replica });
         if (options.BackupDir is { } backups)
         {
             services.AddSingleton(new BackupFolder(backups, Uri.EscapeDataString(options.Cluster)));

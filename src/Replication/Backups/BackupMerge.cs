@@ -10,7 +10,7 @@ namespace Coordination.Replication.Backups;
 /// <remarks>The changes contain results. So it does not matter if the checkpoint already contains some of them, because it has
 /// advanced since they were read.</remarks>
 internal sealed class BackupMerge(
-    CheckpointDelta changes, TimeProvider time, Stream destination, CancellationToken cancellationToken)
+    CheckpointDelta changes, TimeProvider time, Stream destination, BackupPace? pace, CancellationToken cancellationToken)
     : ICheckpointReceiver, IDisposable
 {
     private readonly Dictionary<byte[], ZnodeChange> _znodes = new(ByteSequenceComparer.Instance);
@@ -58,6 +58,7 @@ internal sealed class BackupMerge(
     public void Znode(scoped in ZnodeRecord record)
     {
         cancellationToken.ThrowIfCancellationRequested();
+        pace?.Step();
         if (_znodes.Count > 0 && _byPath.Remove(record.Path, out _, out var change))
         {
             if (change.Kind != ZnodeChangeKind.Delete)

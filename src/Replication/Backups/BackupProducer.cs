@@ -15,6 +15,9 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     /// behind.</summary>
     public BackupLimits Limits { get; init; } = BackupLimits.ForSilo;
 
+    /// <summary>The replica whose writes slow the backup down; null outside a silo.</summary>
+    public Replica? Replica { get; init; }
+
     /// <summary>Writes a backup that contains every write that was acknowledged before this call.</summary>
     /// <param name="destination">Receives the backup. A slow stream blocks the thread.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
@@ -25,7 +28,8 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     {
         var tail = await log.ReadTailAsync(cancellationToken);
         var changes = await ReadChangesAsync(tail.Position, cancellationToken);
-        using var merge = new BackupMerge(changes, time, destination, cancellationToken);
+        var pace = Replica is { } replica ? new BackupPace(() => replica.AppliedBytes, time, Thread.Sleep) : null;
+        using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken);
         try
         {
             await checkpoint.LoadAsync(merge, cancellationToken);
