@@ -6,21 +6,13 @@ internal sealed class ByteSequenceComparer
 {
     public static readonly ByteSequenceComparer Instance = new();
 
-    // HashCode is randomized per process, so that clients cannot choose colliding paths.
-    public static int HashOf(ReadOnlySpan<byte> bytes)
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(bytes);
-        return hash.ToHashCode();
-    }
-
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 
     public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
 
-    public int GetHashCode(byte[] bytes) => HashOf(bytes);
+    public int GetHashCode(byte[] bytes) => (int)PathHash.Of(bytes);
 
-    public int GetHashCode(ReadOnlySpan<byte> alternate) => HashOf(alternate);
+    public int GetHashCode(ReadOnlySpan<byte> alternate) => (int)PathHash.Of(alternate);
 
     public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
 }

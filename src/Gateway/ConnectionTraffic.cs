@@ -32,17 +32,18 @@ internal sealed class ConnectionTraffic
 
     /// <summary>Measures requests that were answered together. Called by one thread at a time.</summary>
     /// <param name="requests">The number of requests.</param>
+    /// <param name="readAt">When the first one was read, as a timestamp of <see cref="Stopwatch"/>.</param>
     /// <param name="ticks">The latency of the first one, in ticks of <see cref="Stopwatch"/>.</param>
     /// <param name="last">The header of the last one.</param>
     /// <param name="zxid">The zxid of its response.</param>
-    public void Measure(int requests, long ticks, RequestHeader last, long zxid)
+    public void Measure(int requests, long readAt, long ticks, RequestHeader last, long zxid)
     {
         _requests.LastOperation = last.Operation;
         // Negative xids are reserved for pings and other requests that clients send by themselves.
         if (last.Xid >= 0)
             _requests.LastXid = last.Xid;
         _requests.LastZxid = zxid;
-        _requests.LastAnswered = Stopwatch.GetTimestamp();
+        _requests.LastAnswered = readAt + ticks;
         _requests.LastTicks = ticks;
         _requests.MinTicks = Math.Min(_requests.MinTicks, ticks);
         _requests.MaxTicks = Math.Max(_requests.MaxTicks, ticks);

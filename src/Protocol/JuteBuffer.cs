@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Coordination.Protocol;
@@ -41,6 +42,7 @@ public sealed class JuteBuffer : IDisposable
     }
 
     /// <summary>Appends <paramref name="length"/> bytes, which the caller must fill.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Append(int length)
     {
         if (_bytes.Length - _length < length)

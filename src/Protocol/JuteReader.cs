@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Coordination.Protocol;
@@ -111,12 +112,17 @@ public ref struct JuteReader
 
     /// <summary>Reads bytes without a length.</summary>
     /// <exception cref="MalformedRecordException">The length is negative, or more than is left.</exception>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> Take(int length)
     {
         if ((uint)length > (uint)Remaining)
-            throw new MalformedRecordException($"a field has the length {length}, but {Remaining} bytes are left");
+            throw TooLong(length, Remaining);
         var taken = _bytes.Slice(_position, length);
         _position += length;
         return taken;
     }
+
+    // Formatting the message in Take would enlarge the code and the stack frame of every read.
+    private static MalformedRecordException TooLong(int length, int remaining) =>
+        new($"a field has the length {length}, but {remaining} bytes are left");
 }

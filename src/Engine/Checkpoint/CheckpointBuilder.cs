@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using Coordination.Engine.Log;
 
@@ -94,7 +95,11 @@ internal sealed class CheckpointBuilder
             case EntryKind.SetData:
                 var node = Patch(change.Path.Span);
                 node.DataSet = true;
-                node.Data = DataOf(change);
+                // A busy znode is set many times in one delta, usually with data of the same length.
+                if (change.HasData && node.Data is { } copy && copy.Length == change.Data.Length)
+                    change.Data.CopyTo(MemoryMarshal.AsMemory(copy));
+                else
+                    node.Data = DataOf(change);
                 node.Version = change.Number;
                 node.Mzxid = header.Zxid;
                 node.Mtime = header.Time;

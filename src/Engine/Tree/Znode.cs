@@ -15,10 +15,9 @@ internal sealed class Znode
     private byte[] _nameAndData;
     private int _nameLength;
 
-    internal Znode(Znode? parent, uint hash, ReadOnlySpan<byte> name, ReadOnlySpan<byte> data, bool hasData)
+    internal Znode(Znode? parent, ReadOnlySpan<byte> name, ReadOnlySpan<byte> data, bool hasData)
     {
         Parent = parent;
-        Hash = hash;
         _nameAndData = Join(name, data);
         _nameLength = name.Length | (hasData ? 0 : NullDataFlag);
     }
@@ -48,11 +47,6 @@ internal sealed class Znode
 
     /// <summary>The session that owns the znode, an <see cref="EphemeralType"/>, or 0.</summary>
     internal long Owner { get; init; }
-
-    /// <summary>The next znode in the same bucket of the <see cref="ZnodeIndex"/>.</summary>
-    internal Znode? NextInBucket { get; set; }
-
-    internal uint Hash { get; }
 
     /// <summary>The index in the <see cref="OwnedZnodes"/> of the owner.</summary>
     internal int Index { get; set; }

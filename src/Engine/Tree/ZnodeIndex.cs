@@ -1,111 +1,139 @@
 namespace Coordination.Engine.Tree;
 
 /// <summary>Finds znodes by path.</summary>
-/// <remarks>A hash table with linear hashing (Litwin, 1980): it grows by one bucket at a time, so no write waits for a million
-/// znodes to be rehashed. The path is not stored: the names of a znode and its ancestors are compared instead.</remarks>
+/// <remarks>
+/// <para>A hash table with linear hashing (Litwin, 1980): it grows by one bucket at a time, so no write waits for a million znodes
+/// to be rehashed. The path is not stored: the names of a znode and its ancestors are compared instead.</para>
+/// <para>Buckets and chains consist of numbers, and new znodes are appended to a list. References to new znodes at random places of
+/// old arrays would make each garbage collection search all these places.</para>
+/// </remarks>
 internal sealed class ZnodeIndex
 {
-    private const int SegmentBits = 12;
-    private const int SegmentLength = 1 << SegmentBits;
+    // A link is the position of a slot plus one, so that an empty bucket is the default value.
+    private const int End = 0;
 
-    private Znode?[][] _segments = [new Znode?[SegmentLength]];
-    private uint _buckets = 1;
+    private SegmentedList<Bucket> _buckets;
+    private SegmentedList<Slot> _slots;
     private uint _mask;
 
-    public int Count { get; private set; }
+    public ZnodeIndex() => _buckets.Add(default);
 
-    public static uint HashOf(ReadOnlySpan<byte> path) => (uint)ByteSequenceComparer.HashOf(path);
+    public int Count => _slots.Count;
 
     public Znode? Find(ReadOnlySpan<byte> path)
     {
-        uint hash = HashOf(path);
-        for (Znode? node = Bucket(hash); node is not null; node = node.NextInBucket)
+        uint hash = PathHash.Of(path);
+        var bucket = BucketOf(hash);
+        if ((bucket.Filter & BitOf(hash)) == 0)
+            return null;
+        for (int link = bucket.First; link != End;)
         {
-            if (node.Hash == hash && node.HasPath(path))
-                return node;
+            ref var slot = ref _slots[link - 1];
+            if (slot.Hash == hash && slot.Node.HasPath(path))
+                return slot.Node;
+            link = slot.Next;
         }
         return null;
     }
 
-    public void Add(Znode node)
+    public void Add(Znode node, ReadOnlySpan<byte> path)
     {
-        ref Znode? bucket = ref Bucket(node.Hash);
-        node.NextInBucket = bucket;
-        bucket = node;
-        if (++Count > _buckets)
+        _slots.Add(new Slot { Node = node, Hash = PathHash.Of(path) });
+        Insert(_slots.Count);
+        if (_slots.Count > _buckets.Count)
             SplitBucket();
     }
 
-    public void Remove(Znode node)
+    public void Remove(Znode node, ReadOnlySpan<byte> path)
     {
-        ref Znode? bucket = ref Bucket(node.Hash);
-        if (bucket == node)
-        {
-            bucket = node.NextInBucket;
-        }
-        else
-        {
-            Znode before = bucket!;
-            while (before.NextInBucket != node)
-                before = before.NextInBucket!;
-            before.NextInBucket = node.NextInBucket;
-        }
-        node.NextInBucket = null;
-        Count--;
-        if (_buckets > 1 && Count < _buckets / 2)
+        ref var bucket = ref BucketOf(PathHash.Of(path));
+        ref int link = ref bucket.First;
+        while (_slots[link - 1].Node != node)
+            link = ref _slots[link - 1].Next;
+        int removed = link;
+        link = _slots[removed - 1].Next;
+        if (bucket.First == End)
+            bucket.Filter = 0;
+        if (removed != _slots.Count)
+            MoveLastSlot(removed);
+        _slots.RemoveLast();
+        // Two for each znode, so that the buckets shrink as fast as the znodes.
+        while (_slots.Count < _buckets.Count / 2)
             MergeBucket();
     }
 
-    private ref Znode? Bucket(uint hash)
+    // From the upper bits of the hash, because the lower ones are the same in a bucket.
+    private static uint BitOf(uint hash) => 1u << (int)(hash >> 27);
+
+    private ref Bucket BucketOf(uint hash)
     {
         uint index = hash & _mask;
-        if (index >= _buckets)
-            index &= _mask >> 1;
-        return ref At(index);
+        return ref _buckets[(int)(index < _buckets.Count ? index : index & (_mask >> 1))];
     }
 
-    private ref Znode? At(uint index) => ref _segments[index >> SegmentBits][index & (SegmentLength - 1)];
+    private void Insert(int link)
+    {
+        ref var slot = ref _slots[link - 1];
+        ref var bucket = ref BucketOf(slot.Hash);
+        slot.Next = bucket.First;
+        bucket.First = link;
+        bucket.Filter |= BitOf(slot.Hash);
+    }
+
+    private void InsertChain(int link)
+    {
+        while (link != End)
+        {
+            int next = _slots[link - 1].Next;
+            Insert(link);
+            link = next;
+        }
+    }
+
+    private void MoveLastSlot(int target)
+    {
+        var last = _slots[_slots.Count - 1];
+        ref int link = ref BucketOf(last.Hash).First;
+        while (link != _slots.Count)
+            link = ref _slots[link - 1].Next;
+        link = target;
+        _slots[target - 1] = last;
+    }
 
     private void SplitBucket()
     {
-        uint added = _buckets++;
+        uint added = (uint)_buckets.Count;
+        _buckets.Add(default);
         if (added > _mask)
             _mask = _mask * 2 + 1;
-        uint segment = added >> SegmentBits;
-        if (segment >= _segments.Length)
-            Array.Resize(ref _segments, _segments.Length * 2);
-        _segments[segment] ??= new Znode?[SegmentLength];
-
-        ref Znode? source = ref At(added & (_mask >> 1));
-        Znode? node = source, kept = null, moved = null;
-        while (node is not null)
-        {
-            Znode? next = node.NextInBucket;
-            ref Znode? chain = ref ((node.Hash & _mask) == added ? ref moved : ref kept);
-            node.NextInBucket = chain;
-            chain = node;
-            node = next;
-        }
-        source = kept;
-        At(added) = moved;
+        ref var source = ref _buckets[(int)(added & (_mask >> 1))];
+        int chain = source.First;
+        source = default;
+        InsertChain(chain);
     }
 
     private void MergeBucket()
     {
-        uint removed = --_buckets;
-        Znode? moved = At(removed);
-        At(removed) = null;
-        if ((removed & (SegmentLength - 1)) == 0)
-            _segments[removed >> SegmentBits] = null!;
-        ref Znode? target = ref At(removed & (_mask >> 1));
-        if (_buckets <= (_mask >> 1) + 1)
+        int chain = _buckets[_buckets.Count - 1].First;
+        _buckets.RemoveLast();
+        if (_buckets.Count <= (_mask >> 1) + 1)
             _mask >>= 1;
-        while (moved is not null)
-        {
-            Znode? next = moved.NextInBucket;
-            moved.NextInBucket = target;
-            target = moved;
-            moved = next;
-        }
+        InsertChain(chain);
+    }
+
+    private struct Bucket
+    {
+        public int First;
+
+        /// <summary>A superset of the <see cref="BitOf"/> of the chain's hashes. With it, the search for the path of a create
+        /// rarely loads a slot.</summary>
+        public uint Filter;
+    }
+
+    private struct Slot
+    {
+        public Znode Node;
+        public uint Hash;
+        public int Next;
     }
 }

@@ -12,7 +12,7 @@ internal sealed class ZnodeTree
     {
     }
 
-    public Znode Root { get; private set; } = new(null, 0, default, default, hasData: true);
+    public Znode Root { get; private set; } = new(null, default, default, hasData: true);
 
     public AclTable Acls { get; } = new();
 
@@ -30,7 +30,7 @@ internal sealed class ZnodeTree
         long zxid, long time, int parentCreated)
     {
         Znode parent = ParentOf(path);
-        var node = new Znode(parent, ZnodeIndex.HashOf(path), path[(path.LastIndexOf((byte)'/') + 1)..], data, hasData)
+        var node = new Znode(parent, path[(path.LastIndexOf((byte)'/') + 1)..], data, hasData)
         {
             Czxid = zxid,
             Mzxid = zxid,
@@ -43,7 +43,7 @@ internal sealed class ZnodeTree
         children.Add(node);
         children.Created = parentCreated;
         children.Pzxid = zxid;
-        _index.Add(node);
+        _index.Add(node, path);
         ApproximateDataSize += path.Length + data.Length;
         return node;
     }
@@ -54,7 +54,7 @@ internal sealed class ZnodeTree
             throw new InvalidOperationException("the root, or a znode with children, cannot be deleted");
         parent.OwnChildren!.Remove(node);
         parent.OwnChildren.Pzxid = zxid;
-        _index.Remove(node);
+        _index.Remove(node, path);
         node.MarkDeleted();
         Acls.Release(node.AclId);
         ApproximateDataSize -= path.Length + node.Data.Length;
@@ -90,8 +90,7 @@ internal sealed class ZnodeTree
         bool isRoot = ZnodePath.IsRoot(record.Path);
         var parent = isRoot ? null : ParentOf(record.Path);
         var name = isRoot ? default : record.Path[(record.Path.LastIndexOf((byte)'/') + 1)..];
-        uint hash = isRoot ? 0 : ZnodeIndex.HashOf(record.Path);
-        var node = new Znode(parent, hash, name, record.Data, record.HasData)
+        var node = new Znode(parent, name, record.Data, record.HasData)
         {
             Czxid = record.Czxid,
             Mzxid = record.Mzxid,
@@ -112,7 +111,7 @@ internal sealed class ZnodeTree
         else
         {
             (parent.OwnChildren ??= new ZnodeChildren { Pzxid = parent.Czxid }).Add(node);
-            _index.Add(node);
+            _index.Add(node, record.Path);
         }
         ApproximateDataSize += record.Path.Length + record.Data.Length;
         return node;

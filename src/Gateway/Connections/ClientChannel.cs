@@ -52,11 +52,11 @@ internal sealed class ClientChannel(
 
     /// <summary>Measures requests, other than writes, that were read together and are answered now.</summary>
     public void MeasureReads(int requests, long readAt, in ResponseSizes sizes, RequestHeader last, long zxid) =>
-        traffic.Measure(requests, services.Statistics.MeasureReads(requests, readAt, sizes), last, zxid);
+        traffic.Measure(requests, readAt, services.Statistics.MeasureReads(requests, readAt, sizes), last, zxid);
 
     /// <summary>Measures a write that is answered now.</summary>
     public void MeasureWrite(long readAt, in ResponseSizes sizes, RequestHeader header, long zxid) =>
-        traffic.Measure(1, services.Statistics.MeasureWrite(readAt, sizes), header, zxid);
+        traffic.Measure(1, readAt, services.Statistics.MeasureWrite(readAt, sizes), header, zxid);
 
     /// <summary>Logs why the silo closes the connection.</summary>
     public void LogClosing(string reason) => services.Log.Closing(remote, reason);

@@ -17,7 +17,9 @@ namespace Coordination.Replication.Writing;
 /// </remarks>
 internal sealed class WritePipeline : IDisposable
 {
-    private const int MaxRowBytes = 64 << 10;
+    // Under full load, each flush commits a row of this size. Readers of the log would allocate rows of 85,000 bytes in the large
+    // object heap.
+    private const int MaxRowBytes = 80 << 10;
     private const int MaxRowRequests = 4096;
     private const int RequestsPerLock = 64;
     private const int ChangesPerLock = 512;

@@ -10,7 +10,7 @@ internal sealed class ChildrenModel
 
     public ZnodeChildren Children { get; } = new();
 
-    public static Znode Named(byte[] name) => new(null, 0, name, "data"u8, hasData: true);
+    public static Znode Named(byte[] name) => new(null, name, "data"u8, hasData: true);
 
     public void Add(byte[] name)
     {

@@ -53,5 +53,5 @@ public sealed class LargeCollectionTests
         return GC.GetAllocatedBytesForCurrentThread() - before;
     }
 
-    private static Znode NodeOf(int number) => new(null, 0, Encoding.ASCII.GetBytes($"{number:d7}"), default, hasData: false);
+    private static Znode NodeOf(int number) => new(null, Encoding.ASCII.GetBytes($"{number:d7}"), default, hasData: false);
 }

@@ -76,5 +76,5 @@ public sealed class OwnedZnodesTests(ITestOutputHelper output)
         expected.RemoveAt(expected.Count - 1);
     }
 
-    private static Znode NodeOf(int number) => new(null, 0, Encoding.ASCII.GetBytes($"{number}"), default, hasData: false);
+    private static Znode NodeOf(int number) => new(null, Encoding.ASCII.GetBytes($"{number}"), default, hasData: false);
 }

@@ -7,7 +7,7 @@ namespace Coordination.Engine.Tests.Structures;
 /// <summary>Data that readers use without the replica's lock.</summary>
 public sealed class ZnodeDataTests
 {
-    private readonly Znode _node = new(null, 0, "name"u8, "first"u8, hasData: true);
+    private readonly Znode _node = new(null, "name"u8, "first"u8, hasData: true);
 
     [Theory]
     [InlineData("other")]
@@ -36,7 +36,7 @@ public sealed class ZnodeDataTests
     [Fact]
     public void Shared_null_data_stays_null()
     {
-        var node = new Znode(null, 0, "name"u8, default, hasData: false);
+        var node = new Znode(null, "name"u8, default, hasData: false);
         Assert.True(node.ShareData().IsEmpty);
         Assert.False(node.HasData);
         Assert.Equal("name"u8, node.Name);

@@ -8,7 +8,7 @@ public sealed class ZnodeIndexTests(ITestOutputHelper output)
 {
     private readonly ZnodeIndex _index = new();
     private readonly Dictionary<string, Znode> _expected = [];
-    private readonly Znode _root = new(null, 0, default, default, hasData: true);
+    private readonly Znode _root = new(null, default, default, hasData: true);
 
     [Fact]
     public void Index_finds_exactly_its_znodes_while_growing_and_shrinking()
@@ -90,8 +90,8 @@ public sealed class ZnodeIndexTests(ITestOutputHelper output)
         int slash = path.LastIndexOf('/');
         var parent = slash == 0 ? _root : _expected.GetValueOrDefault(path[..slash]) ?? Add(path[..slash]);
         byte[] bytes = Encoding.UTF8.GetBytes(path);
-        var node = new Znode(parent, ZnodeIndex.HashOf(bytes), Encoding.UTF8.GetBytes(path[(slash + 1)..]), default, true);
-        _index.Add(node);
+        var node = new Znode(parent, Encoding.UTF8.GetBytes(path[(slash + 1)..]), default, true);
+        _index.Add(node, bytes);
         _expected.Add(path, node);
         return node;
     }
@@ -99,7 +99,7 @@ public sealed class ZnodeIndexTests(ITestOutputHelper output)
     // Does not remove the descendants: the index still finds them by the names of their ancestors.
     private void Remove(string path)
     {
-        _index.Remove(_expected[path]);
+        _index.Remove(_expected[path], Encoding.UTF8.GetBytes(path));
         _expected.Remove(path);
     }
 
