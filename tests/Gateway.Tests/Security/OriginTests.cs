@@ -3,6 +3,7 @@ using Coordination.Engine.Requests;
 using Coordination.Replication;
 using Coordination.Replication.History;
 using Coordination.Storage;
+using Coordination.Storage.Postgres;
 
 namespace Coordination.Gateway.Tests.Security;
 
@@ -23,6 +24,25 @@ public sealed class OriginTests
     public async Task Log_names_no_client_below_level_5() => Assert.Equal(
         [null, null, null], (await WriteAndReadHistoryAsync(["--format-level", "4"])).Select(change => change.Origin));
 
+    [Trait("Length", "long")]
+    [SiloFact(Timeout = 180_000)]
+    public async Task History_of_a_cluster_follows_a_session_between_silos()
+    {
+        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2 });
+        await using var first = await cluster.ConnectAsync(0);
+        await first.AuthenticateAsync("digest", "alice:secret");
+        await first.CreateAsync("/x", [1]);
+        await using var second = await cluster.MoveAsync(first, 1);
+        await second.AuthenticateAsync("digest", "bob:secret");
+        await second.DeleteAsync("/x");
+
+        await using var database = await PostgresDatabase.OpenAsync(
+            cluster.Database.ConnectionString, cluster.Name, Genesis.State, Genesis.Znodes(), default);
+        var changes = await ReadHistoryAsync(database, first.SessionId);
+        Assert.Equal(["digest:bob", "digest:alice"], changes.Select(change => string.Join(',', change.Origin!.Identities)));
+        Assert.Equal([1], changes[0].Before.Bytes);
+    }
+
     private static async Task<PastChange[]> WriteAndReadHistoryAsync(string[] arguments)
     {
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = arguments });
@@ -34,9 +54,14 @@ public sealed class OriginTests
         Assert.Equal(0, await silo.TerminateAsync(TimeSpan.FromSeconds(60)));
 
         await using var folder = DataFolder.Open(silo.DataDirectory, Genesis.State, Genesis.Znodes());
-        var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), folder.Log, folder.Checkpoint, null, default);
-        using var history = new ChangeHistory(folder.Log, replica);
+        return await ReadHistoryAsync(folder, client.SessionId);
+    }
+
+    private static async Task<PastChange[]> ReadHistoryAsync(IDataStore store, long sessionId)
+    {
+        var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), store.Log, store.Checkpoint, null, default);
+        using var history = new ChangeHistory(store.Log, replica);
         var page = await history.ReadAsync(new HistoryQuery("/", Caller.Service.Identities) { IsRecursive = true }, default);
-        return [.. page.Changes.Where(change => change.SessionId == client.SessionId)];
+        return [.. page.Changes.Where(change => change.SessionId == sessionId)];
     }
 }
