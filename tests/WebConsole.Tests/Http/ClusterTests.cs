@@ -51,6 +51,30 @@ public sealed class ClusterTests
         await WaitAsync(first, "cluster", static json => json["problems"]!.ToJsonString().Contains("and the database"));
     }
 
+    [Fact]
+    public Task Ensemble_shares_logins_and_reports_a_missing_server() => Rounds.RetryAsync(async _ =>
+    {
+        using var folder = new TemporaryDirectory();
+        await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
+        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
+        await using var ensemble = await SiloEnsemble.StartAsync(new ClusterOptions
+        {
+            TickTime = TimeSpan.FromSeconds(3),
+            Lease = TimeSpan.FromSeconds(20),
+            Arguments = silo =>
+                ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), "--election-timeout", "1000"],
+        });
+        using ApiClient first = new(new Uri($"http://localhost:{ports[0]}")), second = new(new Uri($"http://localhost:{ports[1]}"));
+
+        (await second.PutAsync("znodes/a", "x", await first.LogInAsync("editor"))).Expect(201);
+        Assert.Equal("x", (await first.GetAsync("znodes/a")).Expect(200)["data"]);
+        Assert.Contains("digest:editor", (await first.GetAsync("history/a")).Text);
+        await WaitAsync(first, "cluster", static json => json["problems"]!.AsArray().Count == 0 && Servers(json).Count == 3);
+
+        await ensemble.Silos[2].TerminateAsync(TimeSpan.FromMinutes(1));
+        await WaitAsync(first, "cluster", static json => json["problems"]!.ToJsonString().Contains("Server 3 at"));
+    });
+
     private static JsonArray Servers(JsonNode report) => report["servers"]!.AsArray();
 
     private static JsonNode Holder(JsonNode locks) => locks["recipes"]![0]!["participants"]![0]!["session"]!;

@@ -39,10 +39,10 @@ public sealed class Tab : IAsyncDisposable
     public ILocator Field(string label) =>
         Page.GetByLabel(label, new() { Exact = true }).And(Page.Locator("input, textarea, select"));
 
-    /// <summary>Clicks a link, and waits for its page with its scripts.</summary>
-    public Task FollowAsync(string link) => NavigateAsync(() => Link(link).First.ClickAsync());
+    /// <summary>Follows a link with the keyboard, and waits for its page with its scripts.</summary>
+    public Task FollowAsync(string link) => EnterAsync(Link(link).First);
 
-    public Task PressAsync(string button) => NavigateAsync(() => Button(button).ClickAsync());
+    public Task PressAsync(string button) => EnterAsync(Button(button));
 
     public async Task NavigateAsync(Func<Task> action)
     {
@@ -68,5 +68,13 @@ public sealed class Tab : IAsyncDisposable
     {
         await Page.Context.DisposeAsync();
         Assert.Empty(_errors);
+    }
+
+    // So every action of every test works with the keyboard. The trial checks that the mouse could click it, too.
+    private async Task EnterAsync(ILocator control)
+    {
+        await control.ClickAsync(new() { Trial = true });
+        Assert.True(await control.EvaluateAsync<bool>("control => control.tabIndex >= 0"), $"the tab key skips {control}");
+        await NavigateAsync(() => control.PressAsync("Enter"));
     }
 }
