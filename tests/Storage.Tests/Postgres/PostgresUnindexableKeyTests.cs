@@ -24,7 +24,7 @@ public sealed class PostgresUnindexableKeyTests(PostgresFixture fixture)
     {
         await using var database = await OpenAsync(LogFormat.UnindexableKeysLevel);
         var state = await AdvanceAsync(
-            database, Genesis.State, LogFormat.UnindexableKeysLevel,
+            database, Genesis.State with { FormatLevel = LogFormat.UnindexableKeysLevel }, LogFormat.UnindexableKeysLevel,
             [Changes.Add(s_child, "child"), Changes.Add(s_long, "parent"), Changes.Add("/short")]);
         var patch = Changes.Patch(s_long);
         (patch.DataSet, patch.Data, patch.Version) = (true, "changed"u8.ToArray(), 7);
