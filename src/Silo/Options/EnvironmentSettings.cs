@@ -9,6 +9,8 @@ internal sealed partial class EnvironmentSettings
 {
     private const string Prefix = "COORDINATION_";
     private const string LoggingPrefix = "Logging__";
+    // The command-line tool reads it. It resembles COORDINATION_SERVER_ID.
+    private const string ToolServers = "COORDINATION_SERVERS";
 
     public EnvironmentSettings(IDictionary variables)
     {
@@ -34,7 +36,7 @@ internal sealed partial class EnvironmentSettings
             {
                 lists[(list, int.Parse(item.Groups["index"].Value))] = value;
             }
-            else if (value.Length > 0 && OptionNames.Nearest(rest) is { } nearest)
+            else if (value.Length > 0 && name != ToolServers && OptionNames.Nearest(rest) is { } nearest)
             {
                 // Not an error, since other programs use the prefix too.
                 string meant = Prefix + nearest.ToUpperInvariant().Replace('-', '_');

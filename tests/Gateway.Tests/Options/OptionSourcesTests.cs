@@ -162,6 +162,18 @@ public sealed partial class OptionSourcesTests : IDisposable
         Assert.Equal("ignoring COORDINATION_SKIP_ACLS: unknown option; did you mean COORDINATION_SKIP_ACL?", warning);
     }
 
+    [Theory]
+    [InlineData("COORDINATION_SERVERS")]
+    [InlineData("COORDINATION_DIGEST")]
+    [InlineData("COORDINATION_SASL")]
+    [InlineData("COORDINATION_TIMEOUT")]
+    [InlineData("COORDINATION_FENCING_TOKEN")]
+    [InlineData("COORDINATION_CLIENT_TLS")]
+    [InlineData("COORDINATION_CLIENT_TLS_CA")]
+    [InlineData("COORDINATION_CLIENT_TLS_CERT")]
+    [InlineData("COORDINATION_CLIENT_TLS_KEY")]
+    public void Variable_of_the_tool_causes_no_warning(string name) => Assert.Empty(Read("", variables: [(name, "1")]).Warnings);
+
     [Fact]
     public void ZooKeeper_names_in_the_documentation_are_accepted()
     {
