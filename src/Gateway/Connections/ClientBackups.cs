@@ -19,6 +19,9 @@ internal sealed class ClientBackups(BackupProducer producer, GatewayLog log)
     /// <summary>How long a backup may take.</summary>
     public TimeSpan MaxDuration { get; init; } = TimeSpan.FromHours(1);
 
+    /// <summary>The clock for the time limits.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>Starts to write a backup.</summary>
     /// <param name="destination">Receives the backup, and the exception if it fails.</param>
     /// <param name="remote">The client's address.</param>

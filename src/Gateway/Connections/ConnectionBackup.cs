@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net;
 using Coordination.Protocol;
@@ -88,27 +87,27 @@ internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
     {
         End();
         var pipe = new Pipe(_options);
-        _ending = new CancellationTokenSource();
+        _ending = new CancellationTokenSource(Timeout.InfiniteTimeSpan, backups.Time);
         _ending.Token.Register(pipe.Writer.CancelPendingFlush);
         if (!backups.TryStart(pipe.Writer, remote, _ending.Token))
             return false;
-        (_reader, _started, _nextChunk, _isComplete) = (pipe.Reader, Stopwatch.GetTimestamp(), 0, false);
+        (_reader, _started, _nextChunk, _isComplete) = (pipe.Reader, backups.Time.GetTimestamp(), 0, false);
         return true;
     }
 
     private void ExtendTimeout()
     {
-        var left = backups.MaxDuration - Stopwatch.GetElapsedTime(_started);
+        var left = backups.MaxDuration - backups.Time.GetElapsedTime(_started);
         _ending!.CancelAfter(left < TimeSpan.Zero ? TimeSpan.Zero : left < backups.IdleTimeout ? left : backups.IdleTimeout);
     }
 
-    private static async Task<ReadResult> ReadNextAsync(PipeReader reader, CancellationToken cancellationToken)
+    private async Task<ReadResult> ReadNextAsync(PipeReader reader, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(_maxWait);
+        using var timeout = new CancellationTokenSource(_maxWait, backups.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {
-            return await reader.ReadAtLeastAsync(MaxChunkLength, timeout.Token);
+            return await reader.ReadAtLeastAsync(MaxChunkLength, either.Token);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {

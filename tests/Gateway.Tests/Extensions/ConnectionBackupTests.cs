@@ -17,6 +17,8 @@ public sealed class ConnectionBackupTests
     private readonly EndlessStore _store = new();
     private readonly JuteBuffer _response = new();
 
+    private int ChunkLength => _response.Length - sizeof(int) - 1;
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -57,26 +59,35 @@ public sealed class ConnectionBackupTests
     [Fact]
     public async Task Client_gets_short_chunks_while_the_source_is_slow()
     {
-        _store.Pause = TimeSpan.FromMilliseconds(350);
-        var backup = new ConnectionBackup(Create(), remote: null);
-        int bytes = 0, shortChunks = 0;
-        for (int chunk = 0; bytes < 200_000; chunk++)
+        var time = new ManualTimeProvider();
+        var resumed = new TaskCompletionSource();
+        _store.Pause = resumed.Task;
+        var backup = new ConnectionBackup(Create(time: time), remote: null);
+        var wait = TimeSpan.FromMilliseconds(100);
+        for (int chunk = 0; chunk < 3; chunk++)
         {
-            Assert.Equal(ErrorCode.Ok, await ReadAsync(backup, chunk));
-            int length = _response.Length - sizeof(int) - 1;
-            bytes += length;
-            if (length < 1000)
-                shortChunks++;
+            var read = ReadAsync(backup, chunk);
+            Assert.True(time.IsAnySetTo(wait));
+            Assert.False(read.IsCompleted);
+            time.Advance(wait);
+            Assert.Equal(ErrorCode.Ok, await read.WaitAsync(s_timeout));
+            Assert.InRange(ChunkLength, 0, 999);
         }
-        Assert.InRange(shortChunks, 2, 5);
+        resumed.SetResult();
+        for (int chunk = 3; chunk < 7; chunk++)
+        {
+            Assert.Equal(ErrorCode.Ok, await ReadAsync(backup, chunk).WaitAsync(s_timeout));
+            Assert.Equal(64 << 10, ChunkLength);
+        }
         backup.End();
     }
 
-    private ClientBackups Create(TimeSpan? idleTimeout = null, TimeSpan? maxDuration = null) =>
+    private ClientBackups Create(TimeSpan? idleTimeout = null, TimeSpan? maxDuration = null, TimeProvider? time = null) =>
         new(new BackupProducer(_store, _store, TimeProvider.System), new GatewayLog(NullLogger<GatewayLog>.Instance))
         {
             IdleTimeout = idleTimeout ?? s_timeout,
             MaxDuration = maxDuration ?? s_timeout,
+            Time = time ?? TimeProvider.System,
         };
 
     private async Task<ErrorCode> ReadAsync(ConnectionBackup backup, int chunk)
@@ -94,7 +105,7 @@ public sealed class ConnectionBackupTests
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>The pause before the first znode.</summary>
-        public TimeSpan Pause { get; set; }
+        public Task Pause { get; set; } = Task.CompletedTask;
 
         public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => default;
 
@@ -108,7 +119,7 @@ public sealed class ConnectionBackupTests
             try
             {
                 receiver.Begin(default);
-                Thread.Sleep(Pause);
+                Pause.Wait(cancellationToken);
                 while (true)
                     receiver.Znode(znode.ToRecord());
             }
