@@ -25,6 +25,8 @@ internal sealed class ListenEndpoints : IDisposable
 
     // Sockets that already listen, until the server that accepts their connections takes them.
     private readonly Dictionary<EndPoint, Socket> _listening = [];
+    // Orleans does not close its sockets after an incomplete start.
+    private readonly List<Socket> _taken = [];
     private readonly List<ListenEndpoint> _endpoints;
 
     private ListenEndpoints(SiloOptions options)
@@ -67,11 +69,15 @@ internal sealed class ListenEndpoints : IDisposable
         }
     }
 
-    /// <summary>Returns the socket of an end point, and transfers its ownership to the caller.</summary>
+    /// <summary>Returns the socket of an end point. The caller may close it before <see cref="Dispose"/> does.</summary>
     /// <exception cref="OptionException">The silo cannot listen on it.</exception>
-    public Socket Take(EndPoint endPoint) => _listening.Remove(endPoint, out var socket)
-        ? socket
-        : Bind(_endpoints.First(endpoint => endpoint.EndPoint.Equals(endPoint)));
+    public Socket Take(EndPoint endPoint)
+    {
+        if (!_listening.Remove(endPoint, out var socket))
+            socket = Bind(_endpoints.First(endpoint => endpoint.EndPoint.Equals(endPoint)));
+        _taken.Add(socket);
+        return socket;
+    }
 
     /// <summary>Whether the silo listens on an end point whose socket was not taken yet.</summary>
     public bool IsListening(EndPoint endPoint) => _listening.ContainsKey(endPoint);
@@ -82,7 +88,7 @@ internal sealed class ListenEndpoints : IDisposable
 
     public void Dispose()
     {
-        foreach (var socket in _listening.Values)
+        foreach (var socket in _listening.Values.Concat(_taken))
             socket.Dispose();
         _listening.Clear();
     }

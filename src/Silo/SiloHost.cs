@@ -117,6 +117,8 @@ internal static class SiloHost
         configure?.Invoke(builder);
 
         var app = builder.Build();
+        // The container disposes only what it has resolved.
+        app.Services.GetRequiredService<ListenEndpoints>();
         if (options.HttpPort != 0)
         {
             app.MapSiloPages();

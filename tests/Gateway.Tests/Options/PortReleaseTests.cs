@@ -1,0 +1,40 @@
+using Coordination.Silo;
+using Coordination.Silo.Options;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans;
+using Orleans.Runtime;
+
+namespace Coordination.Gateway.Tests.Options;
+
+/// <summary>The server of an ensemble starts its next silo in the same process, on the same ports.</summary>
+public sealed class PortReleaseTests
+{
+    [Theory]
+    [InlineData(ServiceLifecycleStage.First)]
+    [InlineData(ServiceLifecycleStage.RuntimeGrainServices)]
+    [InlineData(ServiceLifecycleStage.Last)]
+    public async Task Ports_are_free_after_an_incomplete_start_of_Orleans(int stage)
+    {
+        using var folder = new TemporaryDirectory();
+        string[] arguments =
+        [
+            "--data-dir", folder.Path, "--client-port", $"{FreePort.Take()}", "--http-port", $"{FreePort.Take()}",
+            "--silo-port", $"{FreePort.Take()}", "--gateway-port", $"{FreePort.Take()}",
+        ];
+        var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+        var options = SiloOptionsReader.Read(values);
+        await using var store = await SiloStore.OpenAsync(options, default);
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => SiloHost.RunAsync(
+            options, values, store, default,
+            builder => builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailingStage(stage))));
+
+        Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(options)));
+    }
+
+    private sealed class FailingStage(int stage) : ILifecycleParticipant<ISiloLifecycle>
+    {
+        public void Participate(ISiloLifecycle lifecycle) =>
+            lifecycle.Subscribe<FailingStage>(stage, static _ => Task.FromException(new NotSupportedException()));
+    }
+}
