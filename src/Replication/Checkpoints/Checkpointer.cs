@@ -20,8 +20,8 @@ internal sealed partial class Checkpointer(
     private const int MaxRetryPolls = 120;
     // Large, because a znode that is set repeatedly costs one row per step.
     private const int MaxRows = 8192;
-    // Small, so that the objects of a step are garbage before they reach generation 2.
-    private const int MaxCreated = 1024;
+    // A smaller step writes the same pages for fewer znodes. The objects of a larger one reach generation 2.
+    private const int MaxCreated = 3072;
     private const long MaxBytes = 16 << 20;
 
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get("checkpoint");
@@ -132,9 +132,10 @@ internal sealed partial class Checkpointer(
         }
     }
 
-    // Pauses as long as it works while it is less than half of the maximum behind, then less and less.
-    private double PausePerWork =>
-        Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
+    // A burst of writes gets the CPU first, and the checkpoint follows afterwards. From half of the maximum lag on, the pauses get
+    // shorter.
+    private double PausePerWork(bool isLogGrowing) =>
+        (isLogGrowing ? 3 : 1) * Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
 
     private async Task<CheckpointState> CatchUpAsync(
         CheckpointState state, LogTail target, CancellationToken cancellationToken)
@@ -143,9 +144,10 @@ internal sealed partial class Checkpointer(
         while (state.Position < target.Position)
         {
             long started = time.GetTimestamp();
+            long tail = replica.Tail.Position;
             state = await AdvanceOrFollowAsync(state, target.Position, cancellationToken);
             Volatile.Write(ref _lag, Math.Max(0, replica.Tail.Position - state.Position));
-            var pause = time.GetElapsedTime(started) * PausePerWork;
+            var pause = time.GetElapsedTime(started) * PausePerWork(isLogGrowing: replica.Tail.Position > tail);
             if (pause > TimeSpan.Zero)
                 await Task.Delay(pause, time, cancellationToken);
         }

@@ -197,7 +197,7 @@ public sealed class CheckpointerTests : CheckpointTest
     {
         for (int row = 0; row < 6; row++)
         {
-            var creations = Enumerable.Range(0, 600).Select(i => Writes.Create($"/n{row}-{i}"));
+            var creations = Enumerable.Range(0, 1800).Select(i => Writes.Create($"/n{row}-{i}"));
             await _silo.Writer.WriteAsync(Caller.Service, Writes.Multi([.. creations]));
         }
         var time = new PauseCountingTimeProvider(_eager.PollInterval);
