@@ -6,7 +6,7 @@ using Coordination.Quorum.Messages;
 namespace Coordination.Quorum.Transport;
 
 /// <summary>Carries messages to and from another member. No sender waits: a connection that falls behind is closed.</summary>
-internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId peer)
+internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId peer, TimeProvider time)
 {
     private const long MaxQueuedBytes = 256 << 20;
     private const int CostOfMessage = 256;
@@ -14,10 +14,14 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
 
     private readonly Lock _lock = new();
     private readonly JuteBuffer _buffer = new();
+    private readonly CommitDelay _delay = new(time);
     // Null stands for an empty frame, which shows that this side is alive.
     private List<Message?> _queued = [];
     private List<Message?> _sending = [];
     private long _queuedBytes;
+    // Whether a queued message cannot wait.
+    private bool _isDue;
+    private ITimer? _timer;
     private bool _isWriting;
     private bool _hasSent;
     private long _bytesAtCheck;
@@ -35,6 +39,12 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
             if (_queuedBytes > MaxQueuedBytes)
                 return;
             _queued.Add(message);
+            if (!_delay.CanWait(message))
+                _isDue = true;
+            else if (_timer is null)
+                _timer = time.CreateTimer(_ => SendDelayed(), null, CommitDelay.Max, Timeout.InfiniteTimeSpan);
+            else
+                _timer.Change(CommitDelay.Max, Timeout.InfiniteTimeSpan);
             _queuedBytes += CostOfMessage + message switch
             {
                 AppendRequest request => request.Entries.Sum(static entry => (long)entry.Size),
@@ -49,7 +59,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     {
         lock (_lock)
         {
-            if (_isWriting || _queued.Count == 0)
+            if (_isWriting || !_isDue)
                 return;
             _isWriting = true;
         }
@@ -87,6 +97,11 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
                         messages.Add(MessageCodec.Read(frame.Span, peer, self));
                 }
                 while (frames.TryTake(FrameStream.MaxLength, out frame));
+                lock (_lock)
+                {
+                    foreach (var message in messages)
+                        _delay.Received(message);
+                }
                 if (messages.Count > 0)
                     deliver(messages);
                 messages.Clear();
@@ -103,6 +118,13 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     {
         _closeReason ??= reason;
         frames.Dispose();
+    }
+
+    private void SendDelayed()
+    {
+        lock (_lock)
+            _isDue = _queued.Count > 0;
+        Flush();
     }
 
     private async Task WriteAsync()
@@ -135,8 +157,10 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     {
         lock (_lock)
         {
-            (_queued, _sending, _queuedBytes) = (_sending, _queued, 0);
-            return _isWriting = _sending.Count > 0;
+            _isWriting = _isDue;
+            if (_isDue)
+                (_queued, _sending, _queuedBytes, _isDue) = (_sending, _queued, 0, false);
+            return _isWriting;
         }
     }
 }

@@ -20,6 +20,7 @@ internal sealed class PeerNetwork(
     private readonly Dictionary<int, (Task Attempt, long Check)> _attempts = [];
     // The newest first.
     private ImmutableArray<PeerConnection> _connections = [];
+    private volatile PeerConnection? _lastSender;
     private int _handshakes;
     private long _checks;
     private long _lastRejection = long.MinValue / 2;
@@ -39,6 +40,8 @@ internal sealed class PeerNetwork(
 
     public void Flush()
     {
+        // The member that has proposed a row waits for its own disk, so it receives the row first.
+        _lastSender?.Flush();
         foreach (var connection in _connections)
             connection.Flush();
     }
@@ -135,13 +138,19 @@ internal sealed class PeerNetwork(
 
     private async Task ServeAsync(FrameStream frames, MemberId peer)
     {
-        var connection = new PeerConnection(frames, self, peer);
+        var connection = new PeerConnection(frames, self, peer, TimeProvider.System);
         ImmutableInterlocked.Update(ref _connections, all => all.Insert(0, connection));
         foreach (var surplus in _connections.Where(other => other.Peer.Server == peer.Server).Skip(MaxConnectionsPerServer))
             surplus.Close("it has opened newer connections");
         if (_failures.TryRemove(peer.Server, out _))
             log.Connected(peer.Server);
-        string reason = await connection.ReceiveAsync(gate.Deliver, stopping);
+        string reason = await connection.ReceiveAsync(
+            messages =>
+            {
+                _lastSender = connection;
+                gate.Deliver(messages);
+            },
+            stopping);
         ImmutableInterlocked.Update(ref _connections, all => all.Remove(connection));
         if (stopping.IsCancellationRequested || _connections.Any(other => other.Peer == peer))
             return;

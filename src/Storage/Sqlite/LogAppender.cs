@@ -78,6 +78,9 @@ internal sealed class LogAppender : IDisposable
     {
         try
         {
+            // A single statement is a transaction, and a faster one.
+            if (raft is null && rows is [var only] && TryInsert(only, previous))
+                return;
             _begin.Run();
             foreach (var row in rows)
             {
