@@ -68,6 +68,9 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
     /// <inheritdoc cref="Member.IsRemoved"/>
     public bool IsRemoved => _gate.Read(static member => member.IsRemoved);
 
+    /// <inheritdoc cref="Member.Obstacle"/>
+    public string? Obstacle => _gate.Read(static member => member.Obstacle);
+
     /// <summary>Waits, as long as it takes, until this server is a member and has all committed rows.</summary>
     /// <exception cref="LogCorruptException">The member has stopped.</exception>
     public async Task<EnsembleStore> OpenStoreAsync(CancellationToken cancellationToken)

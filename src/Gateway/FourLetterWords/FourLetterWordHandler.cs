@@ -24,17 +24,27 @@ internal sealed class FourLetterWordHandler(
     /// <summary>Whether the first bytes of a connection are a word; otherwise they are the length of a frame.</summary>
     public static bool IsWord(string text) => _known.Contains(text);
 
+    public static string Rejection(string word) => $"{word} is not executed because it is not in the whitelist.\n";
+
+    /// <summary>The response of a server that serves no clients.</summary>
+    public static string AnswerWithoutService(string word) => word switch
+    {
+        "ruok" => "imok",
+        "isro" => "null",
+        _ => "This ZooKeeper instance is not currently serving requests\n",
+    };
+
     /// <summary>Returns the parts of the response to a word, which may be a rejection.</summary>
     public async ValueTask<IEnumerable<string>> AnswerAsync(string word)
     {
         if (!options.AllFourLetterWords && !options.FourLetterWords.Contains(word))
-            return Reject(word);
-        if (serving.Mode == ServingMode.None && word is not ("ruok" or "envi" or "isro"))
-            return ["This ZooKeeper instance is not currently serving requests\n"];
+            return [Rejection(word)];
+        if (serving.Mode == ServingMode.None && word != "envi")
+            return [AnswerWithoutService(word)];
         return word switch
         {
             "ruok" => ["imok"],
-            "isro" => [IsReadOnly()],
+            "isro" => [serving.Mode == ServingMode.ReadOnly ? "ro" : "rw"],
             "conf" => (await options.Configuration()).Select(static line => $"{line}\n"),
             "dirs" => await DirectoriesAsync(),
             "envi" => ["Environment:\n", .. ServerEnvironment.List(version).Select(static item => $"{item.Key}={item.Value}\n")],
@@ -52,18 +62,9 @@ internal sealed class FourLetterWordHandler(
             "wchs" => WatchSummary(),
             "wchc" => WatchesBySession(),
             "wchp" => WatchesByPath(),
-            _ => Reject(word),
+            _ => [Rejection(word)],
         };
     }
-
-    private static string[] Reject(string word) => [$"{word} is not executed because it is not in the whitelist.\n"];
-
-    private string IsReadOnly() => serving.Mode switch
-    {
-        ServingMode.ReadWrite => "rw",
-        ServingMode.ReadOnly => "ro",
-        _ => "null",
-    };
 
     private IEnumerable<string> Heading()
     {

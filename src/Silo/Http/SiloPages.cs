@@ -18,13 +18,18 @@ internal static class SiloPages
             await Task.Yield();
             await next(context);
         });
-        app.MapMethods("/healthz/live", _methods, () => Results.Text("live\n"));
+        app.MapLiveness();
         app.MapMethods("/healthz/ready", _methods, Readiness);
         // Not a redirection, which would be a success for a probe that does not follow it.
         app.MapMethods("/healthz", _methods, Readiness);
         app.MapMethods("/metrics", _methods, (MetricsPage metrics) =>
             Results.Text(metrics.Render(), "text/plain; version=0.0.4; charset=utf-8"));
     }
+
+    public static void MapLiveness(this WebApplication app) =>
+        app.MapMethods("/healthz/live", _methods, () => Results.Text("live\n"));
+
+    public static IResult NotReady(string why) => Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);
 
     // A silo whose memory or disk is full is ready: its clients can still read, and delete what fills the memory.
     private static IResult Readiness(
@@ -36,6 +41,4 @@ internal static class SiloPages
         : !log.IsWritable ? Results.Text("degraded: the log cannot be written, probably because the disk is full; writes fail\n")
         : !pipeline.HasRoomToGrow ? Results.Text("degraded: memory use is above --memory-hard-limit; creates and growing sets fail\n")
         : Results.Text(BackgroundTaskText.Health(tasks) ?? "ready\n");
-
-    private static IResult NotReady(string why) => Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);
 }

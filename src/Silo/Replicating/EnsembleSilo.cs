@@ -52,7 +52,7 @@ internal static partial class EnsembleSilo
     private static async Task<int?> RunSiloAsync(
         EnsembleNode node, SiloOptions options, IConfiguration configuration, ILogger logger, CancellationToken stop)
     {
-        var store = await node.OpenStoreAsync(stop);
+        var store = await WaitingServer.OpenStoreAsync(node, options, logger, stop);
         var restart = new SiloRestart();
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var watching = EndWhenRemovedAsync(node, restart, ending);

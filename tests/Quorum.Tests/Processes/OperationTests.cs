@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Testing;
 using Coordination.Testing.RawProtocol;
 using static Coordination.Quorum.Tests.Processes.EnsembleChecks;
@@ -58,6 +59,54 @@ public sealed class OperationTests
         Assert.Equal("follower", (await ensemble.HealthyRolesAsync(0))[2]);
         await first.KillAsync();
         Assert.Contains("only-on-1-and-2", await second.ListAsync());
+    });
+
+    [Fact]
+    public Task Server_exits_if_its_leader_knows_that_its_folder_is_old() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await SiloEnsemble.StartAsync(Patient());
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
+        var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
+        await copied.KillAsync();
+        using var copy = new TemporaryDirectory();
+        foreach (string file in Directory.GetFiles(copied.DataDirectory))
+            File.Copy(file, copy.Combine(Path.GetFileName(file)));
+        await copied.StartAgainAsync();
+        await ensemble.CreateAsync(1, "/after-the-copy");
+        await copied.KillAsync();
+        Directory.Delete(copied.DataDirectory, recursive: true);
+        Directory.Move(copy.Path, copied.DataDirectory);
+
+        copied.LaunchAgain();
+        Assert.Equal(1, await copied.WaitForExitAsync(EnsembleChecks.Timeout));
+        Assert.Contains("If it is an earlier copy, empty it", copied.StandardError);
+        Assert.Contains("after-the-copy", await other.ListAsync());
+    });
+
+    [Fact]
+    public Task Waiting_server_answers_health_checks() => Rounds.RetryAsync(async _ =>
+    {
+        int port = FreePort.Take();
+        var options = Patient();
+        await using var ensemble = new SiloEnsemble(
+            options with { Arguments = silo => [.. options.Arguments(silo), "--http-port", silo == 0 ? $"{port}" : "0"] });
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        var first = ensemble.Launch();
+        await first.ExpectOutputAsync("Answering only health checks");
+        await first.ExpectOutputAsync("has none from 2, 3");
+        Assert.Equal("live\n", await http.GetStringAsync("/healthz/live"));
+        using var ready = await http.GetAsync("/healthz/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
+        Assert.Contains("has none from 2, 3", await ready.Content.ReadAsStringAsync());
+        Assert.Equal("imok", await AskAsync("ruok"));
+        Assert.Contains("not currently serving requests", await AskAsync("srvr"));
+        Assert.Contains("not in the whitelist", await AskAsync("dump"));
+        await Assert.ThrowsAsync<ConnectionLostException>(() => RawZooKeeperClient.ConnectAsync(first.ClientEndPoint));
+
+        await ensemble.StartAllAsync();
+        Assert.Equal("ready\n", await http.GetStringAsync("/healthz/ready"));
+
+        Task<string> AskAsync(string word) => FourLetterWord.AskAsync(first.ClientEndPoint, word, EnsembleChecks.Timeout);
     });
 
     [Fact]
