@@ -2,6 +2,7 @@ using System.Globalization;
 using Coordination.History.Tests.Checking;
 using Coordination.History.Tests.Clients;
 using Coordination.History.Tests.Faults;
+using Coordination.History.Tests.Promises;
 using Coordination.History.Tests.Requests;
 
 namespace Coordination.History.Tests;
@@ -77,6 +78,7 @@ internal sealed class HistoryRun
             + $"{RepeatedWrites(operations).Count()} sent again, "
             + $"of which {RepeatedWrites(operations).Count(repeated => repeated.IsAcknowledged)} were acknowledged; "
             + $"{_history.Sessions.Sum(session => session.Connections.Sum(connection => connection.Events.Count))} events; "
+            + $"{LocksHaveOneHolder.Holds(_history).DistinctBy(hold => hold.Path).Count()} locks acquired; "
             + (_history.Loss is { } loss ? $"{loss.Entries.Count()} entries lost; " : "")
             + $"faults: {_faultLog.Summary}";
     }

@@ -26,6 +26,7 @@ internal static class HistoryChecker
         new EphemeralsEndWithTheirSession(),
         new SessionsEndByCloseOrTimeout(),
         new MovedSessionIsFenced(),
+        new LocksHaveOneHolder(),
     ];
 
     /// <summary>Returns all violations, limited to the first few of each promise.</summary>

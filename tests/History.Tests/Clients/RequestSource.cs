@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.History.Tests.Logs;
 using Coordination.History.Tests.Requests;
 
 namespace Coordination.History.Tests.Clients;
@@ -13,19 +14,20 @@ internal sealed class RequestSource(string client, Random random)
     private readonly Dictionary<string, int> _versions = [];
     private readonly Dictionary<string, int> _aclVersions = [];
     private readonly List<string> _own = [];
+    private readonly LockRecipe _lock = new(client);
     private int _number;
 
     /// <summary>The znodes that must exist before the run.</summary>
     public static IEnumerable<string> Roots =>
     [
-        "/h", "/h/queue", "/h/locks", "/h/ephemerals", "/h/tree",
+        "/h", "/h/queue", "/h/locks", "/h/ephemerals", "/h/tree", LockRecipe.Root,
         .. Enumerable.Range(0, Registers).Select(Register),
     ];
 
     /// <summary>Returns one of the znodes that all clients write and none deletes.</summary>
     public static string AnyRegister(Random random) => Register(random.Next(Registers));
 
-    public Request Next() => random.Next(100) switch
+    public Request Next() => random.Next(120) switch
     {
         < 12 => new SetDataRequest(AnyRegister(), Text()),
         < 22 => SetAtVersion(AnyRegister()),
@@ -46,7 +48,8 @@ internal sealed class RequestSource(string client, Random random)
         < 94 => new ReadRequest(ReadKind.Children, AnyParent(), Watches()),
         < 98 => new SyncRequest("/h"),
         98 => new AddWatchRequest("/h/tree", AddWatchMode.PersistentRecursive),
-        _ => new AddWatchRequest(AnyRegister(), AddWatchMode.Persistent),
+        99 => new AddWatchRequest(AnyRegister(), AddWatchMode.Persistent),
+        _ => _lock.Next(),
     };
 
     /// <summary>Remembers paths and versions from a response.</summary>
@@ -54,7 +57,8 @@ internal sealed class RequestSource(string client, Random random)
     {
         if (operation.Response is not { Outcome: ErrorCode.Ok } response)
             return;
-        if (operation.Request is CreateRequest { IsSequential: true })
+        _lock.Learn(operation);
+        if (operation.Request is CreateRequest { IsSequential: true } create && Paths.ParentOf(create.Path) != LockRecipe.Root)
             _own.Add(response.Path!);
         else if (operation.Request is SetDataRequest or SetAclRequest or ReadRequest && PathOf(operation.Request) is var path)
             (_versions[path], _aclVersions[path]) = (response.Stat!.Value.Version, response.Stat.Value.Aversion);
