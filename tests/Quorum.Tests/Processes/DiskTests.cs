@@ -31,16 +31,27 @@ public sealed class DiskTests(ITestOutputHelper output)
                 await writers.WaitForMoreAsync();
             await Task.Delay(random.Next(2000));
             Assert.False(ensemble.Silos.Any(static silo => silo.HasExited), ensemble.Output);
-            await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
-            for (int silo = 0; silo < 3; silo++)
-            {
-                folders.LosePower(silo);
-                ensemble.Silos[silo].LaunchAgain();
-            }
+            await LosePowerAsync(ensemble, folders);
         }
         await writers.WaitForMoreAsync();
         await Rounds.RetryAsync(_ => writers.VerifyAsync(ensemble.Silos));
     }
+
+    // Shows that the test above can fail.
+    [Fact]
+    public Task Power_failure_loses_writes_if_disks_ignore_flushes() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = new SiloEnsemble(Patient());
+        using var folders = new FlushedFolders(ensemble);
+        await folders.InstallAsync();
+        await ensemble.StartAllAsync();
+        await ensemble.CreateAsync(0, "/flushed");
+        for (int silo = 0; silo < 3; silo++)
+            folders.IgnoreFlushes(silo);
+        await ensemble.CreateAsync(0, "/ignored");
+        await LosePowerAsync(ensemble, folders);
+        Assert.Equal(["flushed", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
+    });
 
     [Fact]
     public Task Leader_with_a_stalled_disk_is_replaced() => Rounds.RetryAsync(async _ =>
@@ -58,4 +69,14 @@ public sealed class DiskTests(ITestOutputHelper output)
         folders.Resume(leader);
         await writers.VerifyAsync(ensemble.Silos);
     });
+
+    private static async Task LosePowerAsync(SiloEnsemble ensemble, FlushedFolders folders)
+    {
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
+        foreach (var (index, silo) in ensemble.Silos.Index())
+        {
+            folders.LosePower(index);
+            silo.LaunchAgain();
+        }
+    }
 }

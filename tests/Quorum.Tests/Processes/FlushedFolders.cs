@@ -29,6 +29,9 @@ internal sealed class FlushedFolders(SiloEnsemble ensemble) : IDisposable
 
     public void Resume(int silo) => File.Delete(Path.Combine(RecordsOf(silo), "stall"));
 
+    /// <summary>Until the next power failure, the disk reports flushes that it does not carry out.</summary>
+    public void IgnoreFlushes(int silo) => File.Create(Path.Combine(RecordsOf(silo), "ignore")).Dispose();
+
     /// <summary>Replaces the folder of a killed silo by its flushed entries with their flushed content.</summary>
     public void LosePower(int silo)
     {
@@ -36,6 +39,7 @@ internal sealed class FlushedFolders(SiloEnsemble ensemble) : IDisposable
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
         Restore(folder, records, "root");
+        File.Delete(Path.Combine(records, "ignore"));
         // The restored files are on the disk. The records of the next run need them under their new identities.
         var sync = new ProcessStartInfo("find", [folder, "-exec", "sync", "{}", "+"]);
         foreach (var (name, value) in ensemble.Environment(silo))

@@ -4,7 +4,8 @@
  * FLUSHES_FOLDER  the data folder
  * FLUSHES_RECORD  a folder for the records. A flush of a file copies its content to a record with the identity of the file as its
  *                 name. A flush of a folder writes a line "f|d IDENTITY NAME" for each entry. The record of the data folder
- *                 itself is "root". While a file "stall" exists there, flushes do not return.
+ *                 itself is "root". While a file "stall" exists there, flushes do not return. While a file "ignore" exists
+ *                 there, they succeed without an effect.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -57,13 +58,17 @@ static void copy(int file, const char *link, int record)
 int fsync(int file)
 {
     const char *folder = getenv("FLUSHES_FOLDER"), *records = getenv("FLUSHES_RECORD");
-    char link[64], path[PATH_MAX] = { 0 }, identity[96], stall[PATH_MAX], partial[PATH_MAX], complete[PATH_MAX];
+    char link[64], path[PATH_MAX] = { 0 }, identity[96];
+    char stall[PATH_MAX], ignore[PATH_MAX], partial[PATH_MAX], complete[PATH_MAX];
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
     if (readlink(link, path, sizeof path - 1) < 0 || strncmp(path, folder, strlen(folder)) != 0)
         return syscall(SYS_fsync, file);
     snprintf(stall, sizeof stall, "%s/stall", records);
     while (access(stall, F_OK) == 0)
         usleep(10000);
+    snprintf(ignore, sizeof ignore, "%s/ignore", records);
+    if (access(ignore, F_OK) == 0)
+        return 0;
 
     pthread_mutex_lock(&one_at_a_time);
     char kind = identify(file, "", identity);
