@@ -4,7 +4,8 @@
     bench/pairs.py OLD/Coordination.Silo.dll NEW/Coordination.Silo.dll [LOAD ...]
 
 The speed of a shared machine drifts within seconds. So the two runs of a pair take turns every 50 ms: while one silo and its load
-generator run, the others are stopped. The environment variable ZKLOAD names another build of the load generator.
+generator run, the others are stopped. The first turn is an advantage under some loads, so each build has it in one half of a pair.
+The environment variable ZKLOAD names another build of the load generator.
 """
 import contextlib
 import json
@@ -18,9 +19,9 @@ import sys
 import tempfile
 import time
 
-# The measured seconds of a pair. Loads with checkpoints and garbage collections need more, to contain several of them.
+# The measured seconds of half a pair. Loads with checkpoints and garbage collections need more, to contain several of them.
 LOADS = {
-    "get-50-16": 3, "set-50-16": 8, "create-50-16": 6, "mix-50-16": 6, "get-50-1": 3, "set-50-1": 3, "get-1-1": 3, "set-1-1": 3,
+    "get-50-16": 2, "set-50-16": 4, "create-50-16": 4, "mix-50-16": 3, "get-50-1": 2, "set-50-1": 2, "get-1-1": 2, "set-1-1": 2,
     "fanout-1000-1": None,
 }
 PAIRS = 10
@@ -112,16 +113,16 @@ def measure_fanout(zkload, silos, load, root):
     return [1000 * FANOUT_TURNS / total for total in milliseconds]
 
 
-def measure_ratios(zkload, assemblies, load, pairs, warm_up):
-    """Starts two silos, and returns the ratio of each pair of runs."""
+def measure_ratios(zkload, assemblies, load, halves, warm_up):
+    """Starts two silos, and returns the ratio of each half of a pair."""
     with start_silo(assemblies[0]) as old, start_silo(assemblies[1]) as new:
         ratios = []
-        for pair in pairs:
-            silos = (old, new) if pair % 2 else (new, old)
+        for half in halves:
+            silos = (old, new) if half % 2 else (new, old)
             if LOADS[load]:
-                measured = measure_throughput(zkload, silos, load, f"pair{pair}", warm_up)
+                measured = measure_throughput(zkload, silos, load, f"half{half}", warm_up)
             else:
-                measured = measure_fanout(zkload, silos, load, f"pair{pair}")
+                measured = measure_fanout(zkload, silos, load, f"half{half}")
             speeds = dict(zip(silos, measured))
             ratios.append(speeds[new] / speeds[old])
         return ratios
@@ -129,11 +130,12 @@ def measure_ratios(zkload, assemblies, load, pairs, warm_up):
 
 def compare(zkload, assemblies, load):
     if load.startswith("create"):
-        # New silos for each pair. In trees that keep growing, a full garbage collection takes seconds, and hits only one run.
-        ratios = [measure_ratios(zkload, assemblies, load, [pair], warm_up=3)[0] for pair in range(PAIRS)]
+        # New silos for each half. In trees that keep growing, a full garbage collection takes seconds, and hits only one run.
+        halves = [measure_ratios(zkload, assemblies, load, [half], warm_up=3)[0] for half in range(2 * PAIRS)]
     else:
         # The first pair warms up.
-        ratios = measure_ratios(zkload, assemblies, load, range(PAIRS + 1), warm_up=1)[1:]
+        halves = measure_ratios(zkload, assemblies, load, range(2 * PAIRS + 2), warm_up=1)[2:]
+    ratios = [statistics.geometric_mean(pair) for pair in zip(halves[::2], halves[1::2])]
     # Of ten values, the second and the ninth enclose the median with a probability above 95 %.
     ordered = sorted(ratios)
     pairs = " ".join(f"{ratio:.2f}" for ratio in ratios)
