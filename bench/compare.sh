@@ -37,12 +37,13 @@ for port in $(seq 22811 $((22810 + servers))) $(seq 22911 $((22910 + servers)));
     exit 1
   fi
 done
-wait_for_port() { # PORT LOG
+srvr() { (exec 3<>"/dev/tcp/127.0.0.1/$1" && echo srvr >&3 && cat <&3) 2>/dev/null; }
+wait_for_server() { # PORT LOG
   for _ in $(seq 300); do
-    is_open "$1" && return
+    [[ $(srvr "$1") == *Mode:* ]] && return
     sleep 0.1
   done
-  echo "No server listens on port $1:" >&2
+  echo "No server answers on port $1:" >&2
   tail "$2" >&2
   exit 1
 }
@@ -70,7 +71,7 @@ start_zookeeper() {
       org.apache.zookeeper.server.quorum.QuorumPeerMain "$folder/zoo.cfg" >"$folder/log" 2>&1 &
     processes+=($!)
   done
-  for number in $(seq $servers); do wait_for_port $((22810 + number)) "$work/zookeeper$number/log"; done
+  for number in $(seq $servers); do wait_for_server $((22810 + number)) "$work/zookeeper$number/log"; done
   sleep 5
   hosts=$(seq -f '127.0.0.1:%.0f' -s, 22811 $((22810 + servers)))
   pids=$(IFS=,; echo "${processes[*]}")
@@ -86,7 +87,7 @@ start_silos() {
     dotnet "$silo" --client-port $((22910 + number)) --http-port 0 "${storage[@]}" >"$work/silo$number.log" 2>&1 &
     processes+=($!)
   done
-  for number in $(seq $servers); do wait_for_port $((22910 + number)) "$work/silo$number.log"; done
+  for number in $(seq $servers); do wait_for_server $((22910 + number)) "$work/silo$number.log"; done
   sleep 2
   hosts=$(seq -f '127.0.0.1:%.0f' -s, 22911 $((22910 + servers)))
   pids=$(IFS=,; echo "${processes[*]}")
@@ -113,7 +114,7 @@ measure() { # FILE
   # A single session is served by one server, and it matters whether that is the leader.
   for role in leader follower; do
     for host in ${hosts//,/ }; do
-      [[ $(exec 3<>"/dev/tcp/${host/://}" && echo srvr >&3 && cat <&3 2>/dev/null) == *"Mode: $role"* ]] && break
+      [[ $(srvr "${host#*:}") == *"Mode: $role"* ]] && break
     done
     "$work/zkload" -h "$host" -o set -c 1 -d 1 -t "$seconds" -w 2 -p "$pids" -R "$role" |
       sed "s/\"set\"/\"$role set\"/" >>"$work/$1.json"
