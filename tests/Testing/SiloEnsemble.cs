@@ -115,7 +115,7 @@ public sealed class SiloEnsemble : IAsyncDisposable
     {
         foreach (var (index, silo) in _silos.Index())
         {
-            if (silo.HasExited || isCandidate?.Invoke(index) == false)
+            if (isCandidate?.Invoke(index) == false || silo.HasExited)
                 continue;
             try
             {

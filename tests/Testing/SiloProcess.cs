@@ -106,22 +106,10 @@ public sealed class SiloProcess : IAsyncDisposable
     {
         if (_server is { Process.HasExited: false })
             throw new InvalidOperationException("the server is running");
-        _server?.Process.Dispose();
+        // Other threads can ask for the state of the earlier process until the new one has started.
+        using var earlier = _server?.Process;
         _isPaused = false;
-        if (CanShareProcess)
-        {
-            _server = ServerProcess.StartReusable(CommandLine());
-            return;
-        }
-        var startInfo = _options.Program?.Invoke()
-            ?? (_options.Command is { } command ? new ProcessStartInfo(command) : SiloExecutable.StartInfo(Version.Assembly));
-        if (_options.NetworkNamespace is { } network)
-            startInfo = InNamespace(network, startInfo);
-        foreach (string argument in CommandLine())
-            startInfo.ArgumentList.Add(argument);
-        foreach (var (name, value) in _options.Environment)
-            startInfo.Environment[name] = value;
-        _server = ServerProcess.Start(startInfo);
+        _server = CanShareProcess ? ServerProcess.StartReusable(CommandLine()) : ServerProcess.Start(StartInfo());
     }
 
     /// <summary>Waits until a started silo serves sessions. On a busy machine, a silo can be declared dead or miss the database
@@ -254,6 +242,19 @@ public sealed class SiloProcess : IAsyncDisposable
 
         _server = null;
         _ownDirectory?.Dispose();
+    }
+
+    private ProcessStartInfo StartInfo()
+    {
+        var startInfo = _options.Program?.Invoke()
+            ?? (_options.Command is { } command ? new ProcessStartInfo(command) : SiloExecutable.StartInfo(Version.Assembly));
+        if (_options.NetworkNamespace is { } network)
+            startInfo = InNamespace(network, startInfo);
+        foreach (string argument in CommandLine())
+            startInfo.ArgumentList.Add(argument);
+        foreach (var (name, value) in _options.Environment)
+            startInfo.Environment[name] = value;
+        return startInfo;
     }
 
     // ip replaces itself with the silo, so signals reach the silo.
