@@ -41,9 +41,11 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
             Assert.Equal($"/a {data}\n", await ReadAsync(restored.ConnectionString, "/a"));
         }
 
+        // A reader deletes an empty WAL, which a silo leaves if it is killed before its first checkpoint.
         string[] Contents() =>
         [
-            .. Directory.GetFiles(_silo.DataDirectory).Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal)).Order()
+            .. Directory.GetFiles(_silo.DataDirectory).Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal))
+                .Where(static file => !file.EndsWith("-wal", StringComparison.Ordinal) || new FileInfo(file).Length > 0).Order()
                 .Select(static file => $"{file} {Convert.ToHexString(File.ReadAllBytes(file))}"),
         ];
     }
