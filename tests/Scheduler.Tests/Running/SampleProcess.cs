@@ -82,7 +82,8 @@ internal sealed class SampleProcess : IAsyncDisposable
     private async Task WaitForExitAsync()
     {
         using var timeout = new CancellationTokenSource(_exitTimeout);
-        await Current.WaitForExitAsync(timeout.Token);
+        await Current.WaitForExitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(Current.HasExited, $"{Name} still runs after {_exitTimeout.TotalSeconds} s:\n{Output}");
         ProcessesOfThisRun.Remove(Current);
     }
 }
