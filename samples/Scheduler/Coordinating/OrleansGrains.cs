@@ -23,6 +23,7 @@ internal sealed class OrleansGrains : IAsyncDisposable
     {
         string cluster = section["Cluster"] ?? "coordination";
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<IHostLifetime, LifetimeWithoutSignals>();
         builder.UseOrleansClient(client =>
         {
             client.Configure<ClusterOptions>(options => options.ClusterId = options.ServiceId = cluster);
@@ -67,4 +68,12 @@ internal sealed class OrleansGrains : IAsyncDisposable
 
     private static IPEndPoint[] Gateways(IConfigurationSection section) =>
         [.. (section["Gateways"] ?? "127.0.0.1:30000").Split(',').Select(static gateway => IPEndPoint.Parse(gateway))];
+
+    // The default lifetime handles SIGTERM for this host alone. A signal before the start of the program's own host would be lost.
+    private sealed class LifetimeWithoutSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 }

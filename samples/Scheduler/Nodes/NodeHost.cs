@@ -43,7 +43,15 @@ internal static class NodeHost
         builder.Services.AddHostedService<DailyCleanService>();
         builder.Services.AddLeaderElectedService<TriggerService>();
         using var host = builder.Build();
-        await host.RunAsync();
+        var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        try
+        {
+            await host.RunAsync();
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The signal arrived while the services were starting.
+        }
     }
 
     /// <summary>Adds the settings: a file, the environment, and the command line, which has the last word before

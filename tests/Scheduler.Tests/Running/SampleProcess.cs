@@ -24,6 +24,8 @@ internal sealed class SampleProcess : IAsyncDisposable
     /// <summary>The output since the last start.</summary>
     public string Output => _output.All;
 
+    public int ExitCode => Current.ExitCode;
+
     private Process Current => _process ?? throw new InvalidOperationException($"{Name} was never started");
 
     /// <summary>Starts the process, or restarts it after its end.</summary>
