@@ -34,7 +34,8 @@ public sealed class CoordinatingTerminalTests(Servers servers) : IClassFixture<S
             text 'ls /missing'; key Enter; expect '^coordination: /missing does not exist$'
             key Up; expect '> ls /missing$'; key C-u; key C-d; expect '^exit code 3$'
             [[ $(stat -c %a data/coordination/history) == 600 ]] || { stat data/coordination/history; exit 1; }
-            terminal kill-session
+            # A server that exits with its last session may still take the next command, and lose it.
+            terminal set-option -s exit-empty off; terminal kill-session
             start second
             key Up; expect '> ls /missing$'
             """);
