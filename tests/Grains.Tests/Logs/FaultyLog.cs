@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Coordination.Storage;
 
 namespace Coordination.Grains.Tests.Logs;
@@ -26,6 +27,9 @@ internal sealed class FaultyLog(ILog inner) : ILog
 
     /// <summary>Runs before every read of the tail.</summary>
     public Func<Task> BeforeTail { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>Runs before every read of rows.</summary>
+    public Func<Task> BeforeRead { get; set; } = () => Task.CompletedTask;
 
     /// <summary>The number of reads of the tail.</summary>
     public int TailReads => Volatile.Read(ref _tailReads);
@@ -80,8 +84,12 @@ internal sealed class FaultyLog(ILog inner) : ILog
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) =>
         inner.ReadTailAtAsync(position, cancellationToken);
 
-    public IAsyncEnumerable<LogRow> ReadAsync(LogTail after, CancellationToken cancellationToken) =>
-        inner.ReadAsync(after, cancellationToken);
+    public async IAsyncEnumerable<LogRow> ReadAsync(LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await BeforeRead();
+        await foreach (var row in inner.ReadAsync(after, cancellationToken))
+            yield return row;
+    }
 
     public ValueTask<long> FindFirstOfLastAsync(long bytes, CancellationToken cancellationToken) =>
         inner.FindFirstOfLastAsync(bytes, cancellationToken);

@@ -191,26 +191,41 @@ public sealed class CheckpointerTests : CheckpointTest
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(1L << 40, true)]
-    public async Task Checkpointer_pauses_between_steps_unless_far_behind(long mostBytesBehind, bool rests)
+    [InlineData(1L << 40, false, 10)]
+    [InlineData(1L << 40, true, 30)]
+    [InlineData(1, true, 0)]
+    public async Task Pause_after_a_step_depends_on_lag_and_writes(long mostBytesBehind, bool isLogGrowing, int milliseconds)
     {
         for (int row = 0; row < 6; row++)
         {
             var creations = Enumerable.Range(0, 1800).Select(i => Writes.Create($"/n{row}-{i}"));
             await _silo.Writer.WriteAsync(Caller.Service, Writes.Multi([.. creations]));
         }
-        var time = new PauseCountingTimeProvider(_eager.PollInterval);
+        await AppliedAsync();
+        var time = new PauseRecordingTimeProvider(_eager.PollInterval);
+        int steps = 0;
+        TimeSpan? firstPause = null;
+        var log = new FaultyLog(_log)
+        {
+            BeforeRead = async () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(10));
+                if (steps++ > 0)
+                    firstPause ??= time.Pauses.FirstOrDefault();
+                else if (isLogGrowing)
+                    await SetAsync(1);
+                await AppliedAsync();
+            },
+        };
         var checkpointer = new Checkpointer(
-            _log, _silo.Checkpoint, _silo.Replica, _silo.Ensemble,
+            log, _silo.Checkpoint, _silo.Replica, _silo.Ensemble,
             _eager with { MaxThrottledLagBytes = mostBytesBehind, LogRetention = 1 << 30 }, time, NullLogger<Checkpointer>.Instance);
         using var stopping = new CancellationTokenSource();
         var running = Task.Run(() => checkpointer.RunAsync(stopping.Token));
         await CheckpointedAsync();
         await stopping.CancelAsync();
         await Wait.ForAsync(running);
-        // The last step has no pause.
-        Assert.Equal(rests, time.Pauses > 1);
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), firstPause);
     }
 
     [Fact]
@@ -233,7 +248,7 @@ public sealed class CheckpointerTests : CheckpointTest
     public async Task Orderly_stop_completes_checkpoint()
     {
         await SetAsync(3);
-        await Wait.UntilAsync(() => _silo.Replica.Tail.Position == TailPosition(), "all of it is applied");
+        await AppliedAsync();
         long before = (await _silo.Checkpoint.ReadStateAsync(default)).Position;
         // Neither a follower nor a checkpointer without time does it.
         var leader = SiloRecords.Participant(1, 1);
@@ -322,6 +337,8 @@ public sealed class CheckpointerTests : CheckpointTest
         await stopping.CancelAsync();
         await Wait.ForAsync(observer);
     }
+
+    private Task AppliedAsync() => Wait.UntilAsync(() => _silo.Replica.Tail.Position == TailPosition(), "the whole log is applied");
 
     private Task RunAsync(Ensemble ensemble, CancellationToken cancellationToken)
     {
