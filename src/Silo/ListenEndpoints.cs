@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Silo.Options;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Coordination.Silo;
 
@@ -125,7 +124,7 @@ internal sealed class ListenEndpoints : IDisposable
     {
         try
         {
-            return SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint.EndPoint);
+            return ServerSocket.BoundTo(endpoint.EndPoint);
         }
         catch (SocketException failure)
         {
@@ -160,7 +159,7 @@ internal sealed class ListenEndpoints : IDisposable
         Socket? socket = null;
         try
         {
-            socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint.EndPoint);
+            socket = ServerSocket.BoundTo(endpoint.EndPoint);
             socket.Listen(Backlog);
             _listening.Add(endpoint.EndPoint, socket);
             return true;

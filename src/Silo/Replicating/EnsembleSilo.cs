@@ -4,7 +4,6 @@ using Coordination.Quorum;
 using Coordination.Replication;
 using Coordination.Silo.Options;
 using Coordination.Storage;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Orleans.Runtime;
 
 namespace Coordination.Silo.Replicating;
@@ -121,7 +120,7 @@ internal static partial class EnsembleSilo
         Socket? socket = null;
         try
         {
-            socket = SocketTransportOptions.CreateDefaultBoundListenSocket(new IPEndPoint(address, self.Port));
+            socket = ServerSocket.BoundTo(new IPEndPoint(address, self.Port));
             socket.Listen();
             return socket;
         }

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Coordination.Silo;
 using Coordination.Silo.Options;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,6 +34,28 @@ public sealed class PortReleaseTests
 
         Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(options)));
     }
+
+    [Fact]
+    public void Port_is_free_while_a_child_process_has_a_copy_of_its_socket()
+    {
+        // Only Linux can shut down a socket that listens.
+        if (!OperatingSystem.IsLinux())
+            return;
+        var endPoint = new IPEndPoint(IPAddress.Loopback, FreePort.Take());
+        using var socket = ServerSocket.BoundTo(endPoint);
+        socket.Listen();
+        using var copy = new SafeSocketHandle(Duplicate((int)socket.Handle), ownsHandle: true);
+        Assert.False(copy.IsInvalid);
+        Assert.Throws<SocketException>(() => ServerSocket.BoundTo(endPoint));
+
+        socket.Dispose();
+
+        Assert.Null(Record.Exception(() => ServerSocket.BoundTo(endPoint).Dispose()));
+    }
+
+    [DllImport("libc", EntryPoint = "dup")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Duplicate(int descriptor);
 
     private sealed class FailingStage(int stage) : ILifecycleParticipant<ISiloLifecycle>
     {
