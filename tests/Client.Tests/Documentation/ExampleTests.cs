@@ -31,6 +31,7 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
             Assert.Equal(example, there[name]);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

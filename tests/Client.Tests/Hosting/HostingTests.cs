@@ -39,6 +39,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         await EventuallyAsync("the deleted value is removed", () => monitor.CurrentValue.Timeout == 0);
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Configuration_loads_after_start_without_server()
     {

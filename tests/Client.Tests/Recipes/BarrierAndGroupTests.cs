@@ -118,6 +118,7 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         await EventuallyAsync("the second member has left", () => first.Members.Keys.SequenceEqual(["first"]));
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

@@ -133,6 +133,7 @@ public sealed class LockTests(Servers servers) : ClientTest(servers)
         Assert.False(handle.IsHeld);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

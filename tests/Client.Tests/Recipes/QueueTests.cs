@@ -70,6 +70,7 @@ public sealed class QueueTests(Servers servers) : ClientTest(servers)
         Assert.True(await again.CompleteAsync());
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
@@ -117,6 +118,7 @@ public sealed class QueueTests(Servers servers) : ClientTest(servers)
         Assert.Empty((await client.GetChildrenAsync(path + "/queue")).Names);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

@@ -6,6 +6,7 @@ public sealed class InitialConnectionTests(Servers servers) : ClientTest(servers
     private readonly string _first = $"127.0.0.1:{FreePort.Take()}";
     private readonly string _second = $"127.0.0.1:{FreePort.Take()}";
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Wait_ends_after_timeout_and_names_each_server()
     {

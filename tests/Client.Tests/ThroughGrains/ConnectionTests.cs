@@ -46,6 +46,7 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
         Assert.Same(session, client.Session);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

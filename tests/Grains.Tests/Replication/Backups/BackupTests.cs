@@ -36,6 +36,7 @@ public sealed class BackupTests : IAsyncLifetime
         _folder.Dispose();
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

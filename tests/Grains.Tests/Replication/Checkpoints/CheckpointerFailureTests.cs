@@ -35,6 +35,7 @@ public sealed class CheckpointerFailureTests : IAsyncLifetime
         _folder.Dispose();
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Outage_is_retried_and_logged_once()
     {

@@ -14,6 +14,7 @@ namespace Coordination.Grains.Tests.Replication.Checkpoints;
 
 public sealed class CheckpointerTests : CheckpointTest
 {
+    [Trait("Length", "long")]
     [Fact]
     public async Task Checkpoint_advances_and_log_is_trimmed_during_writes()
     {
@@ -35,6 +36,7 @@ public sealed class CheckpointerTests : CheckpointTest
         await SetAsync(1);
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Restart_restores_state_from_checkpoint_and_log()
     {

@@ -32,6 +32,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         _folder.Dispose();
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Silent_session_expires_after_timeout_and_not_before()
     {
@@ -43,6 +44,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         Assert.Equal(0, _silo.Tracker.Count);
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Many_silent_sessions_all_expire()
     {

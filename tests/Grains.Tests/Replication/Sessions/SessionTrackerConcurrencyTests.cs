@@ -4,6 +4,7 @@ namespace Coordination.Grains.Tests.Replication.Sessions;
 
 public sealed class SessionTrackerConcurrencyTests : SessionTrackerTest
 {
+    [Trait("Length", "long")]
     [Fact]
     public async Task Tracker_is_thread_safe()
     {

@@ -70,6 +70,7 @@ public sealed class BackPressureTests : IAsyncLifetime
         Assert.All(await Wait.ForAsync(Task.WhenAll(waiting)), reply => Assert.Equal(ErrorCode.Ok, reply.Error));
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Pipeline_limits_bytes_in_flight()
     {
