@@ -22,9 +22,11 @@ internal sealed class ListenEndpoints : IDisposable
 {
     private const int Backlog = 512;
 
+    // Orleans takes its two sockets on different threads.
+    private readonly Lock _lock = new();
     // Sockets that already listen, until the server that accepts their connections takes them.
     private readonly Dictionary<EndPoint, Socket> _listening = [];
-    // Orleans does not close its sockets after an incomplete start.
+    // Orleans may not close its sockets after an incomplete start.
     private readonly List<Socket> _taken = [];
     private readonly List<ListenEndpoint> _endpoints;
 
@@ -72,14 +74,21 @@ internal sealed class ListenEndpoints : IDisposable
     /// <exception cref="OptionException">The silo cannot listen on it.</exception>
     public Socket Take(EndPoint endPoint)
     {
-        if (!_listening.Remove(endPoint, out var socket))
-            socket = Bind(_endpoints.First(endpoint => endpoint.EndPoint.Equals(endPoint)));
-        _taken.Add(socket);
-        return socket;
+        lock (_lock)
+        {
+            if (!_listening.Remove(endPoint, out var socket))
+                socket = Bind(_endpoints.First(endpoint => endpoint.EndPoint.Equals(endPoint)));
+            _taken.Add(socket);
+            return socket;
+        }
     }
 
     /// <summary>Whether the silo listens on an end point whose socket was not taken yet.</summary>
-    public bool IsListening(EndPoint endPoint) => _listening.ContainsKey(endPoint);
+    public bool IsListening(EndPoint endPoint)
+    {
+        lock (_lock)
+            return _listening.ContainsKey(endPoint);
+    }
 
     /// <inheritdoc cref="ListenEndpoint.IsForOperators"/>
     public bool IsForOperators(EndPoint endPoint) =>
@@ -87,9 +96,12 @@ internal sealed class ListenEndpoints : IDisposable
 
     public void Dispose()
     {
-        foreach (var socket in _listening.Values.Concat(_taken))
-            socket.Dispose();
-        _listening.Clear();
+        lock (_lock)
+        {
+            foreach (var socket in _listening.Values.Concat(_taken))
+                socket.Dispose();
+            _listening.Clear();
+        }
     }
 
     private static IEnumerable<ListenEndpoint> Of(SiloOptions options)

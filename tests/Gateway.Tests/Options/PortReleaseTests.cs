@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Coordination.Silo;
 using Coordination.Silo.Options;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Runtime;
@@ -16,23 +17,45 @@ public sealed class PortReleaseTests
     [InlineData(ServiceLifecycleStage.First)]
     [InlineData(ServiceLifecycleStage.RuntimeGrainServices)]
     [InlineData(ServiceLifecycleStage.Last)]
-    public async Task Ports_are_free_after_an_incomplete_start_of_Orleans(int stage)
+    public async Task Incomplete_start_stops_Orleans_and_frees_its_ports(int stage)
     {
         using var folder = new TemporaryDirectory();
-        string[] arguments =
-        [
-            "--data-dir", folder.Path, "--client-port", $"{FreePort.Take()}", "--http-port", $"{FreePort.Take()}",
-            "--silo-port", $"{FreePort.Take()}", "--gateway-port", $"{FreePort.Take()}",
-        ];
-        var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+        var values = WithFreePorts(folder);
         var options = SiloOptionsReader.Read(values);
         await using var store = await SiloStore.OpenAsync(options, default);
+        var failing = new FailingStage(stage);
 
         await Assert.ThrowsAsync<NotSupportedException>(() => SiloHost.RunAsync(
             options, values, store, default,
-            builder => builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailingStage(stage))));
+            builder => builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(failing)));
 
         Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(options)));
+        Assert.Equal(failing.HasStartedServices, failing.HasStoppedServices);
+    }
+
+    [Fact]
+    public async Task Ports_that_were_taken_at_the_same_time_are_freed()
+    {
+        using var folder = new TemporaryDirectory();
+        var options = SiloOptionsReader.Read(WithFreePorts(folder));
+        for (int round = 0; round < 500; round++)
+        {
+            using (var endpoints = ListenEndpoints.Open(options))
+            {
+                int missing = 2;
+                void Take(int port)
+                {
+                    var endPoint = new IPEndPoint(options.SiloAddress, port);
+                    Interlocked.Decrement(ref missing);
+                    // Waking a thread takes longer than the call.
+                    for (int spin = 0; spin < 1_000_000 && Volatile.Read(ref missing) > 0; spin++)
+                        continue;
+                    endpoints.Take(endPoint);
+                }
+                await Task.WhenAll(Task.Run(() => Take(options.SiloPort)), Task.Run(() => Take(options.GatewayPort)));
+            }
+            Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(options)));
+        }
     }
 
     [Fact]
@@ -53,13 +76,33 @@ public sealed class PortReleaseTests
         Assert.Null(Record.Exception(() => ServerSocket.BoundTo(endPoint).Dispose()));
     }
 
+    private static IConfiguration WithFreePorts(TemporaryDirectory folder)
+    {
+        string[] arguments =
+        [
+            "--data-dir", folder.Path, "--client-port", $"{FreePort.Take()}", "--http-port", $"{FreePort.Take()}",
+            "--silo-port", $"{FreePort.Take()}", "--gateway-port", $"{FreePort.Take()}",
+        ];
+        return OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+    }
+
     [DllImport("libc", EntryPoint = "dup")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Duplicate(int descriptor);
 
     private sealed class FailingStage(int stage) : ILifecycleParticipant<ISiloLifecycle>
     {
-        public void Participate(ISiloLifecycle lifecycle) =>
+        public bool HasStartedServices { get; private set; }
+
+        public bool HasStoppedServices { get; private set; }
+
+        public void Participate(ISiloLifecycle lifecycle)
+        {
+            lifecycle.Subscribe<FailingStage>(
+                ServiceLifecycleStage.RuntimeServices,
+                _ => Task.FromResult(HasStartedServices = true),
+                _ => Task.FromResult(HasStoppedServices = true));
             lifecycle.Subscribe<FailingStage>(stage, static _ => Task.FromException(new NotSupportedException()));
+        }
     }
 }
