@@ -94,6 +94,14 @@ final class Scenario {
         }
     }
 
+    /** Lets the next read of each client see all acknowledged writes. Another server of an ensemble may be behind otherwise. */
+    void sync() throws Exception {
+        for (CuratorFramework client : clients) {
+            // The server answers later requests of the session after this one.
+            client.getZookeeperClient().getZooKeeper().sync("/", (code, path, context) -> { }, null);
+        }
+    }
+
     /** Ends a client's session behind its back, as the server does when it expires. */
     void expire(CuratorFramework client) throws Exception {
         ZooKeeper victim = client.getZookeeperClient().getZooKeeper();

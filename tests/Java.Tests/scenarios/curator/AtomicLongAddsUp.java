@@ -20,14 +20,17 @@ final class AtomicLongAddsUp {
             Scenario.check(numbers.get(0).initialize(0L), "it is new");
             incrementAll(scenario, numbers);
             long sum = 3 * INCREMENTS;
+            scenario.sync();
             Scenario.checkEqual(sum, numbers.get(0).get().postValue(), "the sum");
             // Between increments: one whose answer a restart swallows is rightly tried again, and may count twice.
             scenario.restartServer();
             incrementAll(scenario, numbers);
             sum *= 2;
+            scenario.sync();
             Scenario.checkEqual(sum, numbers.get(1).get().postValue(), "the sum after the restart");
             Scenario.check(!numbers.get(1).compareAndSet(sum - 1, 0L).succeeded(), "another value is not swapped");
             Scenario.check(numbers.get(1).compareAndSet(sum, 5L).succeeded(), "the value is swapped");
+            scenario.sync();
             Scenario.checkEqual(5L, numbers.get(2).get().postValue(), "the value that was swapped in");
         });
     }
