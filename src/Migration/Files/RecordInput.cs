@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Coordination.Migration.Files;
 
 /// <summary>Reads a file of records in chunks, and computes the checksum of what was read.</summary>
-internal sealed class RecordInput(Stream stream, string name, int bufferSize = 1 << 20) : IDisposable
+internal sealed class RecordInput(Stream stream, string name, int bufferSize = 64 << 10) : IDisposable
 {
     private byte[] _buffer = new byte[bufferSize];
     private int _start;

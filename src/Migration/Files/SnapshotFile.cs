@@ -36,7 +36,7 @@ internal static class SnapshotFile
     private static Stream Decompress(DataFile file) => Path.GetExtension(file.Path) switch
     {
         ".gz" => new GZipStream(file.Open(), CompressionMode.Decompress),
-        ".snappy" => new SnappyStream(new BufferedStream(file.Open(), 1 << 20)),
+        ".snappy" => new SnappyStream(new BufferedStream(file.Open(), 64 << 10)),
         _ => file.Open(),
     };
 

@@ -18,7 +18,7 @@ internal sealed class LeaderConnection(Stream stream) : IDisposable
     // By default, a leader sends a snapshot instead of more transactions than a third of its size.
     private const long MaxMissedBytes = 1L << 30;
 
-    private readonly RecordInput _input = new(stream, "the data from the leader", bufferSize: 64 << 10);
+    private readonly RecordInput _input = new(stream, "the data from the leader");
     private readonly Queue<Packet> _proposals = [];
 
     private enum PacketType

@@ -11,7 +11,7 @@ internal sealed class ZnodeSorter(int chunkLength = 64 << 20) : IDisposable
 
     private readonly List<Row> _rows = [];
     private readonly List<SortedChunk> _chunks = [];
-    private byte[] _chunk = new byte[1 << 20];
+    private byte[] _chunk = new byte[64 << 10];
     private int _length;
 
     /// <summary>Adds a <see cref="SnapshotRecord"/>.</summary>
