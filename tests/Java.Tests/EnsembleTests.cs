@@ -1,3 +1,5 @@
+using Coordination.Testing.RawProtocol;
+
 namespace Coordination.Java.Tests;
 
 /// <summary>ZooKeeper's Java client, its shell and Curator on three silos without a database.</summary>
@@ -22,10 +24,20 @@ public sealed class EnsembleTests(EnsembleTests.Servers servers, ITestOutputHelp
     {
         var ensemble = servers.Ensemble;
         await ensemble.WaitUntilReadyAsync();
+        await DeleteZnodesAsync();
         string written = await JavaPrograms.RunAsync(
             scenario, [string.Join(',', ensemble.EndPoints)], s_longest, ensemble.Silos[await ensemble.FindLeaderAsync()]);
         output.WriteLine(written);
         Assert.Contains("holds\n", written);
+    }
+
+    // A repeated round must not find the znodes of the failed one.
+    private async Task DeleteZnodesAsync()
+    {
+        await using var client = await servers.Ensemble.ConnectAsync(await servers.Ensemble.FindLeaderAsync());
+        await client.SyncAsync("/");
+        foreach (string name in (await client.GetChildrenAsync("/")).Value.Except(["zookeeper"]))
+            Assert.Equal(ErrorCode.Ok, (await client.DeleteTreeAsync($"/{name}")).Error);
     }
 
     public sealed class Servers : IAsyncLifetime

@@ -159,7 +159,8 @@ public sealed class ZooCfgTests : IDisposable
     [Trait("Length", "long")]
     public async Task First_zxid_applies_to_silos_that_start_together()
     {
-        await using var cluster = await SiloCluster.StartAsync(new() { Silos = 2, Arguments = _ => ["--first-zxid", "0x700000123"] });
+        await using var cluster = await SiloCluster.StartAsync(
+            new() { Silos = 2, Lease = TimeSpan.FromSeconds(20), Arguments = _ => ["--first-zxid", "0x700000123"] });
         await using var client = await cluster.ConnectAsync(1);
         Assert.True((await client.Create2Async("/a", [])).Value.Stat.Czxid > 0x700000123);
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Sqlite;
+using Coordination.Testing.Skipping;
 
 namespace Coordination.Storage.Tests;
 
@@ -50,11 +51,9 @@ public sealed class DataFolderTests : IDisposable
         }
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task Folder_of_another_process_is_rejected_until_it_is_killed()
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         await using (Open())
         {
         }

@@ -29,7 +29,8 @@ public static class BuiltProgram
         return startInfo;
     }
 
-    private static string Find(string project, string assembly)
+    /// <summary>Returns the assembly file of a program.</summary>
+    public static string Find(string project, string assembly)
     {
         // <project>/bin/[packages/]<Configuration>/<framework>/. The program must have the same configuration as the tests.
         string folder = AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar);

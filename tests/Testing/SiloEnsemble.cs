@@ -32,7 +32,7 @@ public sealed class SiloEnsemble : IAsyncDisposable
     /// <summary>The addresses for Orleans clients.</summary>
     public IEnumerable<IPEndPoint> Gateways => _addresses.Select(address => address.Gateway);
 
-    public string SecretFile => _directory.Combine("secret");
+    public string SecretFile => PathOf("secret");
 
     /// <summary>Additional environment variables of the silo with an index.</summary>
     public Func<int, IReadOnlyDictionary<string, string>> Environment { get; set; } = _ => new Dictionary<string, string>();
@@ -71,7 +71,10 @@ public sealed class SiloEnsemble : IAsyncDisposable
     /// <summary>The server with an index, as <c>ID=HOST:PORT</c>.</summary>
     public string LineOf(int silo) => _addresses[silo].Line;
 
-    public string FolderOf(int silo) => _directory.Combine($"data{silo}");
+    public string FolderOf(int silo) => PathOf($"data{silo}");
+
+    /// <summary>The path for a file or folder that is deleted after the silos have ended.</summary>
+    public string PathOf(string name) => _directory.Combine(name);
 
     /// <summary>Starts the next silo without waiting for it. One after the initial ones lists itself, too.</summary>
     /// <param name="suffix">What follows its own address in the list, such as <c>:observer</c>.</param>
@@ -87,6 +90,8 @@ public sealed class SiloEnsemble : IAsyncDisposable
             ClientAddress = place.ClientAddress,
             TickTime = _options.TickTime,
             DataDirectory = FolderOf(index),
+            DiscardsData = true,
+            NeedsNewProcess = _options.NeedsNewProcesses,
             ReadyWithin = _options.ReadyWithin,
             Environment = Environment(index),
             Arguments =

@@ -26,6 +26,9 @@ public sealed record SiloOptions
     /// <summary>The data folder; null for a temporary one.</summary>
     public string? DataDirectory { get; init; }
 
+    /// <summary>Whether the test ignores the <see cref="DataDirectory"/> after the silo is disposed.</summary>
+    internal bool DiscardsData { get; init; }
+
     /// <summary>Whether the silo chooses its HTTP port; otherwise it has none.</summary>
     public bool UsesDefaultPorts { get; init; }
 

@@ -56,11 +56,13 @@ public sealed class SiloProcess : IAsyncDisposable
     private Process Current => Server.Process;
 
     // A test that passes a data folder expects the files of a killed silo there.
-    private bool CanShareProcess => SiloExecutable.StandIn is null && Version.Assembly is null && _options is
-    {
-        NeedsNewProcess: false, UsesDefaultPorts: false, DataDirectory: null, Command: null, Program: null,
-        NetworkNamespace: null, Environment.Count: 0,
-    };
+    private bool CanShareProcess => SiloExecutable.StandIn is null && Version.Assembly is null
+        && (_options.DataDirectory is null || _options.DiscardsData)
+        && _options is
+        {
+            NeedsNewProcess: false, UsesDefaultPorts: false, Command: null, Program: null,
+            NetworkNamespace: null, Environment.Count: 0,
+        };
 
     /// <summary>Starts a server and waits until it serves sessions.</summary>
     public static async Task<SiloProcess> StartAsync(SiloOptions? options = null)
@@ -162,7 +164,7 @@ public sealed class SiloProcess : IAsyncDisposable
                 }
             }
 
-            await Task.Delay(25);
+            await PollAsync(started);
         }
     }
 
@@ -181,7 +183,7 @@ public sealed class SiloProcess : IAsyncDisposable
                 throw new InvalidOperationException($"the server exited with {ExitCode} and did not write '{text}':\n{Output}");
             if (waited.Elapsed > s_maxOutputWait)
                 throw new TimeoutException($"the server does not write '{text}':\n{Output}");
-            await Task.Delay(10);
+            await PollAsync(waited);
         }
     }
 
@@ -243,6 +245,9 @@ public sealed class SiloProcess : IAsyncDisposable
         _server = null;
         _ownDirectory?.Dispose();
     }
+
+    // Frequent polls would take CPU time from a start that is slow already.
+    private static Task PollAsync(Stopwatch waited) => Task.Delay((int)Math.Clamp(waited.ElapsedMilliseconds / 10, 10, 100));
 
     private ProcessStartInfo StartInfo()
     {

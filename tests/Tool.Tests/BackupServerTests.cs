@@ -15,7 +15,8 @@ public sealed class BackupServerTests : IDisposable
     [Fact]
     public async Task Cluster_is_restored_into_another_schema_and_into_a_folder()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Arguments = static _ => BackupSilo.Option });
+        await using var cluster = await SiloCluster.StartAsync(
+            new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20), Arguments = static _ => BackupSilo.Option });
         string database = cluster.Database.ConnectionString;
         string[] servers = [.. cluster.Silos.Select(static silo => silo.HostAndPort)];
         await CreateAsync(servers[0], "/a", "/a/b", $"/{new string('x', 3000)}");

@@ -35,9 +35,16 @@ public sealed class TicketTests(SharedCluster shared)
     [Fact]
     public async Task Session_keeps_its_identities_during_an_upgrade()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Version = SiloVersion.Older, Silos = 2 });
+        // The session gets no pings while a silo restarts.
+        var opening = s_opening with { TimeoutMilliseconds = 120_000 };
+        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        {
+            Version = SiloVersion.Older,
+            Silos = 2,
+            Arguments = _ => ["--max-session-timeout", $"{opening.TimeoutMilliseconds}"],
+        });
         await using var client = await OrleansClient.ConnectAsync(cluster);
-        var ticket = await client.Session(1).OpenAsync(s_opening);
+        var ticket = await client.Session(1).OpenAsync(opening);
         await CreateAllAsync(client, ticket);
         foreach (var silo in cluster.Silos)
         {
@@ -49,7 +56,10 @@ public sealed class TicketTests(SharedCluster shared)
                 () => OrleansClient.TryAsync(async () =>
                 {
                     if (!await client.Session(1).PingAsync(ticket.AttachZxid))
-                        ticket = (await client.Session(1).AttachAsync(ticket.Password, s_opening))!;
+                    {
+                        ticket = await client.Session(1).AttachAsync(ticket.Password, opening)
+                            ?? throw new InvalidOperationException("the session has expired");
+                    }
                     await ReadAllAsync(client, ticket);
                 }),
                 s_maxWait, () => "the session's identities are not accepted");

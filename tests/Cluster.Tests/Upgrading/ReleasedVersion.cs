@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Formats.Tar;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using System.Security.Cryptography;
 
 namespace Coordination.Cluster.Tests.Upgrading;
@@ -64,7 +66,10 @@ internal sealed class ReleasedVersion
             foreach (string file in program)
                 File.Copy(file, Path.Combine(folder, ClientProject, Path.GetFileName(file)));
             foreach (string project in (string[])[SiloProject, ClientProject])
+            {
                 await RunAsync(BuildInfo(folder, project));
+                UseCompiledLibraries(Path.Combine(folder, Output(project)));
+            }
             Directory.Move(folder, final);
         }
         catch (IOException) when (Directory.Exists(final))
@@ -93,6 +98,26 @@ internal sealed class ReleasedVersion
         }
 
         return build;
+    }
+
+    // Today's silo has many of the same packages, compiled ahead of time. They start with less CPU time.
+    private static void UseCompiledLibraries(string output)
+    {
+        string current = Path.GetDirectoryName(BuiltProgram.Find(SiloProject, "Coordination.Silo"))!;
+        foreach (string file in Directory.GetFiles(output, "*.dll"))
+        {
+            string compiled = Path.Combine(current, Path.GetFileName(file));
+            if (File.Exists(compiled) && ModuleIdOf(compiled) == ModuleIdOf(file))
+                File.Copy(compiled, file, overwrite: true);
+        }
+    }
+
+    // The id is different for each build of different sources.
+    private static Guid ModuleIdOf(string assembly)
+    {
+        using var reader = new PEReader(File.OpenRead(assembly));
+        var metadata = reader.GetMetadataReader();
+        return metadata.GetGuid(metadata.GetModuleDefinition().Mvid);
     }
 
     private static Task RunAsync(ProcessStartInfo command) => ClientProgram.RunAsync(command, command.FileName, s_maxBuild);

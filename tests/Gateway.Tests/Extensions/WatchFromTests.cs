@@ -155,6 +155,8 @@ public sealed class WatchFromTests(OrderingSilo silo)
     {
         const int writes = 3000;
         await using var writer = await silo.ConnectAsync();
+        // The watcher can need longer than the session timeout after the last write.
+        writer.KeepAlive(TimeSpan.FromSeconds(1));
         await writer.CreateAsync("/load", null);
         long through = (await writer.SyncAsync("/")).Zxid;
         long first = through;

@@ -17,7 +17,7 @@ public sealed class MeasuredSilo : RunningSilo
         {
             NeedsNewProcess = true,
             TickTime = TimeSpan.FromSeconds(2),
-            Arguments = ["--http-port", httpPort.ToString(CultureInfo.InvariantCulture)],
+            Arguments = ["--http-port", httpPort.ToString(CultureInfo.InvariantCulture), "--max-session-timeout", "180000"],
         }) =>
         _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = Soon };
 

@@ -89,10 +89,11 @@ public sealed class SlowReaderTests(MeasuredSilo silo) : IClassFixture<MeasuredS
         // More than 64 MB of events.
         const int Znodes = 720;
         await using var client = await silo.ConnectAsync();
+        client.KeepAlive(TimeSpan.FromSeconds(1));
         string parent = "/" + new string('e', 100_000);
         await client.CreateAsync(parent, null);
         // The timeout is long, so that the silent client is not disconnected because its session expires.
-        using var deaf = await silo.ConnectWireAsync(timeout: 40_000);
+        using var deaf = await silo.ConnectWireAsync(timeout: 180_000);
         for (int i = 0; i < Znodes; i++)
         {
             await deaf.SendAsync(Frames.Exists(i + 1, $"{parent}/{i}", watch: true));

@@ -19,7 +19,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         await using var ensemble = new SiloEnsemble(Patient("--log-retention", "1"));
-        using var folders = new FlushedFolders(ensemble);
+        var folders = new FlushedFolders(ensemble);
         await folders.InstallAsync();
         for (int silo = 0; silo < 3; silo++)
             ensemble.Launch();
@@ -42,7 +42,7 @@ public sealed class DiskTests(ITestOutputHelper output)
     public Task Power_failure_loses_writes_if_disks_ignore_flushes() => Rounds.RetryAsync(async _ =>
     {
         await using var ensemble = new SiloEnsemble(Patient());
-        using var folders = new FlushedFolders(ensemble);
+        var folders = new FlushedFolders(ensemble);
         await folders.InstallAsync();
         await ensemble.StartAllAsync();
         await ensemble.CreateAsync(0, "/flushed");
@@ -57,7 +57,7 @@ public sealed class DiskTests(ITestOutputHelper output)
     public Task Leader_with_a_stalled_disk_is_replaced() => Rounds.RetryAsync(async _ =>
     {
         await using var ensemble = new SiloEnsemble(Patient());
-        using var folders = new FlushedFolders(ensemble);
+        var folders = new FlushedFolders(ensemble);
         await folders.InstallAsync();
         await ensemble.StartAllAsync();
         await using var writers = new Writers(ensemble);

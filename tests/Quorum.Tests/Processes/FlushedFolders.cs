@@ -5,15 +5,13 @@ namespace Coordination.Quorum.Tests.Processes;
 
 /// <summary>Records the flushes of an ensemble's silos with flushes.c, and resets their folders to what they have
 /// flushed.</summary>
-internal sealed class FlushedFolders(SiloEnsemble ensemble) : IDisposable
+internal sealed class FlushedFolders(SiloEnsemble ensemble)
 {
-    private readonly TemporaryDirectory _directory = new();
-
     /// <summary>Has the silos that are started afterwards record their flushes.</summary>
     public async Task InstallAsync()
     {
         string source = Path.Combine(RepositoryRoot.Path, "tests", "Quorum.Tests", "Processes", "flushes.c");
-        string library = _directory.Combine("flushes.so");
+        string library = ensemble.PathOf("flushes.so");
         await ClientProgram.RunAsync(
             new ProcessStartInfo("gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", library, source]), "gcc",
             EnsembleChecks.Timeout);
@@ -49,8 +47,6 @@ internal sealed class FlushedFolders(SiloEnsemble ensemble) : IDisposable
         Assert.Equal(0, process.ExitCode);
     }
 
-    public void Dispose() => _directory.Dispose();
-
     private static void Restore(string folder, string records, string identity)
     {
         Directory.CreateDirectory(folder);
@@ -66,5 +62,5 @@ internal sealed class FlushedFolders(SiloEnsemble ensemble) : IDisposable
         }
     }
 
-    private string RecordsOf(int silo) => _directory.Combine($"records{silo}");
+    private string RecordsOf(int silo) => ensemble.PathOf($"records{silo}");
 }

@@ -13,7 +13,7 @@ public sealed class OperationTests
     [Fact]
     public Task Sessions_and_writes_survive_a_rolling_restart_and_kills() => Rounds.RetryAsync(async _ =>
     {
-        await using var ensemble = await SiloEnsemble.StartAsync(Patient());
+        await using var ensemble = await SiloEnsemble.StartAsync(Patient() with { NeedsNewProcesses = true });
         await using var writers = new Writers(ensemble);
         foreach (var silo in ensemble.Silos)
         {

@@ -61,6 +61,7 @@ public sealed class ClusterTests
         {
             TickTime = TimeSpan.FromSeconds(3),
             Lease = TimeSpan.FromSeconds(20),
+            NeedsNewProcesses = true,
             Arguments = silo =>
                 ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), "--election-timeout", "1000"],
         });

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Coordination.Silo;
 using Coordination.Silo.Options;
+using Coordination.Testing.Skipping;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
@@ -10,14 +11,15 @@ using Orleans.Runtime;
 
 namespace Coordination.Gateway.Tests.Options;
 
-/// <summary>The server of an ensemble starts its next silo in the same process, on the same ports.</summary>
-public sealed class PortReleaseTests
+/// <summary>A silo leaves no ports and no running parts behind: the server of an ensemble starts the next one in the same
+/// process.</summary>
+public sealed class SiloEndTests
 {
     [Theory]
-    [InlineData(ServiceLifecycleStage.First)]
-    [InlineData(ServiceLifecycleStage.RuntimeGrainServices)]
-    [InlineData(ServiceLifecycleStage.Last)]
-    public async Task Incomplete_start_stops_Orleans_and_frees_its_ports(int stage)
+    [InlineData(ServiceLifecycleStage.First, false)]
+    [InlineData(ServiceLifecycleStage.RuntimeGrainServices, true)]
+    [InlineData(ServiceLifecycleStage.Last, true)]
+    public async Task Incomplete_start_stops_Orleans_and_frees_its_ports(int stage, bool startsServices)
     {
         using var folder = new TemporaryDirectory();
         var values = WithFreePorts(folder);
@@ -30,7 +32,25 @@ public sealed class PortReleaseTests
             builder => builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(failing)));
 
         Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(options)));
-        Assert.Equal(failing.HasStartedServices, failing.HasStoppedServices);
+        Assert.Equal(startsServices, failing.HasStartedServices);
+        Assert.Equal(startsServices, failing.HasStoppedServices);
+    }
+
+    [Fact(Timeout = 120_000)]
+    [Trait("Length", "long")]
+    public async Task Failed_start_ends_although_Orleans_does_not_stop()
+    {
+        using var folder = new TemporaryDirectory();
+        var values = WithFreePorts(folder);
+        var options = SiloOptionsReader.Read(values);
+        await using var store = await SiloStore.OpenAsync(options, default);
+        var failing = new FailingStage(ServiceLifecycleStage.Last, stop: new TaskCompletionSource().Task);
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => SiloHost.RunAsync(
+            options, values, store, default,
+            builder => builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(failing)));
+
+        Assert.True(failing.HasStoppedServices);
     }
 
     [Fact]
@@ -58,12 +78,9 @@ public sealed class PortReleaseTests
         }
     }
 
-    [Fact]
+    [LinuxFact]
     public void Port_is_free_while_a_child_process_has_a_copy_of_its_socket()
     {
-        // Only Linux can shut down a socket that listens.
-        if (!OperatingSystem.IsLinux())
-            return;
         var endPoint = new IPEndPoint(IPAddress.Loopback, FreePort.Take());
         using var socket = ServerSocket.BoundTo(endPoint);
         socket.Listen();
@@ -90,7 +107,7 @@ public sealed class PortReleaseTests
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Duplicate(int descriptor);
 
-    private sealed class FailingStage(int stage) : ILifecycleParticipant<ISiloLifecycle>
+    private sealed class FailingStage(int stage, Task? stop = null) : ILifecycleParticipant<ISiloLifecycle>
     {
         public bool HasStartedServices { get; private set; }
 
@@ -101,7 +118,11 @@ public sealed class PortReleaseTests
             lifecycle.Subscribe<FailingStage>(
                 ServiceLifecycleStage.RuntimeServices,
                 _ => Task.FromResult(HasStartedServices = true),
-                _ => Task.FromResult(HasStoppedServices = true));
+                _ =>
+                {
+                    HasStoppedServices = true;
+                    return stop ?? Task.CompletedTask;
+                });
             lifecycle.Subscribe<FailingStage>(stage, static _ => Task.FromException(new NotSupportedException()));
         }
     }
