@@ -19,7 +19,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     [Fact]
     public async Task Moving_watch_receives_every_change_once_despite_killed_silos()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = ForgetfulSilos.Lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = ClusterOptions.LongTimeouts.Lease });
         await using var writers = await TreeWriters.StartAsync(cluster.EndPoints, Top);
         TreeFollower[] followers =
         [
@@ -51,11 +51,10 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(LogStore.Folder)]
-    [InlineData(LogStore.Database)]
-    public async Task Watch_reports_trimmed_history_and_receives_all_later_changes(LogStore store)
+    [AllModes]
+    public async Task Watch_reports_trimmed_history_and_receives_all_later_changes(ClusterMode mode)
     {
-        await using var forgetful = await ForgetfulSilos.StartAsync(store);
+        await using var forgetful = await TestCluster.StartAsync(mode, TrimmedLog.Options);
         var silos = forgetful.EndPoints;
         await using var writers = await TreeWriters.StartAsync(silos, Top);
         await TrimmedLog.UntilItBeginsAfterAsync(silos[0], writers.Start);
@@ -66,7 +65,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         told.Add(FollowedTail.BeginAsync(silos[^1], Top, first.LostThrough.Value));
         var tails = await Task.WhenAll(told);
         int enough = writers.Acknowledged.Count + 500;
-        await Eventually.TrueAsync(() => writers.Acknowledged.Count >= enough, s_maxWait, () => "nothing more is written");
+        await Wait.UntilAsync(() => writers.Acknowledged.Count >= enough, s_maxWait, () => "nothing more is written");
         await writers.StopAsync();
         await using var client = await RawZooKeeperClient.ConnectAsync(silos[0]);
         long end = (await client.SyncAsync("/")).Zxid;
@@ -85,7 +84,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     [Fact]
     public async Task Watch_reports_no_lost_history_during_a_trim_of_earlier_rows()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = ForgetfulSilos.Lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = ClusterOptions.LongTimeouts.Lease });
         await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         writer.KeepAlive(s_ping);
         await writer.CreateAsync(Top, null);
@@ -113,10 +112,10 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     public async Task Watch_from_a_later_zxid_waits_for_the_database()
     {
         TcpProxy? proxy = null;
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
-            Lease = ForgetfulSilos.Lease,
+            Lease = ClusterOptions.LongTimeouts.Lease,
             ConnectionString = (silo, direct) => silo == 0 ? direct : Behind(direct, out proxy),
         });
         await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
@@ -157,7 +156,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     private static async Task WaitForChangesAsync(TreeFollower[] followers, Task following, TreeWriters writers, int changes)
     {
         int[] goals = [.. followers.Select(follower => follower.Story.Changes + changes)];
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => following.IsFaulted || writers.Failure is not null
                 || followers.Zip(goals).All(pair => pair.First.Story.Changes >= pair.Second),
             s_maxWait,

@@ -12,6 +12,6 @@ internal static class DatabaseQuery
         return (T)(await command.ExecuteScalarAsync())!;
     }
 
-    internal static Task<long> CountSilosAsync(SiloCluster cluster) =>
+    internal static Task<long> CountSilosAsync(PostgresCluster cluster) =>
         QueryAsync<long>(cluster.Database, $"SELECT count(*) FROM \"{cluster.Name}\".silo");
 }

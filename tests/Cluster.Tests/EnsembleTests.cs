@@ -19,18 +19,18 @@ public sealed class EnsembleTests
     [Fact]
     public async Task Another_silo_becomes_leader_when_the_leader_dies()
     {
-        await using var cluster = await SiloCluster.StartAsync();
+        await using var cluster = await PostgresCluster.StartAsync();
         string[] modes = await ModesAsync(cluster.EndPoints);
         Assert.Equal(["follower", "follower", "leader"], modes.Order());
         int leader = Array.IndexOf(modes, "leader");
         await cluster.Silos[leader].KillAsync();
         var survivors = cluster.EndPoints.Where((_, number) => number != leader).ToArray();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (await ModesAsync(survivors)).Order().SequenceEqual(["follower", "leader"]),
             s_maxWait, () => "no survivor leads");
         // A silo that returns does not become the leader again.
         await cluster.Silos[leader].StartAgainAsync();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (modes = await ModesAsync(cluster.EndPoints)).Order().SequenceEqual(["follower", "follower", "leader"]),
             s_maxWait, () => "one leads, and two follow");
         Assert.Equal("follower", modes[leader]);
@@ -39,9 +39,9 @@ public sealed class EnsembleTests
     [Fact]
     public async Task Configuration_lists_silos_that_join_and_leave()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_longLease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_longLease });
         await using var client = await ConnectAsync(cluster.EndPoints[1]);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => Members(await ReadAsync(client)).SetEquals(cluster.EndPoints), s_maxWait,
             () => "the first two are not listed");
         long before = VersionOf(await ReadAsync(client, watch: true));
@@ -60,9 +60,9 @@ public sealed class EnsembleTests
 
         // The last silo does not reduce the configuration to its own address.
         await cluster.Silos[0].TerminateAsync(TimeSpan.FromSeconds(60));
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await DatabaseQuery.CountSilosAsync(cluster) == 1, s_maxWait, () => "a stopped silo is still in the table");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.ModeAsync(cluster.EndPoints[1]) == "leader", s_maxWait, () => "the last one does not lead");
         await client.SetDataAsync("/", null);
         Assert.True(Members(await ReadAsync(client)).SetEquals(cluster.EndPoints.Take(2)));
@@ -71,7 +71,7 @@ public sealed class EnsembleTests
     [Fact]
     public async Task Restarted_silo_is_counted_once()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Lease = s_longLease,
             Arguments = _ => ["--four-letter-words", "*"],
@@ -84,7 +84,7 @@ public sealed class EnsembleTests
         // The previous incarnation stays in the table until its lease expires.
         Assert.Equal(4, await DatabaseQuery.CountSilosAsync(cluster));
         await using var client = await ConnectAsync(leader);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (await ReadAsync(client)).Contains("server.4=", StringComparison.Ordinal), s_maxWait,
             () => "the new incarnation is not listed");
         Assert.Equal(3, Members(await ReadAsync(client)).Count);
@@ -96,7 +96,7 @@ public sealed class EnsembleTests
     public async Task Silo_reports_its_database_as_data_folder()
     {
         int http = FreePort.Take();
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 1,
             ConnectionString = (_, direct) => $"{direct};Password=secret",
@@ -118,7 +118,7 @@ public sealed class EnsembleTests
     public async Task Observer_serves_writes_but_never_leads()
     {
         int http = FreePort.Take();
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Arguments = number =>
             [
@@ -132,7 +132,7 @@ public sealed class EnsembleTests
         Assert.Equal(["observer", "leader"], await ModesAsync(cluster.EndPoints));
         await using var client = await ConnectAsync(observer);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/of-an-observer", null)).Error);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => Members(await ReadAsync(client)).Count == 2, s_maxWait, () => "both are listed");
         string config = await ReadAsync(client);
         Assert.Contains($":observer;{observer}\n", config, StringComparison.Ordinal);
@@ -161,7 +161,7 @@ public sealed class EnsembleTests
     [Fact]
     public async Task Configuration_contains_advertised_addresses()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             Arguments = number => number == 0
@@ -175,7 +175,7 @@ public sealed class EnsembleTests
             "silo-a.example.org:2888:3888:participant;silo-a.example.org:12181",
             $"silo-b.example.org:2888:3888:participant;silo-b.example.org:{port}",
         ];
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (await ReadAsync(client)).Split('\n').SkipLast(1).Select(line => line[(line.IndexOf('=') + 1)..])
                 .Order().SequenceEqual(expected),
             s_maxWait, () => "the advertised addresses are not listed");
@@ -184,12 +184,12 @@ public sealed class EnsembleTests
     [Fact]
     public async Task Configuration_is_empty_if_a_silo_advertises_no_address()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 1,
             Arguments = _ => ["--client-address", "0.0.0.0"],
         });
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => cluster.Silos[0].Output.Contains("/zookeeper/config stays empty: this silo listens on 0.0.0.0", StringComparison.Ordinal), s_maxWait,
             () => "the operator is not told");
         await using var client = await ConnectAsync(cluster.EndPoints[0]);

@@ -9,7 +9,7 @@ public sealed class ExtensionTests(SharedCluster shared)
     private const int Children = 300;
     private const int PageSize = 100;
 
-    private readonly SiloCluster _cluster = shared.Silos;
+    private readonly PostgresCluster _cluster = shared.Silos;
 
     [Fact]
     public async Task Child_pages_continue_at_another_silo_from_the_same_zxid()

@@ -17,7 +17,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
         var primary = await PostgresServer.StartAsync();
         await using var standby = await PostgresServer.StartStandbyAsync(primary);
         await primary.WaitForStandbyAsync("walreceiver");
-        await using var cluster = await SiloCluster.StartAsync(
+        await using var cluster = await PostgresCluster.StartAsync(
             new ClusterOptions
             {
                 Silos = 2,

@@ -20,7 +20,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     [Fact]
     public async Task Level_is_raised_when_the_last_older_silo_has_left()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_lease });
         foreach (var silo in cluster.Silos)
             await silo.TerminateAsync(TimeSpan.FromSeconds(30));
         // A cluster with the first level, and a silo that supports no later one.
@@ -36,7 +36,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
         Assert.DoesNotContain(Raised, cluster.Silos[0].Output, StringComparison.Ordinal);
 
         await ExecuteAsync(cluster, $"DELETE FROM silo WHERE identity = '{s_older}'");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => cluster.Silos[0].Output.Contains(Raised, StringComparison.Ordinal), s_maxWait, () => "the level is not raised");
         // A silo that starts now reads the level from the log.
         await cluster.Silos[1].StartAgainAsync();
@@ -48,7 +48,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     [Fact]
     public async Task Silo_does_not_start_with_an_unsupported_level()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         await cluster.Silos[0].TerminateAsync(TimeSpan.FromSeconds(30));
         await ExecuteAsync(cluster, "UPDATE checkpoint_state SET format_level = 6");
         cluster.Silos[0].LaunchAgain();
@@ -61,7 +61,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     [Fact]
     public Task Silos_of_two_versions_serve_together_during_an_upgrade() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Version = s_olderVersion });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Version = s_olderVersion });
         await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
         foreach (var silo in cluster.Silos)
         {
@@ -71,7 +71,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
             await silo.StartAgainAsync();
             await load.WaitUntilAllWriteAsync();
         }
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => cluster.Silos.Any(silo => silo.Output.Contains(Raised, StringComparison.Ordinal)), s_maxWait,
             () => "the level is not raised");
         await load.WaitUntilAllWriteAsync();
@@ -83,7 +83,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     [Fact]
     public async Task Older_silo_can_return_until_all_silos_are_upgraded()
     {
-        await using var cluster = await SiloCluster.StartAsync(
+        await using var cluster = await PostgresCluster.StartAsync(
             new ClusterOptions { Version = s_olderVersion, Silos = 2 });
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
         client.KeepAlive(TimeSpan.FromSeconds(1));
@@ -99,7 +99,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
             Assert.True((await there.ExistsAsync("/of-the-older")).IsOk);
         }
         await cluster.Silos[1].TerminateAsync(s_maxWait);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => cluster.Silos[0].Output.Contains(Raised, StringComparison.Ordinal), s_maxWait,
             () => "the level is not raised");
         cluster.Silos[1].LaunchAgain();
@@ -109,7 +109,7 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
             StringComparison.Ordinal);
     }
 
-    private static async Task ExecuteAsync(SiloCluster cluster, string text)
+    private static async Task ExecuteAsync(PostgresCluster cluster, string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(cluster.Database.ConnectionString) { SearchPath = cluster.Name };
         await using var connection = new NpgsqlConnection(settings.ConnectionString);

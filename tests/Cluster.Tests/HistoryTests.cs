@@ -12,7 +12,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
     [Fact]
     public Task Silos_detect_a_restored_database() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = s_lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = s_lease });
         await CreateAsync(cluster, "/kept");
         await cluster.Database.StopAsync();
         cluster.Database.Keep();
@@ -41,7 +41,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
     [Fact]
     public Task Paused_silo_detects_a_restored_database() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_lease });
         await CreateAsync(cluster, "/kept");
         await cluster.Database.StopAsync();
         cluster.Database.Keep();
@@ -75,7 +75,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
             // Disposed by the cluster.
             var database = await PostgresServer.StartAsync();
             standby = await PostgresServer.StartStandbyAsync(database);
-            await using var cluster = await SiloCluster.StartAsync(
+            await using var cluster = await PostgresCluster.StartAsync(
                 new ClusterOptions
                 {
                     Lease = s_lease,
@@ -86,7 +86,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
             await CreateAsync(cluster, "/kept");
             await WaitForStandbyAsync(database, standby);
             await standby.StopFollowingAsync();
-            await Eventually.TrueAsync(
+            await Wait.UntilAsync(
                 () => DatabaseQuery.QueryAsync<bool>(standby, "SELECT NOT EXISTS (SELECT FROM pg_stat_wal_receiver)"),
                 s_maxWait, () => "the standby follows");
             await CreateAsync(cluster, "/lost");
@@ -102,7 +102,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
         }
     });
 
-    private static async Task CreateAsync(SiloCluster cluster, string path)
+    private static async Task CreateAsync(PostgresCluster cluster, string path)
     {
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         Assert.True((await client.CreateAsync(path, Encoding.ASCII.GetBytes(path))).IsOk);
@@ -117,12 +117,12 @@ public sealed class HistoryTests(ITestOutputHelper output)
     private static async Task WaitForStandbyAsync(PostgresServer primary, PostgresServer standby)
     {
         string position = await DatabaseQuery.QueryAsync<string>(primary, "SELECT pg_current_wal_lsn()::text");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => DatabaseQuery.QueryAsync<bool>(standby, $"SELECT pg_last_wal_replay_lsn() >= '{position}'"),
             s_maxWait, () => $"the standby has not come to {position}");
     }
 
-    private async Task ExpectAllEndAndRestartAsync(SiloCluster cluster)
+    private async Task ExpectAllEndAndRestartAsync(PostgresCluster cluster)
     {
         foreach (var silo in cluster.Silos)
         {
@@ -133,7 +133,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task VerifyAsync(SiloCluster cluster)
+    private static async Task VerifyAsync(PostgresCluster cluster)
     {
         foreach (var endPoint in cluster.EndPoints)
         {

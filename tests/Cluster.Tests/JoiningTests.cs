@@ -15,7 +15,7 @@ public sealed class JoiningTests(ITestOutputHelper output)
     [Fact]
     public async Task Silo_joins_during_a_backup()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         string tables = await DatabaseQuery.QueryAsync<string>(
             cluster.Database,
             $"SELECT string_agg(format('%I.%I', schemaname, tablename), ', ') FROM pg_tables WHERE schemaname = '{cluster.Name}'");
@@ -36,7 +36,7 @@ public sealed class JoiningTests(ITestOutputHelper output)
     public Task Silos_join_and_leave_under_load() => FaultRounds.RunAsync(async () =>
     {
         // Longer than the test, so that no lease expires.
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_longLease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_longLease });
         var addresses = cluster.EndPoints.ToList();
         await using var load = await ClusterLoad.StartAsync(cluster, 3, s_timeout, addresses);
         var third = await cluster.AddSiloAsync();
@@ -57,7 +57,7 @@ public sealed class JoiningTests(ITestOutputHelper output)
         // The other silos own its sessions as soon as it has left.
         await using var client = await RawZooKeeperClient.ConnectAsync(third.ClientEndPoint);
         client.KeepAlive(TimeSpan.FromSeconds(1));
-        var gone = await Eventually.TrueAsync(
+        var gone = await Wait.UntilAsync(
             async () => (await client.ExistsAsync("/dead")).Error == ErrorCode.NoNode, s_longLease / 2,
             () => "the ephemeral of a client that died with a silo that left is there");
         var sinceLastAsked = Stopwatch.GetElapsedTime(lastAsked);
@@ -80,7 +80,7 @@ public sealed class JoiningTests(ITestOutputHelper output)
     public async Task Session_ids_are_unique_with_more_silos_than_first_bytes()
     {
         const int firstBytes = 254;
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         Assert.Equal(firstBytes - 1, await DatabaseQuery.QueryAsync<long>(
             cluster.Database,
             $"""

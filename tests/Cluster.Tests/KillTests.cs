@@ -16,7 +16,7 @@ public sealed class KillTests(ITestOutputHelper output)
     [Fact]
     public Task Clients_write_and_keep_their_sessions_when_silos_are_killed() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync();
+        await using var cluster = await PostgresCluster.StartAsync();
         await using var load = await ClusterLoad.StartAsync(cluster, 2, TimeSpan.FromSeconds(6));
         var gaps = new List<TimeSpan>();
         for (int kill = 1; kill <= ClusterSettings.Kills; kill++)
@@ -49,7 +49,7 @@ public sealed class KillTests(ITestOutputHelper output)
     {
         var options = new ClusterOptions { Lease = TimeSpan.FromSeconds(3) };
         var timeout = TimeSpan.FromSeconds(2);
-        await using var cluster = await SiloCluster.StartAsync(options);
+        await using var cluster = await PostgresCluster.StartAsync(options);
         await using var watching = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
         watching.KeepAlive(TimeSpan.FromSeconds(1));
         long began = MachineWatch.Begin();

@@ -18,7 +18,7 @@ public sealed class LongPathTests
     {
         var released = await ReleasedVersion.GetAsync();
         int httpPort = FreePort.Take();
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 1,
             Version = released.Silo,
@@ -40,7 +40,7 @@ public sealed class LongPathTests
         Assert.NotEqual(0, await ReadLagAsync());
 
         await StartAgainAsync(SiloVersion.Current);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await ReadLagAsync() == 0, s_maxWait, () => "the checkpoint does not reach the end of the log");
         await ExpectHealthAsync("ready\n");
 
@@ -62,7 +62,7 @@ public sealed class LongPathTests
             await silo.StartAgainAsync();
         }
 
-        Task ExpectHealthAsync(string expected) => Eventually.TrueAsync(
+        Task ExpectHealthAsync(string expected) => Wait.UntilAsync(
             async () => (await (await http.GetAsync("healthz")).Content.ReadAsStringAsync()).StartsWith(expected, StringComparison.Ordinal), s_maxWait,
             () => $"the health is not {expected}");
 

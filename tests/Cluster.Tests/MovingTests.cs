@@ -6,7 +6,7 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    private readonly SiloCluster _cluster = shared.Silos;
+    private readonly PostgresCluster _cluster = shared.Silos;
 
     [Fact]
     public async Task Write_over_the_old_connection_fails_after_a_move()

@@ -12,7 +12,7 @@ public sealed class NetworkTests(ITestOutputHelper output)
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(1.5);
 
-    [NetworkFact]
+    [Fact]
     public Task Silo_without_database_serves_no_clients_after_its_lease() => FaultRounds.RunAsync(async () =>
     {
         await using var networks = await SiloNetworks.MakeAsync(3);
@@ -39,7 +39,7 @@ public sealed class NetworkTests(ITestOutputHelper output)
         await VerifyAsync(cluster, load);
     });
 
-    [NetworkFact]
+    [Fact]
     public Task Silo_without_clients_expires_their_sessions_and_serves_again() => FaultRounds.RunAsync(async () =>
     {
         var lease = TimeSpan.FromSeconds(30);
@@ -76,17 +76,15 @@ public sealed class NetworkTests(ITestOutputHelper output)
         await VerifyAsync(cluster, load);
     });
 
-    internal static async Task<SiloCluster> StartAsync(SiloNetworks networks, TimeSpan lease) => await SiloCluster.StartAsync(
+    internal static async Task<PostgresCluster> StartAsync(SiloNetworks networks, TimeSpan lease) => await PostgresCluster.StartAsync(
         new ClusterOptions
         {
             Lease = lease,
-            Place = silo => new SiloPlace(networks.NamespaceOf(silo), networks.ClientAddressOf(silo), networks.SiloAddressOf(silo)),
-            ConnectionString = (silo, direct) => direct.Replace(
-                "Host=127.0.0.1", $"Host={networks.DatabaseAddressOf(silo)}", StringComparison.Ordinal),
+            Networks = networks,
         },
         await PostgresServer.StartForAsync(networks.Range));
 
-    private async Task VerifyAsync(SiloCluster cluster, ClusterLoad load)
+    private async Task VerifyAsync(PostgresCluster cluster, ClusterLoad load)
     {
         await load.WaitUntilAllWriteAsync();
         await load.StopAsync();

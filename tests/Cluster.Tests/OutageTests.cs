@@ -34,7 +34,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     [Fact]
     public Task Writes_wait_for_a_database_restart() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(20) });
         await using var load = await ClusterLoad.StartAsync(cluster, 2, TimeSpan.FromSeconds(10));
         for (int restart = 0; restart < 2; restart++)
         {
@@ -53,7 +53,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     [Fact]
     public async Task Sessions_can_be_closed_right_after_a_database_restart()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
         var clients = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => RawZooKeeperClient.ConnectAsync(
             cluster.EndPoints[0], new ConnectParameters { SessionTimeout = TimeSpan.FromSeconds(10) })));
         // Fills the pool with connections that the restart breaks.
@@ -68,7 +68,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     [Fact]
     public async Task Silo_starts_although_the_database_is_killed_while_Orleans_starts()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 0, NeedsNewProcesses = true });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 0, NeedsNewProcesses = true });
         var silo = cluster.Launch();
         await WaitUntilListeningAsync(silo);
         await cluster.Database.KillAsync();
@@ -109,7 +109,7 @@ public sealed class OutageTests(ITestOutputHelper output)
 
     // Tries one silo after the other, as clients do.
     private static async Task<RawZooKeeperClient> ReturnAsync(
-        SiloCluster cluster, RawZooKeeperClient session, TimeSpan silentBefore, long ending)
+        PostgresCluster cluster, RawZooKeeperClient session, TimeSpan silentBefore, long ending)
     {
         var tried = Stopwatch.StartNew();
         for (int attempt = 0; ; attempt++)
@@ -151,7 +151,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     private async Task RunAsync(params Outage[] outages)
     {
         var proxies = new List<TcpProxy>();
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Lease = s_lease,
             ConnectionString = (_, direct) => Behind(proxies, direct),
@@ -174,7 +174,7 @@ public sealed class OutageTests(ITestOutputHelper output)
         }
     }
 
-    private async Task RunAsync(Outage outage, SiloCluster cluster, List<TcpProxy> proxies, ClusterLoad load)
+    private async Task RunAsync(Outage outage, PostgresCluster cluster, List<TcpProxy> proxies, ClusterLoad load)
     {
         await using var reader = new OutageReader(cluster.EndPoints[0]);
         // A session that only sends pings, such as that of a lock holder.
@@ -220,5 +220,5 @@ public sealed class OutageTests(ITestOutputHelper output)
 
     /// <summary>A fault that cuts all silos off from the database, and its end.</summary>
     private sealed record Outage(
-        Func<SiloCluster, List<TcpProxy>, Task> BeginAsync, Func<SiloCluster, List<TcpProxy>, Task> EndAsync);
+        Func<PostgresCluster, List<TcpProxy>, Task> BeginAsync, Func<PostgresCluster, List<TcpProxy>, Task> EndAsync);
 }

@@ -12,7 +12,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     [Fact]
     public Task Silo_paused_beyond_its_lease_serves_no_clients_and_ends() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(3) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(3) });
         await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
         await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
         writer.KeepAlive(TimeSpan.FromSeconds(1));
@@ -45,7 +45,7 @@ public sealed class PauseTests(ITestOutputHelper output)
     [Fact]
     public Task Silo_paused_beyond_the_sync_limit_serves_no_stale_reads() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             Lease = TimeSpan.FromSeconds(60),
@@ -71,13 +71,13 @@ public sealed class PauseTests(ITestOutputHelper output)
         {
             output.WriteLine("the client was disconnected");
         }
-        await Eventually.TrueAsync(() => IsServedAsync(cluster.Silos[0]), s_maxWait, () => cluster.Silos[0].Output);
+        await Wait.UntilAsync(() => IsServedAsync(cluster.Silos[0]), s_maxWait, () => cluster.Silos[0].Output);
     });
 
     [Fact]
     public Task Silo_paused_within_its_lease_keeps_the_sessions_of_live_clients() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             Lease = TimeSpan.FromSeconds(60),
@@ -110,7 +110,7 @@ public sealed class PauseTests(ITestOutputHelper output)
         var silent = await RawZooKeeperClient.ConnectAsync(
             cluster.EndPoints[0], new ConnectParameters { SessionTimeout = s_timeout });
         await silent.CreateAsync("/silent", null, CreateMode.Ephemeral);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (await other.ExistsAsync("/silent")).Error == ErrorCode.NoNode, s_maxWait, () => "/silent is there");
         await silent.DisposeAsync();
         await ClientChecks.ThrowUnlessKeptAsync(other, "/staying", staying, s_timeout, began);

@@ -14,7 +14,7 @@ public sealed class ReadOnlyTests
     public async Task Read_only_clients_are_served_without_the_database()
     {
         int httpPort = FreePort.Take();
-        await using var cluster = await SiloCluster.StartAsync(OneSilo("--http-port", $"{httpPort}"));
+        await using var cluster = await PostgresCluster.StartAsync(OneSilo("--http-port", $"{httpPort}"));
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}/") };
         var silo = cluster.EndPoints[0];
         await using var client = await RawZooKeeperClient.ConnectAsync(silo, s_readOnly);
@@ -27,7 +27,7 @@ public sealed class ReadOnlyTests
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("healthz/ready")).StatusCode);
 
         await cluster.Database.KillAsync();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "ro", s_maxWait, () => "the silo is not read-only");
         // Existing clients are disconnected.
         await client.Ended.WaitAsync(s_maxWait);
@@ -64,7 +64,7 @@ public sealed class ReadOnlyTests
 
         await cluster.Database.StartAgainAsync();
         await reader.Ended.WaitAsync(s_maxWait);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "rw", s_maxWait, () => "the silo is read-only");
         await using var back = await RawZooKeeperClient.ConnectAsync(silo, again);
         back.KeepAlive(TimeSpan.FromSeconds(1));
@@ -78,10 +78,10 @@ public sealed class ReadOnlyTests
     [Fact]
     public async Task Local_session_ends_by_timeout_or_close()
     {
-        await using var cluster = await SiloCluster.StartAsync(OneSilo());
+        await using var cluster = await PostgresCluster.StartAsync(OneSilo());
         var silo = cluster.EndPoints[0];
         await cluster.Database.KillAsync();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "ro", s_maxWait, () => "the silo is not read-only");
         var first = await RawZooKeeperClient.ConnectAsync(silo, s_readOnly with { SessionTimeout = s_maxWait });
         Assert.Equal("1", (await SiloCommands.MonitorAsync(silo))["zk_local_sessions"]);
@@ -105,10 +105,10 @@ public sealed class ReadOnlyTests
     [Fact]
     public async Task Disabled_read_only_mode_serves_no_clients()
     {
-        await using var cluster = await SiloCluster.StartAsync(OneSilo("--read-only-mode", "false"));
+        await using var cluster = await PostgresCluster.StartAsync(OneSilo("--read-only-mode", "false"));
         var silo = cluster.EndPoints[0];
         await cluster.Database.KillAsync();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "null", s_maxWait, () => "the silo serves");
         Assert.Equal("This ZooKeeper instance is not currently serving requests\n", await SiloCommands.ModeAsync(silo));
         Assert.Equal("imok", await SiloCommands.SendAsync(silo, "ruok"));
@@ -119,7 +119,7 @@ public sealed class ReadOnlyTests
     public async Task Silo_becomes_read_only_after_the_sync_limit()
     {
         TcpProxy? proxy = null;
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             // Longer than the test, so that only the sync limit is exceeded.
@@ -136,7 +136,7 @@ public sealed class ReadOnlyTests
         Assert.Equal("rw", await SiloCommands.SendAsync(cluster.EndPoints[1], "isro"));
         await ExpectRejectedAsync(cluster.EndPoints[0], new ConnectParameters());
         network.Restore();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(cluster.EndPoints[0], "isro") == "rw", s_maxWait, () => "the silo is read-only");
         await using var again = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
     }

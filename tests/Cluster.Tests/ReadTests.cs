@@ -9,7 +9,7 @@ public sealed class ReadTests(SharedCluster shared)
     // The silo queries the log for 100 ms. This is shorter to allow for clock errors.
     private static readonly TimeSpan s_minQueryTime = TimeSpan.FromMilliseconds(90);
 
-    private readonly SiloCluster _cluster = shared.Silos;
+    private readonly PostgresCluster _cluster = shared.Silos;
 
     [Fact]
     public async Task Write_is_visible_at_every_silo_after_a_sync()

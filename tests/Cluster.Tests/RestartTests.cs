@@ -18,7 +18,7 @@ public sealed class RestartTests
 
     private static async Task KillAllAsync(ClusterOptions options)
     {
-        await using var cluster = await SiloCluster.StartAsync(options with { Silos = 2, ReadyWithin = s_maxStart });
+        await using var cluster = await PostgresCluster.StartAsync(options with { Silos = 2, ReadyWithin = s_maxStart });
         await using var client = await cluster.ConnectAsync(0);
         Assert.True((await client.CreateAsync("/session", null, CreateMode.Ephemeral)).IsOk);
         await Task.WhenAll(cluster.Silos.Select(silo => silo.KillAsync()));

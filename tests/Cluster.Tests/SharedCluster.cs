@@ -3,9 +3,9 @@ namespace Coordination.Cluster.Tests;
 /// <summary>Three silos for several tests, which must not stop them and must use different paths and sessions.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
-    public SiloCluster Silos { get; private set; } = null!;
+    public PostgresCluster Silos { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Silos = await SiloCluster.StartAsync();
+    public async Task InitializeAsync() => Silos = await PostgresCluster.StartAsync();
 
     public Task DisposeAsync() => Silos.DisposeAsync().AsTask();
 }

@@ -16,13 +16,13 @@ public sealed class StandbyTests(ITestOutputHelper output)
     [Fact]
     public Task Clients_are_served_only_with_the_synchronous_standby() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = s_lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = s_lease });
         await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
         await using var reader = new OutageReader(cluster.EndPoints[0]);
         await reader.WaitUntilReadAsync();
 
         await cluster.Database.WaitForStandbyAsync("missing");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => DatabaseQuery.QueryAsync<bool>(
                 cluster.Database, "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')"),
             s_maxWait, () => "no commit waits for the standby");
@@ -30,7 +30,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         long missing = Stopwatch.GetTimestamp();
         foreach (var silo in cluster.Silos)
         {
-            await Eventually.TrueAsync(
+            await Wait.UntilAsync(
                 () => silo.Output.Contains("Disconnecting all clients: the lease of this silo expired", StringComparison.Ordinal),
                 s_maxWait, () => $"{silo.HostAndPort} continues without heartbeats");
         }
@@ -53,6 +53,6 @@ public sealed class StandbyTests(ITestOutputHelper output)
         Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
     });
 
-    private static Task<long> CountConnectionsAsync(SiloCluster cluster) => DatabaseQuery.QueryAsync<long>(
+    private static Task<long> CountConnectionsAsync(PostgresCluster cluster) => DatabaseQuery.QueryAsync<long>(
         cluster.Database, "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'");
 }

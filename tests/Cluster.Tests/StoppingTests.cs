@@ -24,7 +24,7 @@ public sealed class StoppingTests(ITestOutputHelper output)
     [Fact]
     public Task Silo_stops_while_Orleans_waits_for_a_paused_silo() => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
         cluster.Silos[0].Pause();
         var joining = await cluster.AddSiloAsync();
         await Task.Delay(TimeSpan.FromSeconds(1));
@@ -35,7 +35,7 @@ public sealed class StoppingTests(ITestOutputHelper output)
 
     private Task ExpectStopAsync(TimeSpan within, Func<PostgresServer, Task> end) => FaultRounds.RunAsync(async () =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20) });
         await WaitUntilConfiguredAsync(cluster);
         await end(cluster.Database);
         long requested = Stopwatch.GetTimestamp();
@@ -45,10 +45,10 @@ public sealed class StoppingTests(ITestOutputHelper output)
     });
 
     // The configuration is the last write of a starting silo.
-    private static async Task WaitUntilConfiguredAsync(SiloCluster cluster)
+    private static async Task WaitUntilConfiguredAsync(PostgresCluster cluster)
     {
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (await client.GetDataAsync("/zookeeper/config")).Value.Data?.Count(static value => value == ';') == cluster.Silos.Count,
             s_maxStopWithPausedDatabase, () => "the configuration does not name all silos");
         await client.CloseSessionAsync();

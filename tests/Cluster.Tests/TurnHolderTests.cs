@@ -48,14 +48,14 @@ public sealed class TurnHolderTests(ITestOutputHelper output)
         // The paused silo has lost the lock.
         await using var connection = new NpgsqlConnection(cluster.Database.ConnectionString);
         await connection.OpenAsync();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => await FindHolderAsync(connection) != holder, s_maxWait, () => "the paused silo still has the lock");
         cluster.Silos[holder].Continue();
         await EndAsync(cluster, load);
         Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
     });
 
-    private static Task<SiloCluster> StartAsync() => SiloCluster.StartAsync(new ClusterOptions
+    private static Task<PostgresCluster> StartAsync() => PostgresCluster.StartAsync(new ClusterOptions
     {
         // Longer than the test, so that the others do not wait for a lease.
         Lease = s_maxWait,
@@ -64,7 +64,7 @@ public sealed class TurnHolderTests(ITestOutputHelper output)
     });
 
     // A silo has the lock for about a millisecond. If it was paused too late, it continues.
-    private static async Task<int> PauseHolderAsync(SiloCluster cluster)
+    private static async Task<int> PauseHolderAsync(PostgresCluster cluster)
     {
         await using var connection = new NpgsqlConnection(cluster.Database.ConnectionString);
         await connection.OpenAsync();
@@ -99,14 +99,14 @@ public sealed class TurnHolderTests(ITestOutputHelper output)
     private async Task CheckAsync(List<LoadClient> others, long since)
     {
         foreach (var client in others)
-            await Eventually.TrueAsync(
+            await Wait.UntilAsync(
                 () => client.HasWrittenSince(since), s_maxWait, () => $"{client.Name} writes nothing at silo {client.Silo}");
         var gap = others.Max(client => client.MaxGapAround(since, s_window));
         output.WriteLine($"no answer to one of {others.Count} others for {gap.TotalMilliseconds:0} ms");
         Assert.InRange(gap, TimeSpan.Zero, s_maxGap);
     }
 
-    private async Task EndAsync(SiloCluster cluster, ClusterLoad load)
+    private async Task EndAsync(PostgresCluster cluster, ClusterLoad load)
     {
         await load.WaitUntilAllWriteAsync();
         await load.StopAsync();

@@ -17,7 +17,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var released = await ReleasedVersion.GetAsync();
         await FaultRounds.RunAsync(async () =>
         {
-            await using var cluster = await SiloCluster.StartAsync(released.Cluster);
+            await using var cluster = await PostgresCluster.StartAsync(released.Cluster);
             await using var load = await ClusterLoad.StartAsync(cluster, 1, s_sessionTimeout);
             await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
             {

@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Reflection.Emit;
-using Coordination.Testing;
 using Orleans.Hosting;
 using Orleans.Local.Tests.Grains;
 using Orleans.Local.Tests.Hosting;

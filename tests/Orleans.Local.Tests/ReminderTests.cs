@@ -1,4 +1,3 @@
-using Coordination.Testing;
 using Microsoft.Data.Sqlite;
 using Orleans.Local.Tests.Grains;
 using Orleans.Local.Tests.Hosting;

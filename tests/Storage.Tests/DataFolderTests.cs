@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Sqlite;
-using Coordination.Testing.Skipping;
 
 namespace Coordination.Storage.Tests;
 

@@ -1,5 +1,4 @@
 using Coordination.Storage.Sqlite;
-using Coordination.Testing;
 
 namespace Coordination.Storage.Tests;
 

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Coordination.Testing;
 
-/// <summary>The options of a <see cref="SiloCluster"/>. Functions take the index of a silo.</summary>
+/// <summary>The options of an <see cref="ITestCluster"/>. Functions take the index of a silo.</summary>
 public sealed record ClusterOptions
 {
     /// <summary>The initial number of silos.</summary>
@@ -33,8 +33,21 @@ public sealed record ClusterOptions
     /// <summary>The version of all silos at their first start.</summary>
     public SiloVersion Version { get; init; } = SiloVersion.Current;
 
-    /// <summary>Returns the network of a silo.</summary>
-    public Func<int, SiloPlace> Place { get; init; } = _ => new SiloPlace(null, IPAddress.Loopback, IPAddress.Loopback);
+    /// <summary>Returns additional environment variables of a silo.</summary>
+    public Func<int, IReadOnlyDictionary<string, string>> Environment { get; init; } = _ => new Dictionary<string, string>();
+
+    /// <summary>The election timeout of an ensemble; null for the default.</summary>
+    public TimeSpan? ElectionTimeout { get; init; }
+
+    /// <summary>The network namespaces of the silos; null for that of the test.</summary>
+    public SiloNetworks? Networks { get; init; }
+
+    /// <summary>How much longer each flush takes, in the silos and in their database.</summary>
+    public TimeSpan FlushDelay { get; init; }
+
+    /// <summary>The least round trip between two silos, and between a silo and its database. Timers can add a few
+    /// milliseconds.</summary>
+    public TimeSpan RoundTrip { get; init; }
 
     /// <summary>The timeout for the start of a silo, while others start too.</summary>
     public TimeSpan ReadyWithin { get; init; } = TimeSpan.FromSeconds(120);
@@ -47,10 +60,22 @@ public sealed record ClusterOptions
         TickTime = TimeSpan.FromSeconds(2),
         Lease = TimeSpan.FromSeconds(10),
     };
+
+    /// <summary>Silos on which a busy machine causes no elections and ends no leases.</summary>
+    public static ClusterOptions LongTimeouts { get; } = new()
+    {
+        TickTime = TimeSpan.FromSeconds(2),
+        Lease = TimeSpan.FromSeconds(20),
+        ElectionTimeout = TimeSpan.FromSeconds(1),
+    };
+
+    internal SiloPlace Place(int silo) => Networks is null
+        ? new SiloPlace(null, IPAddress.Loopback, IPAddress.Loopback)
+        : new SiloPlace(Networks.NamespaceOf(silo), Networks.ClientAddressOf(silo), Networks.SiloAddressOf(silo));
 }
 
 /// <summary>The network of a silo.</summary>
 /// <param name="NetworkNamespace">The network namespace; null for that of the test.</param>
 /// <param name="ClientAddress">The address for clients.</param>
 /// <param name="SiloAddress">The address for other silos.</param>
-public readonly record struct SiloPlace(string? NetworkNamespace, IPAddress ClientAddress, IPAddress SiloAddress);
+internal readonly record struct SiloPlace(string? NetworkNamespace, IPAddress ClientAddress, IPAddress SiloAddress);

@@ -1,9 +1,7 @@
 namespace Coordination.Testing;
 
 /// <summary>A clock that only <see cref="Advance"/> moves. It calls the timers that become due.</summary>
-/// <remarks>Compiled into each project that uses it, since some of them must not depend on the silo, as this project
-/// does.</remarks>
-internal sealed class ManualTimeProvider : TimeProvider
+public sealed class ManualTimeProvider : TimeProvider
 {
     private readonly Lock _lock = new();
     private readonly List<ManualTimer> _timers = [];

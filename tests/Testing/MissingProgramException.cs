@@ -1,7 +1,7 @@
 namespace Coordination.Testing;
 
-/// <summary>A program that a test needs is not installed. The test is skipped unless COORDINATION_REQUIRE_TOOLS is set.</summary>
-public sealed class MissingProgramException : InvalidOperationException
+/// <summary>A program that a test needs is not installed.</summary>
+public sealed class MissingProgramException : SkipException
 {
     /// <param name="what">The program.</param>
     /// <param name="packages">Its packages.</param>

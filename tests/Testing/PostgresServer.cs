@@ -19,9 +19,11 @@ public sealed class PostgresServer : IAsyncDisposable
     private bool _isPaused;
 
     private readonly string _addresses;
+    private readonly IReadOnlyDictionary<string, string> _environment;
 
-    private PostgresServer(string addresses = "127.0.0.1")
+    private PostgresServer(string addresses = "127.0.0.1", IReadOnlyDictionary<string, string>? environment = null)
     {
+        _environment = environment ?? new Dictionary<string, string>();
         _addresses = addresses;
         Port = FreePort.Take();
     }
@@ -39,7 +41,9 @@ public sealed class PostgresServer : IAsyncDisposable
     private Process Current => _process ?? throw new InvalidOperationException("the database was never started");
 
     /// <summary>Creates a server and waits until it accepts connections.</summary>
-    public static Task<PostgresServer> StartAsync() => StartAsync(new PostgresServer());
+    /// <param name="environment">Additional environment variables of the server.</param>
+    public static Task<PostgresServer> StartAsync(IReadOnlyDictionary<string, string>? environment = null) =>
+        StartAsync(new PostgresServer(environment: environment));
 
     /// <summary>Creates a server that also accepts connections from a network.</summary>
     /// <param name="network">The network, as CIDR.</param>
@@ -125,18 +129,17 @@ public sealed class PostgresServer : IAsyncDisposable
         _process = new Process { StartInfo = StartInfo("postgres", [
             "-D", DataFolder, "-p", Port.ToString(CultureInfo.InvariantCulture), "-k", DataFolder,
             "-c", $"listen_addresses={_addresses}", "-c", "max_connections=100", "-c", "shared_buffers=32MB"]) };
+        foreach (var (name, value) in _environment)
+            _process.StartInfo.Environment[name] = value;
         _output.Capture(_process);
         _process.Start();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         ProcessesOfThisRun.Add(_process);
-        var started = Stopwatch.StartNew();
-        while (!IsReady() || !await IsListeningAsync())
-        {
-            if (_process.HasExited || started.Elapsed > s_maxStart)
-                throw new InvalidOperationException($"PostgreSQL does not start:\n{_output.All}");
-            await Task.Delay(20);
-        }
+        await Wait.UntilAsync(async () => Current.HasExited || (IsReady() && await IsListeningAsync()), s_maxStart, Failure);
+        Assert.False(Current.HasExited, Failure());
+
+        string Failure() => $"PostgreSQL does not start:\n{_output.All}";
     }
 
     /// <summary>Ends the server without a shutdown, like a crash.</summary>

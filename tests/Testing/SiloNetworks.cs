@@ -21,14 +21,14 @@ public sealed class SiloNetworks : IAsyncDisposable
     // Connects the silos to each other. It has no address at first, so the host is not connected to it.
     private string Bridge => $"{_name}b";
 
-    /// <summary>The reason why networks cannot be created; null if they can.</summary>
-    public static string? WhyNot => s_whyNot.Value;
-
     /// <summary>The address range of all links.</summary>
     public string Range => RangeOf(_secondByte);
 
+    /// <exception cref="SkipException">This user or this machine cannot create networks.</exception>
     public static async Task<SiloNetworks> MakeAsync(int silos)
     {
+        if (s_whyNot.Value is { } reason)
+            throw new SkipException(reason);
         var networks = new SiloNetworks(silos);
         try
         {

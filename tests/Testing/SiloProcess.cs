@@ -15,7 +15,6 @@ public sealed class SiloProcess : IAsyncDisposable
     private const string MustStartAgain = "it has to be started again";
 
     private static readonly TimeSpan s_maxExit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_maxOutputWait = TimeSpan.FromSeconds(60);
 
     private readonly SiloOptions _options;
     private readonly TemporaryDirectory? _ownDirectory;
@@ -138,8 +137,10 @@ public sealed class SiloProcess : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The process has exited.</exception>
     public async Task WaitUntilReadyAsync()
     {
-        var started = Stopwatch.StartNew();
-        while (true)
+        string failure = "";
+        await Wait.UntilAsync(ServesAsync, _options.ReadyWithin, () => $"the server serves no session ({failure}):\n{Output}");
+
+        async Task<bool> ServesAsync()
         {
             if (HasExited)
             {
@@ -152,39 +153,28 @@ public sealed class SiloProcess : IAsyncDisposable
                 await using var client = await RawZooKeeperClient.ConnectAsync(
                     ClientEndPoint, new ConnectParameters { ConnectTimeout = TimeSpan.FromSeconds(5) });
                 await client.CloseSessionAsync();
-                return;
+                return true;
             }
             catch (Exception exception) when (exception is ConnectionLostException or TimeoutException)
             {
-                if (started.Elapsed > _options.ReadyWithin)
-                {
-                    throw new TimeoutException(
-                        $"the server serves no session after {started.Elapsed.TotalSeconds:0} s "
-                        + $"({exception.Message}):\n{Output}");
-                }
+                failure = exception.Message;
+                return false;
             }
-
-            await PollAsync(started);
         }
     }
 
     /// <summary>Waits until the process has written a text.</summary>
     public async Task ExpectOutputAsync(string text)
     {
-        for (var waited = Stopwatch.StartNew(); ;)
-        {
-            bool hasExited = HasExited;
-            // Waits for the rest of the output.
-            if (hasExited)
-                await WaitForExitAsync(s_maxExit);
-            if (Output.Contains(text, StringComparison.Ordinal))
-                return;
-            if (hasExited)
-                throw new InvalidOperationException($"the server exited with {ExitCode} and did not write '{text}':\n{Output}");
-            if (waited.Elapsed > s_maxOutputWait)
-                throw new TimeoutException($"the server does not write '{text}':\n{Output}");
-            await PollAsync(waited);
-        }
+        await Wait.UntilAsync(() => HasWritten() || HasExited, () => $"the server does not write '{text}':\n{Output}");
+        if (HasWritten())
+            return;
+        // Waits for the rest of the output.
+        await WaitForExitAsync(s_maxExit);
+        if (!HasWritten())
+            throw new InvalidOperationException($"the server exited with {ExitCode} and did not write '{text}':\n{Output}");
+
+        bool HasWritten() => Output.Contains(text, StringComparison.Ordinal);
     }
 
     /// <summary>Ends the process with SIGKILL.</summary>
@@ -245,9 +235,6 @@ public sealed class SiloProcess : IAsyncDisposable
         _server = null;
         _ownDirectory?.Dispose();
     }
-
-    // Frequent polls would take CPU time from a start that is slow already.
-    private static Task PollAsync(Stopwatch waited) => Task.Delay((int)Math.Clamp(waited.ElapsedMilliseconds / 10, 10, 100));
 
     private ProcessStartInfo StartInfo()
     {

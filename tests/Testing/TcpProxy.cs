@@ -1,11 +1,15 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 
 namespace Coordination.Testing;
 
 /// <summary>A proxy that simulates network failures: it can delay all data, or reset connections.</summary>
 public sealed class TcpProxy : IAsyncDisposable
 {
+    private const int MaxDelayedChunks = 256;
+
     private volatile IPEndPoint _target;
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stopping = new();
@@ -33,6 +37,9 @@ public sealed class TcpProxy : IAsyncDisposable
     }
 
     public IPEndPoint EndPoint { get; }
+
+    /// <summary>The least time that data takes in each direction.</summary>
+    public TimeSpan Delay { get; init; }
 
     /// <summary>Forwards new connections to another server.</summary>
     public void Redirect(IPEndPoint target) => _target = target;
@@ -128,8 +135,8 @@ public sealed class TcpProxy : IAsyncDisposable
             client.NoDelay = true;
             await WaitUntilOpenAsync();
             await server.ConnectAsync(target, _stopping.Token);
-            var there = CopyAsync(client, server, WaitUntilOpenAsync);
-            var back = CopyAsync(server, client, WaitUntilOpenForAnswersAsync);
+            var there = ForwardAsync(client, server, WaitUntilOpenAsync);
+            var back = ForwardAsync(server, client, WaitUntilOpenForAnswersAsync);
             await Task.WhenAny(there, back);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
@@ -142,25 +149,47 @@ public sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    private async Task CopyAsync(Socket from, Socket to, Func<Task> waitUntilOpen)
+    private async Task ForwardAsync(Socket from, Socket to, Func<Task> waitUntilOpen)
     {
-        byte[] buffer = new byte[64 * 1024];
+        // A link with a delay carries many chunks at a time.
+        var chunks = Channel.CreateBounded<Chunk>(Delay > TimeSpan.Zero ? MaxDelayedChunks : 1);
+        _ = ReceiveAsync(from, chunks.Writer);
         try
         {
-            while (true)
+            await foreach (var (data, receivedAt) in chunks.Reader.ReadAllAsync(_stopping.Token))
             {
-                int received = await from.ReceiveAsync(buffer, _stopping.Token);
+                while (Delay - Stopwatch.GetElapsedTime(receivedAt) is var left && left > TimeSpan.Zero)
+                    await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds), _stopping.Token);
                 await waitUntilOpen();
-                if (received == 0)
-                    return;
-                for (int sent = 0; sent < received;)
-                    sent += await to.SendAsync(buffer.AsMemory(sent, received - sent), _stopping.Token);
+                for (int sent = 0; sent < data.Length;)
+                    sent += await to.SendAsync(data.AsMemory(sent), _stopping.Token);
             }
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
             // One side has disconnected.
         }
+        chunks.Writer.TryComplete();
+    }
+
+    // The end of the stream is an empty chunk, so that it is delayed and held back like data.
+    private async Task ReceiveAsync(Socket from, ChannelWriter<Chunk> chunks)
+    {
+        byte[] buffer = new byte[64 * 1024];
+        try
+        {
+            for (int received = -1; received != 0;)
+            {
+                received = await from.ReceiveAsync(buffer, _stopping.Token);
+                await chunks.WriteAsync(new Chunk(buffer[..received], Stopwatch.GetTimestamp()), _stopping.Token);
+            }
+        }
+        catch (Exception e) when (
+            e is SocketException or OperationCanceledException or ObjectDisposedException or ChannelClosedException)
+        {
+            // One side has disconnected.
+        }
+        chunks.TryComplete();
     }
 
     private Task WaitUntilOpenAsync()
@@ -206,4 +235,6 @@ public sealed class TcpProxy : IAsyncDisposable
         }
         _sockets.Clear();
     }
+
+    private readonly record struct Chunk(byte[] Data, long ReceivedAt);
 }

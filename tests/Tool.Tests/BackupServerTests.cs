@@ -15,7 +15,7 @@ public sealed class BackupServerTests : IDisposable
     [Fact]
     public async Task Cluster_is_restored_into_another_schema_and_into_a_folder()
     {
-        await using var cluster = await SiloCluster.StartAsync(
+        await using var cluster = await PostgresCluster.StartAsync(
             new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20), Arguments = static _ => BackupSilo.Option });
         string database = cluster.Database.ConnectionString;
         string[] servers = [.. cluster.Silos.Select(static silo => silo.HostAndPort)];

@@ -1,7 +1,7 @@
 namespace Coordination.Client.Tests.Documentation;
 
 /// <summary>The C# program and the test command of the README files, as a new user runs them.</summary>
-/// <remarks>tests/Kazoo.Tests runs the Python program and the command that starts a silo.</remarks>
+/// <remarks>tests/ForeignClients.Tests/Kazoo runs the Python program and the command that starts a silo.</remarks>
 [Trait("Length", "long")]
 [Collection(ServersCollection.Name)]
 public sealed class ReadmeTests(Servers servers, UserMachine machine)

@@ -17,7 +17,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     public async Task Change_stream_is_complete_during_silo_and_network_failures()
     {
         using var limit = new CancellationTokenSource(s_limit);
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Lease = ForgetfulSilos.Lease });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = ClusterOptions.LongTimeouts.Lease });
         TcpProxy[] proxies = [.. cluster.EndPoints.Select(static silo => new TcpProxy(silo))];
         await using var client = await ConnectAsync(string.Join(',', proxies.Select(static proxy => proxy.EndPoint)));
         await using var writers = await TreeWriters.StartAsync(cluster.EndPoints, Top);
@@ -65,12 +65,11 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(LogStore.Folder)]
-    [InlineData(LogStore.Database)]
-    public async Task Trimmed_history_is_reported_once_before_later_changes(LogStore store)
+    [AllModes]
+    public async Task Trimmed_history_is_reported_once_before_later_changes(ClusterMode mode)
     {
         using var limit = new CancellationTokenSource(s_limit);
-        await using var trimming = await ForgetfulSilos.StartAsync(store);
+        await using var trimming = await TestCluster.StartAsync(mode, TrimmedLog.Options);
         var silos = trimming.EndPoints;
         await using var writers = await TreeWriters.StartAsync(silos, Top);
         await TrimmedLog.UntilItBeginsAfterAsync(silos[0], writers.Start);

@@ -37,7 +37,7 @@ public sealed class ContentionTests(ITestOutputHelper output)
     [Fact]
     public Task Silos_with_shared_database() => Rounds.RetryAsync(async _ =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, TickTime = s_tick });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, TickTime = s_tick });
         await InjectFaultsAsync(cluster.Silos, TimeSpan.FromSeconds(6));
     });
 

@@ -12,7 +12,7 @@ public sealed class ReadOnlyTests
     [Fact]
     public Task Reads_continue_without_database_while_session_expires() => Rounds.RetryAsync(async _ =>
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         string silo = cluster.Silos[0].HostAndPort;
         await using var client = await CoordinationClient.ConnectAsync(Options(silo, TimeSpan.FromSeconds(8)));
         await using var plain = await CoordinationClient.ConnectAsync(Options(silo, TimeSpan.FromSeconds(8)) with { AllowReadOnly = false });
@@ -60,7 +60,7 @@ public sealed class ReadOnlyTests
     public async Task Session_continues_on_read_write_server()
     {
         var networks = new List<TcpProxy>();
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             // The silo must become read-only by its lost connection, not by the end of its lease.

@@ -19,7 +19,7 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
     [Fact]
     public async Task Silos_on_one_host_form_one_Orleans_cluster()
     {
-        await using var cluster = await SiloCluster.StartAsync(ClusterOptions.Default);
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.Default);
         await using var client = await OrleansClient.ConnectAsync(cluster);
         await ExpectActiveAsync(client, Silos);
         await client.Znode("/node").CreateAsync(new ZnodeCreation([0]));
@@ -38,7 +38,7 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
     }
 
     [Trait("Length", "long")]
-    [NetworkFact]
+    [Fact]
     public async Task Silos_on_several_hosts_ignore_each_others_loopback_addresses()
     {
         await using var networks = await SiloNetworks.MakeAsync(Silos);
@@ -64,7 +64,7 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
     }
 
     [Trait("Length", "long")]
-    [NetworkFact]
+    [Fact]
     public async Task Silo_addresses_connect_silos_on_several_hosts()
     {
         await using var networks = await SiloNetworks.MakeAsync(Silos);
@@ -81,19 +81,16 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         await ExpectAnswersAsync(client);
     }
 
-    private static async Task<SiloCluster> StartAsync(SiloNetworks networks, Func<int, IReadOnlyList<string>> arguments) =>
-        await SiloCluster.StartAsync(
+    private static async Task<PostgresCluster> StartAsync(SiloNetworks networks, Func<int, IReadOnlyList<string>> arguments) =>
+        await PostgresCluster.StartAsync(
             ClusterOptions.Default with
             {
-                Place = silo => new SiloPlace(
-                    networks.NamespaceOf(silo), networks.ClientAddressOf(silo), networks.SiloAddressOf(silo)),
-                ConnectionString = (silo, direct) => direct.Replace(
-                    "Host=127.0.0.1", $"Host={networks.DatabaseAddressOf(silo)}", StringComparison.Ordinal),
+                Networks = networks,
                 Arguments = arguments,
             },
             await PostgresServer.StartForAsync(networks.Range));
 
-    private static Task ExpectActiveAsync(OrleansClient client, int count) => Eventually.TrueAsync(
+    private static Task ExpectActiveAsync(OrleansClient client, int count) => Wait.UntilAsync(
         async () =>
         {
             int active = 0;
@@ -104,7 +101,7 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         s_maxWait,
         () => $"Orleans does not have {count} active silos");
 
-    private static Task ExpectAnswersAsync(OrleansClient client) => Eventually.TrueAsync(
+    private static Task ExpectAnswersAsync(OrleansClient client) => Wait.UntilAsync(
         () => OrleansClient.TryAsync(async () =>
         {
             await client.Znode("/node").SetAsync([1]);
@@ -114,10 +111,10 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         () => "no silo answers the Orleans client");
 
     // A silo serves ZooKeeper clients before Orleans has started.
-    private static Task ExpectActiveAsync(SiloCluster cluster) => Eventually.TrueAsync(
+    private static Task ExpectActiveAsync(PostgresCluster cluster) => Wait.UntilAsync(
         async () => await CountActiveAsync(cluster) == Silos, s_maxWait, () => $"the cluster does not have {Silos} active silos");
 
-    private static async Task<long> CountActiveAsync(SiloCluster cluster)
+    private static async Task<long> CountActiveAsync(PostgresCluster cluster)
     {
         var settings = new NpgsqlConnectionStringBuilder(cluster.Database.ConnectionString) { SearchPath = cluster.Name };
         await using var connection = new NpgsqlConnection(settings.ConnectionString);

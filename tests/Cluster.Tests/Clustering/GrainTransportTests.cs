@@ -38,7 +38,7 @@ public sealed class GrainTransportTests(SharedCluster shared)
     [Fact]
     public async Task Session_survives_the_death_of_its_silo()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Arguments = _ => ["--four-letter-words", "*"] });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Arguments = _ => ["--four-letter-words", "*"] });
         await using var orleans = await OrleansClient.ConnectAsync(cluster);
         await using var client = await ConnectAsync(orleans);
         await client.CreateAsync("/mine", "1", CreateOptions.Ephemeral);
@@ -77,7 +77,7 @@ public sealed class GrainTransportTests(SharedCluster shared)
         return CoordinationClient.ConnectAsync(options.UseOrleans(orleans.Grains)).WaitAsync(s_maxWait);
     }
 
-    private static async Task<int> FindAsync(SiloCluster cluster, ClientSession session, int except = -1)
+    private static async Task<int> FindAsync(PostgresCluster cluster, ClientSession session, int except = -1)
     {
         for (int i = 0; i < cluster.EndPoints.Count; i++)
         {

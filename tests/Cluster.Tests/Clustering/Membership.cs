@@ -11,18 +11,18 @@ internal sealed class Membership : IAsyncDisposable
 
     private readonly int[] _ports;
 
-    private Membership(SiloCluster cluster, int[] ports)
+    private Membership(PostgresCluster cluster, int[] ports)
     {
         Cluster = cluster;
         _ports = ports;
     }
 
-    internal SiloCluster Cluster { get; }
+    internal PostgresCluster Cluster { get; }
 
     internal static async Task<Membership> StartAsync()
     {
         int[] ports = [.. Enumerable.Range(0, Silos).Select(_ => FreePort.Take())];
-        var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = Silos,
             Lease = TimeSpan.FromSeconds(10),

@@ -93,7 +93,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout, [.. cluster.EndPoints.Skip(Victim + 1)]);
         long began = MachineWatch.Begin();
         await stopAsync();
-        await Eventually.TrueAsync(() => membership.IsDeadAsync(Victim), s_maxWait, () => "the silo is not declared dead");
+        await Wait.UntilAsync(() => membership.IsDeadAsync(Victim), s_maxWait, () => "the silo is not declared dead");
         var noticed = Stopwatch.GetElapsedTime(began);
         await load.WaitUntilAllWriteAsync();
         var gap = load.Clients.Max(one => one.MaxGapAround(began, noticed));
@@ -104,7 +104,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         Assert.All(load.Clients, one => Assert.Equal(0, one.Losses));
         Assert.InRange(gap, TimeSpan.Zero, s_maxGap);
         BrokenPromiseException.ThrowUnless((await membership.DeadAsync()).Count == 1, "a running silo was declared dead");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => ListsOneDeadSiloAsync(client), s_maxWait, () => "Orleans' clients do not know it");
         return noticed;
     }

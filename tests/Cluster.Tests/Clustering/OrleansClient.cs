@@ -26,7 +26,7 @@ internal sealed class OrleansClient : IAsyncDisposable
 
     public ISequencerGrain Sequencer => Grains.GetGrain<ISequencerGrain>(0);
 
-    public static Task<OrleansClient> ConnectAsync(SiloCluster cluster, Action<IClientBuilder>? configure = null) => ConnectAsync(
+    public static Task<OrleansClient> ConnectAsync(PostgresCluster cluster, Action<IClientBuilder>? configure = null) => ConnectAsync(
         cluster.Name,
         client =>
         {

@@ -20,7 +20,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    private readonly SiloCluster _cluster = shared.Silos;
+    private readonly PostgresCluster _cluster = shared.Silos;
 
     [Fact]
     public async Task Identities_of_an_Orleans_client_are_checked_against_ACLs()
@@ -87,7 +87,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await other.SyncAsync("/told");
         for (int i = 0; i < Jobs; i++)
             Assert.True((await other.CreateAsync($"/told/{i}", [1])).IsOk);
-        await Eventually.TrueAsync(() => reader.Read == Jobs, s_maxWait, () => $"{reader.Read} of {Jobs} were read");
+        await Wait.UntilAsync(() => reader.Read == Jobs, s_maxWait, () => $"{reader.Read} of {Jobs} were read");
         Assert.Empty(reader.Missing);
         await session.CloseAsync();
     }
@@ -109,7 +109,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await other.SetDataAsync("/node", [7]);
         await client.Session(2).CloseAsync(ticket.AttachZxid);
 
-        await Eventually.TrueAsync(() => recorder.Events.Count == 3, s_maxWait, () => $"{recorder.Events.Count} of 3 events came");
+        await Wait.UntilAsync(() => recorder.Events.Count == 3, s_maxWait, () => $"{recorder.Events.Count} of 3 events came");
         Assert.Equal(
             [WatchEventType.NodeCreated, WatchEventType.NodeDataChanged, WatchEventType.NodeDeleted],
             recorder.Events.Select(one => one.Type));
@@ -134,7 +134,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
     public async Task Orleans_session_survives_the_death_of_its_silo()
     {
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Arguments = number => ["--silo-port", ports[number].ToString(CultureInfo.InvariantCulture)],
         });
@@ -166,11 +166,11 @@ public sealed class OrleansClientTests(SharedCluster shared)
             await Task.Delay(200);
         }
 
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             () => OrleansClient.TryAsync(() => client.Znode("/mine").SubscribeAsync(observer, ticket)), s_maxWait,
             () => "no silo accepts a subscription");
         await client.Znode("/mine").SetAsync([2], ticket: ticket);
-        await Eventually.TrueAsync(() => recorder.Events.Count > old, s_maxWait, () => "no event came after the silo's death");
+        await Wait.UntilAsync(() => recorder.Events.Count > old, s_maxWait, () => "no event came after the silo's death");
         await client.Session(3).CloseAsync(ticket.AttachZxid);
         await other.SyncAsync("/mine");
         Assert.False((await other.ExistsAsync("/mine")).IsOk);

@@ -14,14 +14,14 @@ public sealed class ProviderTests : IAsyncLifetime
     private const string Keeping = "keeping";
     private const string Deleting = "deleting";
 
-    private SiloCluster _cluster = null!;
+    private PostgresCluster _cluster = null!;
     private IHost _host = null!;
 
     private string ConnectionString => $"{_cluster.Database.ConnectionString};Search Path={_cluster.Name}";
 
     public async Task InitializeAsync()
     {
-        _cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        _cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.ClearProviders();
         builder.UseOrleans(silo =>

@@ -8,7 +8,7 @@ public sealed class SiloNetworkTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    [NetworkFact]
+    [Fact]
     public Task Silo_without_connection_to_other_silos_ends() => FaultRounds.RunAsync(async () =>
     {
         await using var networks = await SiloNetworks.MakeAsync(3);

@@ -26,7 +26,7 @@ public sealed partial class SiloPortTests
     }
 
     [Trait("Length", "long")]
-    [NetworkFact]
+    [Fact]
     public async Task Standalone_silo_opens_only_configured_ports_on_a_network_address()
     {
         await using var networks = await SiloNetworks.MakeAsync(1);

@@ -16,7 +16,7 @@ public sealed class StrandedSiloTests(ITestOutputHelper output)
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    [NetworkFact]
+    [Fact]
     public Task Grains_and_sessions_of_an_isolated_silo_move() => FaultRounds.RunAsync(async () =>
     {
         await using var networks = await SiloNetworks.MakeAsync(3);
@@ -117,7 +117,7 @@ public sealed class StrandedSiloTests(ITestOutputHelper output)
 
     private static async Task<TimeSpan> UntilDoneAsync(long since, Func<Task> call)
     {
-        await Eventually.TrueAsync(() => OrleansClient.TryAsync(call), s_maxWait, () => "no silo answers");
+        await Wait.UntilAsync(() => OrleansClient.TryAsync(call), s_maxWait, () => "no silo answers");
         return Stopwatch.GetElapsedTime(since);
     }
 }

@@ -37,7 +37,7 @@ public sealed class TicketTests(SharedCluster shared)
     {
         // The session gets no pings while a silo restarts.
         var opening = s_opening with { TimeoutMilliseconds = 120_000 };
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Version = SiloVersion.Older,
             Silos = 2,
@@ -52,7 +52,7 @@ public sealed class TicketTests(SharedCluster shared)
             silo.Version = SiloVersion.Current;
             await silo.StartAgainAsync();
             // Clients of the previous version send only the attachment with a ping.
-            await Eventually.TrueAsync(
+            await Wait.UntilAsync(
                 () => OrleansClient.TryAsync(async () =>
                 {
                     if (!await client.Session(1).PingAsync(ticket.AttachZxid))

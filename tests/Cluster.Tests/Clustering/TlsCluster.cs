@@ -16,12 +16,12 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     private readonly TemporaryDirectory _directory = new();
     private readonly int[] _siloPorts = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-    private SiloCluster? _cluster;
+    private PostgresCluster? _cluster;
 
     /// <summary>The authority that the silos trust.</summary>
     public TestAuthority Authority { get; } = new("silos");
 
-    public SiloCluster Cluster => _cluster ?? throw new InvalidOperationException("the silos are not started");
+    public PostgresCluster Cluster => _cluster ?? throw new InvalidOperationException("the silos are not started");
 
     public int SiloPort => _siloPorts[0];
 
@@ -34,7 +34,7 @@ internal sealed class TlsCluster : IAsyncDisposable
             await File.WriteAllTextAsync(silos._directory.Combine("trust.pem"), silos.Authority.Pem);
             silos.Write("silo", SiloName);
             silos.Write("client", ClientName);
-            silos._cluster = await SiloCluster.StartAsync(new ClusterOptions
+            silos._cluster = await PostgresCluster.StartAsync(new ClusterOptions
             {
                 Silos = Silos,
                 Name = Name,

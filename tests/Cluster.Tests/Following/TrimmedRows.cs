@@ -18,7 +18,7 @@ internal sealed class TrimmedRows : IAsyncDisposable
 
     private readonly NpgsqlDataSource _direct;
 
-    public TrimmedRows(SiloCluster cluster)
+    public TrimmedRows(PostgresCluster cluster)
     {
         var settings = new NpgsqlConnectionStringBuilder(cluster.Database.ConnectionString) { SearchPath = cluster.Name };
         _direct = NpgsqlDataSource.Create(settings);
@@ -28,7 +28,7 @@ internal sealed class TrimmedRows : IAsyncDisposable
     public async Task UntilCheckpointAsync(long position, TimeSpan maxWait)
     {
         await using var command = _direct.CreateCommand("SELECT position FROM checkpoint_state");
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () => (long)(await command.ExecuteScalarAsync())! >= position, maxWait, () => "the checkpoint does not come forward");
     }
 

@@ -23,7 +23,7 @@ internal sealed class ClusterLoad : IAsyncDisposable
 
     /// <summary>Starts the clients and waits until each has written.</summary>
     internal static async Task<ClusterLoad> StartAsync(
-        SiloCluster cluster, int clientsPerSilo, TimeSpan sessionTimeout, IReadOnlyList<IPEndPoint>? silos = null)
+        PostgresCluster cluster, int clientsPerSilo, TimeSpan sessionTimeout, IReadOnlyList<IPEndPoint>? silos = null)
     {
         silos ??= cluster.EndPoints;
         await using (var client = await RawZooKeeperClient.ConnectAsync(silos[0]))
@@ -45,7 +45,7 @@ internal sealed class ClusterLoad : IAsyncDisposable
     {
         long since = Stopwatch.GetTimestamp();
         foreach (var client in Clients)
-            await Eventually.TrueAsync(
+            await Wait.UntilAsync(
                 () => ThrowIfAnyGuaranteeIsBroken() && client.Errors.IsEmpty
                     ? client.HasWrittenSince(since)
                     : throw Failure(client),

@@ -26,7 +26,7 @@ internal sealed class OrleansWriter : IAsyncDisposable
         _run = ClientProgram.RunAsync(program, "dotnet-sdk-10.0", s_maxRun, HandleLine, _ending.Token);
     }
 
-    internal static OrleansWriter Start(ProcessStartInfo program, SiloCluster cluster, TimeSpan sessionTimeout, string name)
+    internal static OrleansWriter Start(ProcessStartInfo program, PostgresCluster cluster, TimeSpan sessionTimeout, string name)
     {
         foreach (string argument in (string[])[
             cluster.Database.ConnectionString, cluster.Name,
@@ -42,7 +42,7 @@ internal sealed class OrleansWriter : IAsyncDisposable
     internal async Task WaitUntilAllWriteAsync()
     {
         var before = _written.ToDictionary();
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 if (_run.IsCompleted)

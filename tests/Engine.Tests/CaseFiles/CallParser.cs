@@ -5,6 +5,7 @@ using Coordination.Engine.Requests;
 using Coordination.Engine.Tests.Servers;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
+using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 

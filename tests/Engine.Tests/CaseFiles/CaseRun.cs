@@ -1,9 +1,10 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
-using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Tests.Servers;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
+using Coordination.Testing.CaseFiles;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 

@@ -1,4 +1,5 @@
 using Coordination.Engine.Tests.Servers;
+using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 

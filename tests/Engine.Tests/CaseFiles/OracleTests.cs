@@ -1,5 +1,6 @@
 using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Tests.Servers;
+using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 

@@ -1,3 +1,5 @@
+using Coordination.Testing.CaseFiles;
+
 namespace Coordination.Engine.Tests.CaseFiles;
 
 /// <summary>Generates random cases to compare two servers.</summary>

@@ -1,5 +1,6 @@
 using Coordination.Engine.Tests.Servers;
 using Coordination.Protocol;
+using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 

@@ -1,5 +1,6 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Checks;
 

@@ -1,5 +1,6 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Tests.Checks;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Properties;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Coordination.Engine.Requests;
-using Coordination.Engine.Tests.CaseFiles;
 using Coordination.Protocol;
+using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.Properties;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
-using Coordination.Engine.Log;
-using Coordination.Engine.Tests.Checks;
-using Coordination.Engine.Tree;
 using Coordination.Engine.Following;
+using Coordination.Engine.Log;
+using Coordination.Engine.Tree;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Properties;
 

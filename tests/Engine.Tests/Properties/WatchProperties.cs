@@ -1,7 +1,7 @@
 using System.Text;
 using Coordination.Engine.Log;
-using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Watches;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Properties;
 

@@ -3,6 +3,7 @@ using Coordination.Engine.Requests;
 using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Validation;
 using Coordination.Protocol;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Servers;
 

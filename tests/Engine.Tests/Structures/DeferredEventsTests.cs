@@ -3,6 +3,7 @@ using Coordination.Engine.Log;
 using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Tests.Properties;
 using Coordination.Engine.Watches;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Structures;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Coordination.Engine.Log;
-using Coordination.Engine.Tests.Checks;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Structures;
 

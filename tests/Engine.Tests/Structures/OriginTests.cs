@@ -2,10 +2,10 @@ using System.Text;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
-using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Tests.Servers;
 using Coordination.Engine.Validation;
 using Coordination.Protocol;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Structures;
 

@@ -2,6 +2,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Sessions;
 using Coordination.Engine.Tests.Checks;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Structures;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using Coordination.Engine.Requests;
-using Coordination.Engine.Tests.Checks;
 using Coordination.Engine.Tests.Servers;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
+using Coordination.Testing.States;
 
 namespace Coordination.Engine.Tests.Structures;
 

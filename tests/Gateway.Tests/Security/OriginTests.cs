@@ -28,7 +28,7 @@ public sealed class OriginTests
     [SiloFact(Timeout = 180_000)]
     public async Task History_of_a_cluster_follows_a_session_between_silos()
     {
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20) });
         await using var first = await cluster.ConnectAsync(0);
         await first.AuthenticateAsync("digest", "alice:secret");
         await first.CreateAsync("/x", [1]);

@@ -3,7 +3,6 @@ using System.Text;
 using Coordination.Grains.Connections;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Connections;
 

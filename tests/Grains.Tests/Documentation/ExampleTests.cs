@@ -3,7 +3,6 @@ using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Observers;
 using Coordination.Protocol;
-using Coordination.Testing;
 using Orleans;
 
 namespace Coordination.Grains.Tests.Documentation;

@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Coordination.Engine.Checkpoint;
-using Coordination.Replication.Checkpoints;
-using Coordination.Replication.Cluster;
 using Coordination.Grains.Messages;
 using Coordination.Replication;
+using Coordination.Replication.Checkpoints;
+using Coordination.Replication.Cluster;
 using Coordination.Replication.Sessions;
 using Coordination.Replication.Writing;
 using Coordination.Storage;

@@ -1,5 +1,5 @@
-using Coordination.Replication.Checkpoints;
 using Coordination.Grains.Connections;
+using Coordination.Replication.Checkpoints;
 using Coordination.Replication.Writing;
 using Coordination.Storage;
 

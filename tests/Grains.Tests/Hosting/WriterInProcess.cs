@@ -1,7 +1,7 @@
 using Coordination.Engine;
 using Coordination.Engine.Requests;
-using Coordination.Replication;
 using Coordination.Grains.Tests.Logs;
+using Coordination.Replication;
 using Coordination.Replication.Writing;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,5 +1,3 @@
-using Coordination.Grains.Tests.Hosting;
-
 namespace Coordination.Grains.Tests.Observers;
 
 /// <summary>The messages that an observer has received, in order.</summary>

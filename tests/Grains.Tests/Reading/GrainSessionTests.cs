@@ -1,6 +1,5 @@
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
-using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Observers;
 using Coordination.Protocol;
 using Coordination.Storage;

@@ -1,9 +1,7 @@
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
-using Coordination.Replication;
-using Coordination.Grains.Tests.Hosting;
 using Coordination.Protocol;
-using Coordination.Testing;
+using Coordination.Replication;
 
 namespace Coordination.Grains.Tests.Reading;
 

@@ -1,10 +1,10 @@
 using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Requests;
-using Coordination.Replication;
-using Coordination.Replication.Sessions;
 using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Logs;
+using Coordination.Replication;
+using Coordination.Replication.Sessions;
 using Coordination.Storage;
 using Coordination.Storage.Sqlite;
 using Microsoft.Data.Sqlite;

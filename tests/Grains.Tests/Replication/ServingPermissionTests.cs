@@ -1,5 +1,4 @@
 using Coordination.Replication;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication;
 

@@ -4,7 +4,6 @@ using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Replication.Sessions;
 using Coordination.Protocol;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Sessions;
 

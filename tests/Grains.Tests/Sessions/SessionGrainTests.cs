@@ -6,7 +6,6 @@ using Coordination.Grains.Tests.Observers;
 using Coordination.Grains.Tests.Replication.Sessions;
 using Coordination.Protocol;
 using Coordination.Replication.Sessions;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Sessions;
 

@@ -1,10 +1,10 @@
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
 using Coordination.Grains.Messages;
-using Coordination.Replication.Sessions;
 using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Observers;
 using Coordination.Protocol;
+using Coordination.Replication.Sessions;
 using Coordination.Storage;
 
 namespace Coordination.Grains.Tests.Znodes;

@@ -2,8 +2,8 @@ using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
-using Coordination.Replication.Writing;
 using Coordination.Protocol;
+using Coordination.Replication.Writing;
 
 namespace Coordination.Grains.Tests.Znodes;
 

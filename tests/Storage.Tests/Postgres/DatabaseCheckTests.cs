@@ -1,6 +1,5 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 
 namespace Coordination.Storage.Tests.Postgres;
 

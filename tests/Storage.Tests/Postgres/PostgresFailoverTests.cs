@@ -3,7 +3,6 @@ using System.Net;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 using Npgsql;
 
 namespace Coordination.Storage.Tests.Postgres;

@@ -1,5 +1,3 @@
-using Coordination.Testing;
-
 namespace Coordination.Storage.Tests.Postgres;
 
 /// <summary>A PostgreSQL server for all tests that do not restart or reconfigure it.</summary>

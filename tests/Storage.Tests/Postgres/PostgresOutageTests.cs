@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 
 namespace Coordination.Storage.Tests.Postgres;
 

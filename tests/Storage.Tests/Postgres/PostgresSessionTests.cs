@@ -2,7 +2,6 @@ using System.Data.Common;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 using Npgsql;
 
 namespace Coordination.Storage.Tests.Postgres;

@@ -1,7 +1,6 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 using Npgsql;
 
 namespace Coordination.Storage.Tests.Postgres;

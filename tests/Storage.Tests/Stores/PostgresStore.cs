@@ -1,5 +1,4 @@
 using Coordination.Storage.Postgres;
-using Coordination.Testing;
 using Npgsql;
 
 namespace Coordination.Storage.Tests.Stores;

@@ -12,6 +12,10 @@ public static class TrimmedLog
     private const int MinChunks = 18;
     private const int MaxChunks = 120;
 
+    /// <summary>Silos with the minimum log retention.</summary>
+    public static ClusterOptions Options { get; } =
+        ClusterOptions.LongTimeouts with { Arguments = static _ => ["--log-retention", "1"] };
+
     /// <summary>Writes until a silo has trimmed its log beyond a zxid.</summary>
     public static async Task UntilItBeginsAfterAsync(IPEndPoint silo, long zxid)
     {

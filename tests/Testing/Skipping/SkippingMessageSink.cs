@@ -2,13 +2,13 @@ using Xunit.Sdk;
 
 namespace Coordination.Testing.Skipping;
 
-/// <summary>Reports tests with a missing program as skipped.</summary>
+/// <summary>Reports tests that end with a <see cref="SkipException"/> as skipped.</summary>
 internal sealed class SkippingMessageSink(IMessageSink inner) : LongLivedMarshalByRefObject, IMessageSink
 {
-    // The messages contain the type name.
-    private const string Missing = "Coordination.Testing.MissingProgramException";
+    // The messages contain only the names of types.
+    private static readonly string?[] s_types = [typeof(SkipException).FullName, typeof(MissingProgramException).FullName];
 
     public bool OnMessage(IMessageSinkMessage message) => inner.OnMessage(
-        !RequiredPrograms.AreRequired && message is ITestFailed failed && Array.IndexOf(failed.ExceptionTypes, Missing) is >= 0 and var index
+        message is ITestFailed failed && Array.FindIndex(failed.ExceptionTypes, s_types.Contains) is >= 0 and var index
             ? new TestSkipped(failed.Test, failed.Messages[index]) : message);
 }

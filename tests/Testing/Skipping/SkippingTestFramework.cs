@@ -3,8 +3,7 @@ using Xunit.Sdk;
 
 namespace Coordination.Testing.Skipping;
 
-/// <summary>xunit's framework, but tests with a missing program are skipped, also if a fixture finds it missing.</summary>
-/// <remarks>Compiled into each test project.</remarks>
+/// <summary>xunit's framework, but a <see cref="SkipException"/> skips a test, also if its fixture throws it.</summary>
 internal sealed class SkippingTestFramework(IMessageSink messageSink) : XunitTestFramework(messageSink)
 {
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>

@@ -36,7 +36,7 @@ public sealed class DiagnosisTests(SharedServers servers)
 
         proxy.Refuse();
         string warning = kind == ServerKind.Silo ? "disconnected, expires in" : "connection not found";
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () =>
                 await tab.Page.ReloadAsync() is not null && (await tab["tbody tr"].First.InnerTextAsync()).Contains(warning),
             () => $"the holder is not shown with '{warning}'");
@@ -133,7 +133,7 @@ public sealed class DiagnosisTests(SharedServers servers)
         await tab.ShowsAsync("No problems were found.");
         await Expect(tab["td[data-label=Role]"]).ToHaveTextAsync("standalone");
         await Expect(tab[".chart .line[d*=L]"]).ToHaveCountAsync(charts);
-        await Eventually.TrueAsync(
+        await Wait.UntilAsync(
             async () =>
             {
                 await console.Client.SetDataAsync("/", "load");

@@ -43,7 +43,7 @@ public sealed class HistoryTests(SharedServers servers)
         await using (var worker = await console.ConnectAsync("worker"))
             await Task.WhenAll(
                 Enumerable.Range(0, 30).Select(i => worker.CreateAsync($"{root}/{i}", "", CreateOptions.Ephemeral).AsTask()));
-        await Eventually.TrueAsync(async () => await console.Client.CountDescendantsAsync(root) == 0, () => "the session is open");
+        await Wait.UntilAsync(async () => await console.Client.CountDescendantsAsync(root) == 0, () => "the session is open");
         await using var tab = await servers.OpenAsync(console);
         await tab.GoAsync("/history");
         await tab.Field("Path, also of a deleted znode").FillAsync(root);

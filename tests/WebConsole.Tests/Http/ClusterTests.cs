@@ -13,7 +13,7 @@ public sealed class ClusterTests
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
         int[] ports = [FreePort.Take(), FreePort.Take()];
-        await using var cluster = await SiloCluster.StartAsync(new ClusterOptions
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
             Silos = 2,
             TickTime = TimeSpan.FromSeconds(3),
@@ -57,7 +57,7 @@ public sealed class ClusterTests
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-        await using var ensemble = await SiloEnsemble.StartAsync(new ClusterOptions
+        await using var ensemble = await EnsembleCluster.StartAsync(new ClusterOptions
         {
             TickTime = TimeSpan.FromSeconds(3),
             Lease = TimeSpan.FromSeconds(20),
@@ -83,7 +83,7 @@ public sealed class ClusterTests
     private static async Task<JsonNode> WaitAsync(ApiClient api, string url, Func<JsonNode, bool> condition)
     {
         JsonNode json = null!;
-        await Eventually.TrueAsync(async () => condition(json = (await api.GetAsync(url)).Expect(200).Json), () => json.ToString());
+        await Wait.UntilAsync(async () => condition(json = (await api.GetAsync(url)).Expect(200).Json), () => json.ToString());
         return json;
     }
 }

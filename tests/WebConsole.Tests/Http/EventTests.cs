@@ -52,7 +52,7 @@ public sealed class EventTests(SharedServers servers)
         await console.Client.DisposeAsync();
         await using var events = await Events.OpenAsync(console, "events");
         await events.NextAsync();
-        Assert.Equal(0, await console.Server.TerminateAsync(Eventually.Timeout));
+        Assert.Equal(0, await console.Server.TerminateAsync(Wait.Timeout));
         Assert.False(await events.HasNextAsync());
         await console.Server.StartAgainAsync();
         Assert.Empty((await console.Api().GetAsync("sessions")).Json["sessions"]!.AsArray());
@@ -70,7 +70,7 @@ public sealed class EventTests(SharedServers servers)
                 api, SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync().GetAsyncEnumerator());
         }
 
-        public Task<bool> HasNextAsync() => items.MoveNextAsync().AsTask().WaitAsync(Eventually.Timeout);
+        public Task<bool> HasNextAsync() => items.MoveNextAsync().AsTask().WaitAsync(Wait.Timeout);
 
         public async Task<SseItem<string>> NextAsync()
         {

@@ -83,7 +83,7 @@ public sealed class LoginTests(SharedServers servers)
         await using var console = await StartAsync(ServerKind.Silo, "--audit-enable", "true", "--audit-file", file);
         (await console.Api("editor").PutAsync("znodes/a", "x")).Expect(201);
         (await console.Api("second").SendAsync("DELETE", "znodes/a")).Expect(200);
-        await Eventually.TrueAsync(() => File.ReadAllText(file).Contains("operation=delete"), () => File.ReadAllText(file));
+        await Wait.UntilAsync(() => File.ReadAllText(file).Contains("operation=delete"), () => File.ReadAllText(file));
         Assert.Collection(
             File.ReadLines(file).Where(static line => line.Contains("znode=/a")),
             static line => Assert.Matches("user=[^\t]*editor\tip=127.0.0.1\toperation=create\t.*result=success", line),
@@ -133,7 +133,7 @@ public sealed class LoginTests(SharedServers servers)
 
         (await console.Api("editor").PutAsync($"znodes{root}", "x")).Expect(200);
         string line = $"user=editor\tip=127.0.0.1\toperation=setData\tznode={root}\tresult=success";
-        await Eventually.TrueAsync(() => console.Output.Contains(line), () => console.Output);
+        await Wait.UntilAsync(() => console.Output.Contains(line), () => console.Output);
     }
 
     private async Task CheckAclsAsync(ServerKind kind)

@@ -70,7 +70,7 @@ public sealed class OpenApiTests(SharedServers servers)
         using var body = new StreamReader(await response.Content.ReadAsStreamAsync());
         string line;
         do
-            line = (await body.ReadLineAsync().WaitAsync(Eventually.Timeout))!.Replace("data: {", "{", StringComparison.Ordinal);
+            line = (await body.ReadLineAsync().WaitAsync(Wait.Timeout))!.Replace("data: {", "{", StringComparison.Ordinal);
         while (!line.StartsWith('{'));
         Check(JsonNode.Parse(line), schema, document, where);
     }

@@ -28,7 +28,7 @@ public sealed class StartTests(SharedServers servers)
     public async Task Silo_rejects_an_invalid_option(string arguments, string message)
     {
         await using var silo = SiloProcess.Launch(new SiloOptions { Arguments = arguments.Split(' '), NeedsNewProcess = true });
-        Assert.NotEqual(0, await silo.WaitForExitAsync(Eventually.Timeout));
+        Assert.NotEqual(0, await silo.WaitForExitAsync(Wait.Timeout));
         Assert.Contains(message, silo.Output);
     }
 

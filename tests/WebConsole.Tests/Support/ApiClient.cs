@@ -30,7 +30,7 @@ public sealed class ApiClient(Uri url, string? user = null, string? password = n
 
     public Version Version { get; init; } = new(1, 1);
 
-    private HttpClient Http => field ??= new HttpClient(Handler) { BaseAddress = url, Timeout = Eventually.Timeout };
+    private HttpClient Http => field ??= new HttpClient(Handler) { BaseAddress = url, Timeout = Wait.Timeout };
 
     public static StringContent Json(string json) => new(json, Encoding.UTF8, "application/json");
 
@@ -46,7 +46,7 @@ public sealed class ApiClient(Uri url, string? user = null, string? password = n
     public async Task<Reply> SendAsync(string method, string path, HttpContent? content = null, params string[] headers)
     {
         var response = await OpenAsync(method, path, content, headers);
-        return new Reply(response, await response.Content.ReadAsStringAsync().WaitAsync(Eventually.Timeout));
+        return new Reply(response, await response.Content.ReadAsStringAsync().WaitAsync(Wait.Timeout));
     }
 
     public Task<HttpResponseMessage> OpenAsync(string method, string path, HttpContent? content, params string[] headers)

@@ -10,7 +10,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
         // The variant without a user interface needs less CPU time.
         string program = Find("chromium-headless-shell") ?? Find("chromium")
             ?? throw new MissingProgramException("chromium", "chromium-headless-shell");
-        SetDefaultExpectTimeout((float)Eventually.Timeout.TotalMilliseconds);
+        SetDefaultExpectTimeout((float)Wait.Timeout.TotalMilliseconds);
         var playwright = await Playwright.CreateAsync();
         var browser = await playwright.Chromium.LaunchAsync(new()
         {
@@ -28,7 +28,7 @@ public sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncD
     {
         var context =
             await browser.NewContextAsync(new() { BaseURL = url.ToString(), ViewportSize = new() { Width = 1200, Height = 700 } });
-        context.SetDefaultTimeout((float)Eventually.Timeout.TotalMilliseconds);
+        context.SetDefaultTimeout((float)Wait.Timeout.TotalMilliseconds);
         return new Tab(await context.NewPageAsync());
     }
 

@@ -49,7 +49,7 @@ public sealed class Tab : IAsyncDisposable
         var loaded = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Page.Load += OnLoad;
         await action();
-        await loaded.Task.WaitAsync(Eventually.Timeout);
+        await loaded.Task.WaitAsync(Wait.Timeout);
         Page.Load -= OnLoad;
 
         void OnLoad(object? sender, IPage page) => loaded.TrySetResult();

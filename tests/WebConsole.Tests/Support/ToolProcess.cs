@@ -34,7 +34,7 @@ public sealed class ToolProcess : IAsyncDisposable
 
     public async Task<int> WaitForExitAsync()
     {
-        await _process.WaitForExitAsync().WaitAsync(Eventually.Timeout);
+        await _process.WaitForExitAsync().WaitAsync(Wait.Timeout);
         return _process.ExitCode;
     }
 
@@ -47,7 +47,7 @@ public sealed class ToolProcess : IAsyncDisposable
 
     private async Task<string> ReadAsync(string pattern)
     {
-        await Eventually.TrueAsync(() => Regex.IsMatch(Output, pattern) || _process.HasExited, () => Output);
+        await Wait.UntilAsync(() => Regex.IsMatch(Output, pattern) || _process.HasExited, () => Output);
         Assert.Matches(pattern, Output);
         return Regex.Match(Output, pattern).Groups[1].Value;
     }

@@ -1,5 +1,4 @@
 using Coordination.Replication.Background;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Background;
 

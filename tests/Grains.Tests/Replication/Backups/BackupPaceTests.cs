@@ -1,5 +1,4 @@
 using Coordination.Replication.Backups;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Backups;
 

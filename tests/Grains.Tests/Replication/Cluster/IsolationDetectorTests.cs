@@ -1,7 +1,5 @@
-using Coordination.Grains.Tests.Hosting;
 using Coordination.Replication;
 using Coordination.Replication.Cluster;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Cluster;
 

@@ -2,7 +2,6 @@ using Coordination.Grains.Tests.Replication.Sessions;
 using Coordination.Replication;
 using Coordination.Replication.Cluster;
 using Coordination.Replication.Sessions;
-using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Grains.Tests.Replication.Cluster;

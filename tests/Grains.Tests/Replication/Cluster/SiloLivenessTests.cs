@@ -1,4 +1,3 @@
-using Coordination.Grains.Tests.Hosting;
 using Coordination.Grains.Tests.Logs;
 using Coordination.Grains.Tests.Replication.Sessions;
 using Coordination.Replication;
@@ -6,7 +5,6 @@ using Coordination.Replication.Cluster;
 using Coordination.Replication.Sessions;
 using Coordination.Replication.Writing;
 using Coordination.Storage;
-using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Grains.Tests.Replication.Cluster;

@@ -3,7 +3,6 @@ using Coordination.Grains.Tests.Logs;
 using Coordination.Replication;
 using Coordination.Replication.Memory;
 using Coordination.Replication.Writing;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Memory;
 

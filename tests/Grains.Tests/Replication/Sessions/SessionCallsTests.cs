@@ -5,8 +5,6 @@ using Coordination.Grains.Tests.Logs;
 using Coordination.Protocol;
 using Coordination.Replication;
 using Coordination.Replication.Sessions;
-using Coordination.Simulation.Tests.Silos;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Sessions;
 
@@ -37,7 +35,7 @@ public sealed class SessionCallsTests : IAsyncLifetime
         var tail = new LogTailReader(_silo.Log, _silo.Replica, _silo.Pipeline, TimeProvider.System);
         _calls = new SessionCalls(_writer, _silo.Log, tail, _silo.Replica, _time, _readiness);
         _opened = await _writer.OpenAsync(Id, _opening);
-        _readiness.Grains = SimulatedGrains.Of(_ => _grain);
+        _readiness.Grains = FactoryProxy.Of<Orleans.IGrainFactory>(_ => _grain);
     }
 
     public async Task DisposeAsync()

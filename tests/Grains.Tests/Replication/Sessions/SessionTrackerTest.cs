@@ -1,6 +1,5 @@
 using Coordination.Replication;
 using Coordination.Replication.Sessions;
-using Coordination.Testing;
 
 namespace Coordination.Grains.Tests.Replication.Sessions;
 

@@ -8,7 +8,6 @@ using Coordination.Replication.Checkpoints;
 using Coordination.Replication.Cluster;
 using Coordination.Replication.Sweeping;
 using Coordination.Storage;
-using Coordination.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Grains.Tests.Replication.Sweeping;

@@ -1,0 +1,18 @@
+using Coordination.Scheduler.Configuration;
+
+namespace Coordination.Client.Tests.Scheduling.Running;
+
+/// <summary>The settings of a test's nodes.</summary>
+internal sealed record ClusterSettings
+{
+    public required JobCatalogue Jobs { get; init; }
+
+    /// <summary>The cleaning job, for which all nodes compete.</summary>
+    public CleanOptions Clean { get; init; } = new();
+
+    /// <summary>The number of runs that a node can hold, including those that wait for a lock.</summary>
+    public int Slots { get; init; } = 2;
+
+    /// <summary>What a worker does after it has lost its lock.</summary>
+    public LossPolicy OnLoss { get; init; }
+}

@@ -1,0 +1,99 @@
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+
+namespace Coordination.Cluster.Tests.Crashes;
+
+/// <summary>A server with a damaged row in its log reports the damage, stops and does not change the log.</summary>
+[Trait("Length", "long")]
+public sealed partial class DamagedLogTests : IDisposable
+{
+    private const int Znodes = 200;
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly TemporaryDirectory _data = new();
+    private readonly TemporaryDirectory _earlier = new();
+    private readonly byte[][] _values =
+        [.. Enumerable.Range(0, Znodes).Select(_ => RandomNumberGenerator.GetBytes(1000))];
+
+    private string LogFile => _data.Combine("log.db");
+
+    [SiloFact(Timeout = 240_000)]
+    public async Task Damaged_row_stops_the_server_and_is_not_changed()
+    {
+        var options = new SiloOptions { DataDirectory = _data.Path };
+        await using var server = await SiloProcess.StartAsync(options);
+        await server.TerminateAsync(s_stopTimeout);
+        CopyCheckpoint(_data, _earlier);
+        await server.StartAgainAsync();
+        await WriteAsync(server);
+        await server.TerminateAsync(s_stopTimeout);
+
+        // With its first checkpoint, the server has to read every row. This start succeeds, so the older checkpoint is not the
+        // cause of the later error.
+        CopyCheckpoint(_earlier, _data);
+        await server.StartAgainAsync();
+        await VerifyAsync(server);
+        await server.TerminateAsync(s_stopTimeout);
+
+        CopyCheckpoint(_earlier, _data);
+        Damage(_values[Znodes / 2]);
+        byte[] damaged = await File.ReadAllBytesAsync(LogFile);
+        server.LaunchAgain();
+        int exitCode = await server.WaitForExitAsync(s_stopTimeout);
+        Assert.True(exitCode is > 0 and < 128, $"the server exited with {exitCode}:\n{server.Output}");
+        byte[] left = await File.ReadAllBytesAsync(LogFile);
+        Assert.True(damaged.SequenceEqual(left), "the server changed the damaged log");
+        string[] lines = server.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.True(lines.Count(line => DamageMessage().IsMatch(line)) == 1, $"not one clear line:\n{server.Output}");
+        Assert.DoesNotContain(lines, line => line.StartsWith("   at ", StringComparison.Ordinal));
+
+        // The result is the same on the next start.
+        server.LaunchAgain();
+        Assert.Equal(exitCode, await server.WaitForExitAsync(s_stopTimeout));
+    }
+
+    public void Dispose()
+    {
+        _data.Dispose();
+        _earlier.Dispose();
+    }
+
+    // The message names the log and the damage.
+    [GeneratedRegex(@"(?i)\blog\b.*(corrupt|damage|checksum|torn)|(corrupt|damage|checksum|torn).*\blog\b")]
+    private static partial Regex DamageMessage();
+
+    private static void CopyCheckpoint(TemporaryDirectory from, TemporaryDirectory to)
+    {
+        foreach (string file in Directory.EnumerateFiles(to.Path, "checkpoint.db*"))
+            File.Delete(file);
+        foreach (string file in Directory.EnumerateFiles(from.Path, "checkpoint.db*"))
+            File.Copy(file, to.Combine(Path.GetFileName(file)));
+    }
+
+    private async Task WriteAsync(SiloProcess server)
+    {
+        await using var client = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint);
+        // Sequential writes, so that each has its own row.
+        for (int i = 0; i < Znodes; i++)
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/znode-{i}", _values[i])).Error);
+        await client.CloseSessionAsync();
+    }
+
+    private async Task VerifyAsync(SiloProcess server)
+    {
+        await using var client = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint);
+        for (int i = 0; i < Znodes; i++)
+            Assert.Equal(_values[i], (await client.GetDataAsync($"/znode-{i}")).Value.Data);
+        await client.CloseSessionAsync();
+    }
+
+    private void Damage(byte[] value)
+    {
+        byte[] file = File.ReadAllBytes(LogFile);
+        // Only the beginning, because a database page may end within the value.
+        int place = file.AsSpan().IndexOf(value.AsSpan(0, 16));
+        Assert.True(place >= 0, "what was written is not in log.db after the server has stopped");
+        file[place + 8] ^= 0x10;
+        File.WriteAllBytes(LogFile, file);
+    }
+}

@@ -1,0 +1,45 @@
+namespace Coordination.Cluster.Tests.Crashes;
+
+/// <summary>The disk of an ensemble's leader fails.</summary>
+[Trait("Length", "long")]
+public sealed class EnsembleDiskTests
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+
+    [SiloFact(Timeout = 240_000)]
+    public async Task Leader_exits_and_the_others_continue()
+    {
+        using var first = await FaultInjection.CompileAsync();
+        using var second = await FaultInjection.CompileAsync();
+        using var third = await FaultInjection.CompileAsync();
+        FaultInjection[] disks = [first, second, third];
+        await using var ensemble = new EnsembleCluster(new ClusterOptions
+        {
+            TickTime = TimeSpan.FromSeconds(2),
+            Lease = TimeSpan.FromSeconds(20),
+            Arguments = _ => ["--election-timeout", "1000"],
+        });
+        ensemble.Environment = silo => disks[silo].Environment;
+        await ensemble.StartAllAsync();
+        await FailLeaderAsync(ensemble, disks, static disk => disk.FillDisk(), "/full", "disk is full");
+        await FailLeaderAsync(ensemble, disks, static disk => disk.FailFlushes(), "/flush", "disk I/O error");
+    }
+
+    private static async Task FailLeaderAsync(
+        EnsembleCluster ensemble, FaultInjection[] disks, Action<FaultInjection> fail, string path, string cause)
+    {
+        int leader = await ensemble.FindLeaderAsync();
+        var failing = ensemble.Silos[leader];
+        await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
+        fail(disks[leader]);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [1])).Error);
+        Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
+        Assert.Contains(cause, failing.StandardError);
+        Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync(path, [2])).Error);
+
+        disks[leader].Heal();
+        await failing.StartAgainAsync();
+        await using var healed = await ensemble.ConnectAsync(leader);
+        Assert.Equal([2], (await healed.GetDataAsync(path)).Value.Data!);
+    }
+}

@@ -1,0 +1,218 @@
+using System.Net;
+using static Coordination.Cluster.Tests.Ensembles.EnsembleChecks;
+
+namespace Coordination.Cluster.Tests.Ensembles;
+
+/// <summary>The procedures of docs/ensemble.md, with real processes.</summary>
+[Collection(Collection)]
+[Trait("Length", "long")]
+public sealed class OperationTests
+{
+    [Fact]
+    public Task Sessions_and_writes_survive_a_rolling_restart_and_kills() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(Patient() with { NeedsNewProcesses = true });
+        await using var writers = new Writers(ensemble);
+        foreach (var silo in ensemble.Silos)
+        {
+            Assert.Equal(0, await silo.TerminateAsync(EnsembleChecks.Timeout));
+            await writers.WaitForMoreAsync();
+            await silo.StartAgainAsync();
+        }
+        int leader = await ensemble.FindLeaderAsync();
+        await using var owner = await ensemble.ConnectAsync(leader);
+        Assert.True((await owner.CreateAsync("/owned", [], CreateMode.Ephemeral)).IsOk);
+        await ensemble.Silos[leader].KillAsync();
+        await using var moved = await RawZooKeeperClient.ConnectAsync(
+            ensemble.EndPoints[(leader + 1) % 3],
+            new() { SessionId = owner.SessionId, Password = owner.Password, LastZxidSeen = owner.LastZxidSeen });
+        moved.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.Equal(owner.SessionId, (await moved.ExistsAsync("/owned")).Value.EphemeralOwner);
+        await writers.WaitForMoreAsync();
+        ensemble.Silos[leader].LaunchAgain();
+        await writers.VerifyAsync(ensemble.Silos);
+    });
+
+    [Fact]
+    public Task Empty_folder_does_not_vote_until_it_is_replaced() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(Patient());
+        var (first, second, third) = (ensemble.Silos[0], ensemble.Silos[1], ensemble.Silos[2]);
+        Assert.Contains("nothing to replace", await ensemble.OperateAsync(0, 4, "replace", "2"));
+        await third.KillAsync();
+        await ensemble.CreateAsync(0, "/only-on-1-and-2");
+        await Task.WhenAll(first.KillAsync(), second.KillAsync());
+        Directory.Delete(second.DataDirectory, recursive: true);
+
+        // Together, these two would be a majority without the write.
+        second.LaunchAgain();
+        third.LaunchAgain();
+        await second.ExpectOutputAsync("run 'coordination ensemble replace 2'");
+        await third.ExpectOutputAsync("no leader is elected");
+        Assert.DoesNotContain("leads the ensemble", second.Output + third.Output);
+
+        await first.StartAgainAsync();
+        Assert.Contains("server 2 does not respond", await ensemble.OperateAsync(0, 1, "status"));
+        await ensemble.OperateAsync(0, 0, "replace", "2");
+        Assert.Equal("follower", (await ensemble.HealthyRolesAsync(0))[2]);
+        await first.KillAsync();
+        Assert.Contains("only-on-1-and-2", await second.ListAsync());
+    });
+
+    [Fact]
+    public Task Server_exits_if_its_leader_knows_that_its_folder_is_old() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(Patient());
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
+        var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
+        await copied.KillAsync();
+        using var copy = new TemporaryDirectory();
+        foreach (string file in Directory.GetFiles(copied.DataDirectory))
+            File.Copy(file, copy.Combine(Path.GetFileName(file)));
+        await copied.StartAgainAsync();
+        await ensemble.CreateAsync(1, "/after-the-copy");
+        await copied.KillAsync();
+        Directory.Delete(copied.DataDirectory, recursive: true);
+        Directory.Move(copy.Path, copied.DataDirectory);
+
+        copied.LaunchAgain();
+        Assert.Equal(1, await copied.WaitForExitAsync(EnsembleChecks.Timeout));
+        Assert.Contains("If it is an earlier copy, empty it", copied.StandardError);
+        Assert.Contains("after-the-copy", await other.ListAsync());
+    });
+
+    [Fact]
+    public Task Waiting_server_answers_health_checks() => Rounds.RetryAsync(async _ =>
+    {
+        int port = FreePort.Take();
+        var options = Patient();
+        await using var ensemble = new EnsembleCluster(
+            options with { Arguments = silo => [.. options.Arguments(silo), "--http-port", silo == 0 ? $"{port}" : "0"] });
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        var first = ensemble.Launch();
+        await first.ExpectOutputAsync("Answering only health checks");
+        await first.ExpectOutputAsync("has none from 2, 3");
+        Assert.Equal("live\n", await http.GetStringAsync("/healthz/live"));
+        using var ready = await http.GetAsync("/healthz/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
+        Assert.Contains("has none from 2, 3", await ready.Content.ReadAsStringAsync());
+        Assert.Equal("imok", await AskAsync("ruok"));
+        Assert.Contains("not currently serving requests", await AskAsync("srvr"));
+        Assert.Contains("not in the whitelist", await AskAsync("dump"));
+        await Assert.ThrowsAsync<ConnectionLostException>(() => RawZooKeeperClient.ConnectAsync(first.ClientEndPoint));
+
+        await ensemble.StartAllAsync();
+        Assert.Equal("ready\n", await http.GetStringAsync("/healthz/ready"));
+
+        Task<string> AskAsync(string word) => FourLetterWord.AskAsync(first.ClientEndPoint, word, EnsembleChecks.Timeout);
+    });
+
+    [Fact]
+    public Task Servers_are_added_and_removed_under_load() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(Patient() with { Silos = 2 });
+        await using var writers = new Writers(ensemble);
+        await ensemble.Launch(":observer").ExpectOutputAsync("Add it with 'coordination ensemble add'");
+        await ensemble.OperateAsync(0, 0, "add", $"{ensemble.LineOf(2)}:observer");
+        Assert.Equal("observer", (await ensemble.HealthyRolesAsync(1))[3]);
+        Assert.Contains("Mode: observer", await FourLetterWord.AskAsync(ensemble.EndPoints[2], "srvr", EnsembleChecks.Timeout));
+        await ensemble.CreateAsync(2, "/by-the-observer");
+        Assert.Contains("it does not vote", await ensemble.OperateAsync(0, 4, "transfer", "3"));
+
+        await ensemble.OperateAsync(0, 0, "add", ensemble.LineOf(2));
+        await ensemble.HealthyRolesAsync(0);
+        await ensemble.OperateAsync(0, 0, "transfer", "3");
+        Assert.Equal(2, await ensemble.FindLeaderAsync());
+        string figures = await FourLetterWord.AskAsync(ensemble.EndPoints[2], "mntr", EnsembleChecks.Timeout);
+        Assert.Contains("zk_quorum_size\t3\n", figures);
+        Assert.Contains("zk_synced_followers\t2\n", figures);
+
+        await ensemble.OperateAsync(0, 0, "remove", "3");
+        await ensemble.Silos[2].ExpectOutputAsync("server 3 is not a member");
+        await ensemble.OperateAsync(0, 3, "remove", "3");
+        await using var client = await ensemble.ConnectAsync(0);
+        Assert.Matches(
+            $@"^server\.{ensemble.LineOf(0)}:3888:participant;{ensemble.EndPoints[0]}\nserver\.2=.*\nversion=[0-9a-f]+$",
+            System.Text.Encoding.UTF8.GetString((await client.GetDataAsync("/zookeeper/config")).Value.Data!));
+        await writers.WaitForMoreAsync();
+        await writers.VerifyAsync(ensemble.Silos.Take(2));
+    });
+
+    [Fact]
+    public Task Server_behind_the_retained_log_receives_the_checkpoint() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(Patient("--log-retention", "1"));
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
+        await using var writers = new Writers(ensemble);
+        var lagging = ensemble.Silos[2];
+        lagging.Pause();
+        await using var client = await ensemble.ConnectAsync(0);
+        await client.CreateAsync("/large", []);
+        // More than the socket buffers and the leader's window hold, and enough for checkpoints under load.
+        for (int i = 0; i < 150; i++)
+            Assert.True((await client.SetDataAsync("/large", new byte[500_000])).IsOk);
+        await EventuallyAsync(
+            () => Task.FromResult(FirstPosition(ensemble.FolderOf(0)) > 150), () => "the leader does not trim its log");
+        lagging.Continue();
+
+        await lagging.ExpectOutputAsync("Starting the silo again");
+        await EventuallyAsync(
+            () => Task.FromResult(lagging.Output.Split("Started version").Length > 2),
+            () => $"the silo does not start again:\n{lagging.Output}");
+        Assert.Contains("up to zxid", lagging.Output[lagging.Output.IndexOf("Started version", StringComparison.Ordinal)..]);
+        await writers.WaitForMoreAsync();
+        await lagging.KillAsync();
+        lagging.LaunchAgain();
+        await writers.VerifyAsync(ensemble.Silos);
+        Assert.Empty(ensemble.Silos.SelectMany(static silo => Directory.GetDirectories(silo.DataDirectory)));
+    });
+
+    [Fact]
+    public Task Standalone_folder_founds_an_ensemble_and_is_recovered() => Rounds.RetryAsync(async _ =>
+    {
+        await using var ensemble = new EnsembleCluster(Patient());
+        string folder = ensemble.FolderOf(1);
+        var standalone = new SiloOptions { DataDirectory = folder };
+        await using (var silo = await SiloProcess.StartAsync(standalone))
+        {
+            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+            await client.CreateAsync("/standalone", []);
+        }
+        await ensemble.StartAllAsync();
+        await ensemble.CreateAsync(1, "/ensemble");
+        Assert.Contains("is in use", (await RunToolAsync("ensemble", "recover", "--data-dir", folder)).Output);
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
+        await using (var refused = SiloProcess.Launch(standalone))
+            await refused.ExpectOutputAsync("is the data folder of server 2 of an ensemble");
+
+        Assert.Contains(
+            "nothing was changed", (await RunToolAsync("ensemble", "recover", "--data-dir", folder, "--dry-run")).Output);
+        Assert.Contains(
+            "only the servers 1, 3 have are lost", (await RunToolAsync("ensemble", "recover", "--data-dir", folder)).Output);
+        await using (var silo = await SiloProcess.StartAsync(standalone))
+        {
+            Assert.Equal(["ensemble", "standalone", "zookeeper"], (await silo.ListAsync()).Order());
+            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+            await EventuallyAsync(
+                async () => (await client.ExistsAsync("/zookeeper/config")).Value.DataLength == 0,
+                () => "the old servers are listed");
+        }
+
+        Directory.Delete(ensemble.FolderOf(0), recursive: true);
+        foreach (var silo in ensemble.Silos)
+            silo.LaunchAgain();
+        await ensemble.Silos[1].ExpectOutputAsync("this data folder has other data");
+        await ensemble.Silos[2].KillAsync();
+        Directory.Delete(ensemble.FolderOf(2), recursive: true);
+        ensemble.Silos[2].LaunchAgain();
+        Assert.Equal(["ensemble", "standalone", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
+    });
+
+    private static long FirstPosition(string folder)
+    {
+        using var reader = new Storage.Sqlite.LogReader(
+            Storage.Sqlite.SqliteDatabase.Open(
+                Path.Combine(folder, "log.db"), Storage.Sqlite.SqliteAccess.Read, cacheKilobytes: 64));
+        return reader.ReadState().Trimmed.Position + 1;
+    }
+}

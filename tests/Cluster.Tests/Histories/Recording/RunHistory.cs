@@ -1,0 +1,72 @@
+using System.Diagnostics;
+using Coordination.Cluster.Tests.Histories.Logs;
+
+namespace Coordination.Cluster.Tests.Histories.Recording;
+
+/// <summary>The records of all clients of a run, and its log.</summary>
+internal sealed class RunHistory
+{
+    private static readonly TimeSpan s_maxClockGap = TimeSpan.FromMilliseconds(1);
+
+    private readonly long _started;
+    private readonly DateTimeOffset _startedAt;
+    private readonly List<SessionHistory> _sessions = [];
+    private readonly List<string> _violations = [];
+
+    public RunHistory()
+    {
+        // Reads both clocks at nearly the same moment, even on a busy machine.
+        do
+        {
+            _started = Stopwatch.GetTimestamp();
+            _startedAt = DateTimeOffset.UtcNow;
+        }
+        while (Stopwatch.GetElapsedTime(_started) > s_maxClockGap);
+    }
+
+    /// <summary>A part of another history, with the log that it has to match.</summary>
+    public RunHistory(RunHistory whole, IEnumerable<SessionHistory> sessions, CommittedLog log)
+    {
+        (_started, _startedAt) = (whole._started, whole._startedAt);
+        _sessions.AddRange(sessions);
+        Log = log;
+        MaxStaleness = whole.MaxStaleness;
+    }
+
+    public IReadOnlyList<SessionHistory> Sessions => _sessions;
+
+    /// <summary>The protocol violations of the servers.</summary>
+    public IReadOnlyList<string> ProtocolViolations => _violations;
+
+    /// <summary>The log after the end of the run.</summary>
+    public CommittedLog Log { get; set; } = new([]);
+
+    /// <summary>The writes that were lost with a database; null if there were none.</summary>
+    public Loss? Loss { get; set; }
+
+    /// <summary>The maximum age of a response compared with what other clients have received.</summary>
+    public TimeSpan MaxStaleness { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>The current time, in milliseconds of the run.</summary>
+    public double Now => Stopwatch.GetElapsedTime(_started).TotalMilliseconds;
+
+    public IEnumerable<Operation> Operations => _sessions.SelectMany(session => session.Operations);
+
+    /// <summary>Converts a time in the log to milliseconds of the run. Silos and clients share the clock of this machine.</summary>
+    public double OfUnixTime(long milliseconds) => milliseconds - _startedAt.ToUnixTimeMilliseconds();
+
+    /// <summary>Converts milliseconds of the run to a time in the log.</summary>
+    public long ToUnixTime(double milliseconds) => (long)milliseconds + _startedAt.ToUnixTimeMilliseconds();
+
+    public void Add(SessionHistory session)
+    {
+        lock (_sessions)
+            _sessions.Add(session);
+    }
+
+    public void AddProtocolViolation(string violation)
+    {
+        lock (_violations)
+            _violations.Add(violation);
+    }
+}

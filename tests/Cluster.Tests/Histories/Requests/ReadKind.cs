@@ -1,0 +1,8 @@
+namespace Coordination.Cluster.Tests.Histories.Requests;
+
+internal enum ReadKind
+{
+    Exists,
+    Data,
+    Children,
+}

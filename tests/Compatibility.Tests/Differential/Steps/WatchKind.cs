@@ -1,0 +1,8 @@
+namespace Coordination.Compatibility.Tests.Differential.Steps;
+
+internal enum WatchKind
+{
+    Standard,
+    Persistent,
+    PersistentRecursive,
+}

@@ -1,0 +1,91 @@
+using Coordination.Compatibility.Tests.Moving.Models;
+using Coordination.Migration.Files;
+
+namespace Coordination.Compatibility.Tests.Moving;
+
+/// <summary>The folders of several servers.</summary>
+public sealed class EnsembleTests : IDisposable
+{
+    private const string Missing = "Other servers may have later transactions: name the folders of a majority";
+
+    private readonly ServerFiles _first = new();
+    private readonly ServerFiles _second = new();
+
+    public void Dispose()
+    {
+        _first.Dispose();
+        _second.Dispose();
+    }
+
+    [Theory]
+    [InlineData(1, 1, 1)]
+    [InlineData(2, 1, 0)]
+    public async Task Latest_server_is_imported(int firstEpoch, int secondEpoch, int latest)
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, firstEpoch);
+        server.Create("/b");
+        Write(_second, server, secondEpoch);
+        var imported = await ImportedData.ReadAsync(_first.Path, _second.Path);
+        Assert.Equal(latest == 1, imported.Znodes.ContainsKey("/b"));
+        Assert.Empty(imported.Warnings);
+    }
+
+    [Theory]
+    [InlineData(null, 1, true)]
+    [InlineData(null, 2, false)]
+    [InlineData(1, 1, false)]
+    [InlineData(3, 2, false)]
+    [InlineData(4, 2, true)]
+    public async Task Folders_of_a_minority_give_a_warning(int? voters, int folders, bool isWarned)
+    {
+        var server = new ModelServer();
+        // Versions before 3.5 have no such znode.
+        if (voters is not null)
+        {
+            var lines = Enumerable.Range(1, voters.Value).Select(static i => $"server.{i}=host{i}:2888:3888:participant;2181");
+            server.Create("/zookeeper/config", string.Join('\n', [.. lines, "server.9=host9:2888:3888:observer;2181", "version=0"]));
+        }
+        server.Create("/a");
+        ServerFiles[] files = [_first, _second];
+        foreach (var written in files[..folders])
+            Write(written, server, epoch: 1);
+        var imported = await ImportedData.ReadAsync([.. files[..folders].Select(static written => written.Path)]);
+        if (isWarned)
+            Assert.EndsWith(Missing, Assert.Single(imported.Warnings));
+        else
+            Assert.Empty(imported.Warnings);
+    }
+
+    [Fact]
+    public void Last_zxid_is_found_before_an_empty_log()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch: 1);
+        File.WriteAllBytes(Path.Combine(_first.VersionFolder, $"log.{server.Zxid + 1:x}"), []);
+        Assert.Equal(server.Zxid, ServerFolder.Open(_first.Path, null).ReadLastZxid());
+    }
+
+    [Fact]
+    public async Task Same_server_counts_once()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch: 1);
+        Assert.EndsWith(Missing, Assert.Single((await ImportedData.ReadAsync(_first.Path, _first.VersionFolder)).Warnings));
+
+        Write(_second, server, epoch: 1);
+        File.WriteAllText(Path.Combine(_first.Path, "myid"), "2\n");
+        File.WriteAllText(Path.Combine(_second.Path, "myid"), "2");
+        Assert.EndsWith(Missing, Assert.Single((await ImportedData.ReadAsync(_first.Path, _second.Path)).Warnings));
+    }
+
+    private static void Write(ServerFiles files, ModelServer server, int epoch)
+    {
+        files.WriteSnapshot(new ModelServer());
+        files.WriteLog(server.Transactions);
+        File.WriteAllText(Path.Combine(files.VersionFolder, "currentEpoch"), $"{epoch}\n");
+    }
+}

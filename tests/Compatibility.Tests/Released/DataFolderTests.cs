@@ -1,0 +1,51 @@
+using System.Formats.Tar;
+
+namespace Coordination.Compatibility.Tests.Released;
+
+/// <summary>The data folder of a silo of the released version.</summary>
+public sealed class DataFolderTests() : ReleasedDataTests("folder.json.gz")
+{
+    private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(60);
+
+    private readonly TemporaryDirectory _folder = new();
+
+    protected override SiloOptions Options => new() { DataDirectory = _folder.Path, ReadyWithin = MaxStart };
+
+    public override async Task InitializeAsync()
+    {
+        await using var archive = ReleasedContents.OpenFile("folder.tgz");
+        await TarFile.ExtractToDirectoryAsync(archive, _folder.Path, overwriteFiles: false);
+    }
+
+    public override Task DisposeAsync()
+    {
+        _folder.Dispose();
+        return Task.CompletedTask;
+    }
+
+    [Trait("Length", "long")]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reminders_are_ignored_and_kept(bool areDamaged)
+    {
+        string[] files = Directory.GetFiles(_folder.Path, "reminders.db*");
+        Assert.Equal(3, files.Length);
+        if (areDamaged)
+        {
+            foreach (string file in files)
+                await File.WriteAllTextAsync(file, "damaged");
+        }
+
+        byte[][] before = await ReadAllAsync(files);
+        await using (var silo = await SiloProcess.StartAsync(Options))
+        {
+            await using var session = await ReattachAsync(silo);
+            Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
+        }
+
+        Assert.Equal(before, await ReadAllAsync(files));
+    }
+
+    private static Task<byte[][]> ReadAllAsync(string[] files) => Task.WhenAll(files.Select(file => File.ReadAllBytesAsync(file)));
+}

@@ -1,0 +1,36 @@
+using System.Globalization;
+
+namespace Coordination.Compatibility.Tests.Released;
+
+/// <summary>The PostgreSQL schema of a cluster of the released version, restored from a dump.</summary>
+[Trait("Length", "long")]
+public sealed class DatabaseTests() : ReleasedDataTests("database.json.gz")
+{
+    private PostgresServer? _database;
+
+    protected override SiloOptions Options => new()
+    {
+        ReadyWithin = MaxStart,
+        Arguments =
+        [
+            "--database", _database!.ConnectionString,
+            "--cluster", "coordination",
+            "--silo-address", "127.0.0.1",
+            "--silo-port", FreePort.Take().ToString(CultureInfo.InvariantCulture),
+            "--gateway-port", FreePort.Take().ToString(CultureInfo.InvariantCulture),
+        ],
+    };
+
+    public override async Task InitializeAsync()
+    {
+        _database = await PostgresServer.StartAsync();
+        await using var dump = ReleasedContents.OpenFile("database.sql.gz");
+        await _database.RunScriptAsync(dump);
+    }
+
+    public override async Task DisposeAsync()
+    {
+        if (_database is not null)
+            await _database.DisposeAsync();
+    }
+}

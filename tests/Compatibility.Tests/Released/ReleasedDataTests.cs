@@ -1,0 +1,112 @@
+using System.Diagnostics;
+
+namespace Coordination.Compatibility.Tests.Released;
+
+/// <summary>Today's silo opens what the released version wrote before it was killed.</summary>
+public abstract class ReleasedDataTests : IAsyncLifetime
+{
+    /// <summary>How long the silo may take until it serves sessions, on a busy machine.</summary>
+    protected static readonly TimeSpan MaxStart = TimeSpan.FromSeconds(60);
+
+    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(40);
+    // The tick, a lease in a cluster, and what a busy machine adds.
+    private static readonly TimeSpan s_maxExpiryDelay = TimeSpan.FromSeconds(30);
+
+    private readonly ReleasedContents _contents;
+
+    private protected ReleasedDataTests(string contents) => _contents = ReleasedContents.Read(contents);
+
+    /// <summary>How a silo is started on the data.</summary>
+    protected abstract SiloOptions Options { get; }
+
+    private ConnectParameters Session =>
+        new() { SessionId = _contents.SessionId, Password = _contents.Password, SessionTimeout = s_sessionTimeout };
+
+    /// <summary>Restores the data.</summary>
+    public abstract Task InitializeAsync();
+
+    public abstract Task DisposeAsync();
+
+    [Fact]
+    public async Task Every_znode_is_unchanged()
+    {
+        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var session = await ReattachAsync(silo);
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        await client.AuthenticateAsync("digest", "ops:secret");
+
+        Assert.Equal(
+            _contents.Znodes.Keys.Select(path => path.Split('/')[1]).Append("zookeeper").Distinct().Order(StringComparer.Ordinal),
+            (await client.GetChildrenAsync("/")).Value.Order(StringComparer.Ordinal));
+        foreach (var (path, expected) in _contents.Znodes)
+        {
+            var (data, stat) = (await client.GetDataAsync(path)).Value;
+            var acl = (await client.GetAclAsync(path)).Value.Entries;
+            Assert.True(
+                expected.Data is null ? data is null : data is not null && expected.Data.AsSpan().SequenceEqual(data),
+                $"the data of {path} has changed");
+            Assert.Equal((path, expected.Stat), (path, stat));
+            Assert.Equal(expected.Acl, acl.OrderBy(entry => entry.Permissions));
+        }
+    }
+
+    [Fact]
+    public async Task Session_reattaches_with_its_password_and_keeps_its_ephemerals()
+    {
+        await using var silo = await SiloProcess.StartAsync(Options);
+        await Assert.ThrowsAsync<SessionExpiredException>(
+            () => RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, Session with { Password = new byte[16] }));
+        await using (var session = await ReattachAsync(silo))
+        {
+            Assert.Equal(s_sessionTimeout, session.SessionTimeout);
+            Assert.Equal(2, _contents.Ephemerals.Count);
+            Assert.Equal(
+                _contents.Ephemerals.Order(StringComparer.Ordinal),
+                (await session.GetEphemeralsAsync("/")).Value.Order(StringComparer.Ordinal));
+            await session.CloseSessionAsync();
+        }
+
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        foreach (string path in _contents.Ephemerals)
+            Assert.Equal(ErrorCode.NoNode, (await client.ExistsAsync(path)).Error);
+    }
+
+    [Fact]
+    public async Task Zxids_and_sequence_numbers_continue()
+    {
+        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        var created = (await client.Create2Async("/taier/queue/item-", null, CreateMode.PersistentSequential)).Value;
+        // Five were created, and the last of them was deleted.
+        Assert.Equal("/taier/queue/item-0000000005", created.Path);
+        Assert.True(created.Stat.Czxid > _contents.Znodes.Values.Max(znode => Math.Max(znode.Stat.Mzxid, znode.Stat.Pzxid)));
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Unclaimed_session_expires_after_its_full_timeout()
+    {
+        long started = Stopwatch.GetTimestamp();
+        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        foreach (string path in _contents.Ephemerals)
+            Assert.True((await client.ExistsAsync(path, watch: true)).IsOk, $"{path} is missing");
+        foreach (string _ in _contents.Ephemerals)
+        {
+            var deleted = await client.NextNotificationAsync(s_sessionTimeout + s_maxExpiryDelay);
+            Assert.Equal(WatchEventType.NodeDeleted, deleted.Type);
+            Assert.True(Stopwatch.GetElapsedTime(started) >= s_sessionTimeout, $"{deleted.Path} is deleted too early");
+        }
+
+        await Assert.ThrowsAsync<SessionExpiredException>(() => ReattachAsync(silo));
+    }
+
+    private protected async Task<RawZooKeeperClient> ReattachAsync(SiloProcess silo)
+    {
+        var session = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, Session);
+        session.KeepAlive(TimeSpan.FromSeconds(1));
+        return session;
+    }
+}

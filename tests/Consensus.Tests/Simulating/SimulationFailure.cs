@@ -1,4 +1,0 @@
-namespace Coordination.Consensus.Tests.Simulating;
-
-/// <summary>The simulation has found a violation.</summary>
-internal sealed class SimulationFailure(string message) : Exception(message);

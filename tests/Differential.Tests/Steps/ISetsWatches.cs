@@ -1,7 +1,0 @@
-namespace Coordination.Differential.Tests.Steps;
-
-/// <summary>A request that can set watches.</summary>
-internal interface ISetsWatches
-{
-    IEnumerable<(string Path, WatchKind Kind)> Watches();
-}

@@ -1,8 +1,0 @@
-namespace Coordination.Differential.Tests.Steps;
-
-internal enum WatchKind
-{
-    Standard,
-    Persistent,
-    PersistentRecursive,
-}

@@ -1,8 +1,0 @@
-namespace Coordination.History.Tests.Checking;
-
-/// <summary>A guarantee to clients that a run's history can violate.</summary>
-internal interface IPromise
-{
-    /// <summary>Returns a description of each violation.</summary>
-    IEnumerable<string> FindViolations(RunHistory history);
-}

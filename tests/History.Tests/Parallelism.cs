@@ -1,2 +1,0 @@
-// Each run starts several silos and loads the machine.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]

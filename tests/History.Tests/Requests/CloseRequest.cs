@@ -1,9 +1,0 @@
-namespace Coordination.History.Tests.Requests;
-
-internal sealed record CloseRequest : Request
-{
-    public override async Task<Response> SendAsync(RawZooKeeperClient client) =>
-        Response.Of(await client.CloseSessionAsync());
-
-    public override string ToString() => "close the session";
-}

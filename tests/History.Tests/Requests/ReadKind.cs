@@ -1,8 +1,0 @@
-namespace Coordination.History.Tests.Requests;
-
-internal enum ReadKind
-{
-    Exists,
-    Data,
-    Children,
-}

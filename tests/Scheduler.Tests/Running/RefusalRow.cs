@@ -1,4 +1,0 @@
-namespace Coordination.Scheduler.Tests.Running;
-
-/// <summary>A write that the result database has rejected.</summary>
-internal sealed record RefusalRow(string Job, long Tick, string What, long Token, long NewestToken, string Node);

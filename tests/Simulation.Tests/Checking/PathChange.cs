@@ -1,6 +1,0 @@
-using Coordination.Protocol;
-
-namespace Coordination.Simulation.Tests.Checking;
-
-/// <summary>A change of a znode that triggers watches.</summary>
-internal readonly record struct PathChange(long Zxid, WatchEventType Type);

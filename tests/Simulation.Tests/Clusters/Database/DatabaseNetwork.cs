@@ -1,0 +1,78 @@
+using Coordination.Simulation.Tests.Clusters.Scheduling;
+
+namespace Coordination.Simulation.Tests.Clusters.Database;
+
+/// <summary>The latency and the faults between the silos and the database.</summary>
+internal sealed class DatabaseNetwork(Simulator simulator, SimulationShape shape)
+{
+    private static readonly TimeSpan _minDetectionTime = TimeSpan.FromMilliseconds(1300);
+
+    private readonly Dictionary<int, TimeSpan> _cutUntil = [];
+    private readonly Dictionary<int, TimeSpan> _lossyUntil = [];
+    private readonly List<(TimeSpan Start, TimeSpan End)> _outages = [];
+    private TimeSpan _downUntil;
+    private TimeSpan _slowUntil;
+
+    /// <summary>The proportion of calls that time out, instead of failing at once, while a silo is disconnected.</summary>
+    public double SilentShare => 0.3;
+
+    /// <summary>The proportion of lost statements that are executed later.</summary>
+    public double LateShare => 0.3;
+
+    /// <summary>Disconnects the database from all silos.</summary>
+    public void TakeDown(TimeSpan length)
+    {
+        var end = simulator.Now + length;
+        if (_downUntil > simulator.Now)
+            _outages[^1] = (_outages[^1].Start, end > _downUntil ? end : _downUntil);
+        else
+            _outages.Add((simulator.Now, end));
+        _downUntil = _outages[^1].End;
+    }
+
+    /// <summary>Whether a session may be expired now. It may not during an outage of the database, or before its client has had a
+    /// complete timeout to reconnect after one.</summary>
+    /// <param name="timeout">The session timeout.</param>
+    public bool AllowsExpiration(TimeSpan timeout)
+    {
+        // A silo needs some time to detect an outage.
+        var detectionTime = _minDetectionTime + 2 * shape.Tick;
+        return _outages.TrueForAll(outage => simulator.Now <= outage.Start + detectionTime
+            || outage.End <= outage.Start + detectionTime || simulator.Now >= outage.End + timeout);
+    }
+
+    /// <summary>Disconnects the database from a silo.</summary>
+    public void Cut(int silo, TimeSpan length) => _cutUntil[silo] = simulator.Now + length;
+
+    /// <summary>Loses some of a silo's calls.</summary>
+    public void Disturb(int silo, TimeSpan length) => _lossyUntil[silo] = simulator.Now + length;
+
+    public void Slow(TimeSpan length) => _slowUntil = simulator.Now + length;
+
+    /// <summary>Ends all faults.</summary>
+    public void Clear()
+    {
+        _cutUntil.Clear();
+        _lossyUntil.Clear();
+        if (_downUntil > simulator.Now)
+            _outages[^1] = (_outages[^1].Start, simulator.Now);
+        _downUntil = _slowUntil = TimeSpan.Zero;
+    }
+
+    public bool IsCut(int silo) => _downUntil > simulator.Now || _cutUntil.GetValueOrDefault(silo) > simulator.Now;
+
+    public double LossOf(int silo) => _lossyUntil.GetValueOrDefault(silo) > simulator.Now ? 0.1 : 0;
+
+    /// <summary>An upper bound for the duration of a call.</summary>
+    public TimeSpan MaxCall => shape.MaxFailureDelay + TimeSpan.FromSeconds(10);
+
+    /// <summary>The latency in one direction.</summary>
+    public TimeSpan Latency()
+    {
+        var max = _slowUntil > simulator.Now ? 100 * shape.DatabaseLatency : shape.DatabaseLatency;
+        return simulator.Between(max / 10, max);
+    }
+
+    /// <summary>The time until a silo reports a lost call.</summary>
+    public TimeSpan FailureDelay() => simulator.Between(TimeSpan.FromMilliseconds(1), shape.MaxFailureDelay);
+}

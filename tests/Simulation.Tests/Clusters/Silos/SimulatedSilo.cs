@@ -1,0 +1,264 @@
+using Coordination.Engine.Validation;
+using Coordination.Gateway;
+using Coordination.Gateway.Serving;
+using Coordination.Replication;
+using Coordination.Replication.Checkpoints;
+using Coordination.Replication.Cluster;
+using Coordination.Replication.Sessions;
+using Coordination.Replication.Sweeping;
+using Coordination.Replication.Writing;
+using Coordination.Simulation.Tests.Clusters.Connecting;
+using Coordination.Simulation.Tests.Clusters.Database;
+using Coordination.Simulation.Tests.Clusters.Scheduling;
+using Coordination.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+using Orleans;
+
+namespace Coordination.Simulation.Tests.Clusters.Silos;
+
+/// <summary>A silo from its start to its end: a simulated process with the real parts of a silo.</summary>
+internal sealed class SimulatedSilo
+{
+    private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _maxChunkTime = TimeSpan.FromMilliseconds(10);
+
+    private readonly List<ServedConnection> _connections = [];
+    private readonly DatabaseLink _link;
+    private readonly SimulatedLog _log;
+    private readonly SiloLease _lease;
+    private readonly SimulatedSiloTable _silos;
+    private IReadOnlyList<SiloRecord> _entered = [];
+    private int _number;
+    private long _lastSession;
+
+    /// <summary>Creates a silo; <see cref="Start"/> starts it.</summary>
+    /// <param name="world">The run.</param>
+    /// <param name="index">The index of the silo, from 0.</param>
+    /// <param name="name">The name in the trace.</param>
+    public SimulatedSilo(World world, int index, string name)
+    {
+        World = world;
+        Index = index;
+        Process = new SimulatedProcess(
+            world.Simulator, name, world.Simulator.Between(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(2)));
+        Level = world.LevelOfNext(index);
+        _link = new DatabaseLink(Process, world.Network, index);
+        _silos = new SimulatedSiloTable(world.Database, _link);
+        _lease = new SiloLease(world.Shape.Lease);
+        _log = world.Mutations.MakeLog(world.Database, _link);
+    }
+
+    public World World { get; }
+
+    /// <summary>The role in the ensemble.</summary>
+    public SiloRole Role => Index < World.Shape.Silos - World.Shape.Observers ? SiloRole.Participant : SiloRole.Observer;
+
+    public int Index { get; }
+
+    public string Name => Process.Name;
+
+    public SimulatedProcess Process { get; }
+
+    public Replica Replica { get; private set; } = null!;
+
+    public ServingPermission Permission { get; private set; } = null!;
+
+    public SessionTracker Tracker { get; private set; } = null!;
+
+    public WritePipeline Pipeline { get; private set; } = null!;
+
+    public SiloWriter Writer { get; private set; } = null!;
+
+    public LogTailReader Tail { get; private set; } = null!;
+
+    public SessionWriter SessionWriter { get; private set; } = null!;
+
+    public SessionCalls Sessions { get; private set; } = null!;
+
+    /// <summary>Which clients the silo serves.</summary>
+    public ServingState Serving { get; private set; } = null!;
+
+    public ReadOnlySessions ReadOnlySessions { get; private set; } = null!;
+
+    /// <summary>The highest format level that it supports: that of the older version or of the current one.</summary>
+    public int Level { get; }
+
+    /// <summary>When it was registered; null before.</summary>
+    public TimeSpan? EnteredAt { get; private set; }
+
+    /// <summary>When it last read the table of silos.</summary>
+    public TimeSpan LastReadAt => _silos.LastReadAt;
+
+    /// <summary>Whether it accepts connections.</summary>
+    public bool IsListening { get; private set; }
+
+    public IReadOnlyList<ServedConnection> Connections => _connections;
+
+    /// <summary>Starts the silo.</summary>
+    /// <param name="ended">Called with the exception if the silo ends by itself.</param>
+    public void Start(Action<Exception> ended) => Process.ScheduleSoon(() => _ = RunAsync(ended));
+
+    /// <summary>Accepts a connection.</summary>
+    public void Accept(Connection connection)
+    {
+        var served = new ServedConnection(this, connection);
+        _connections.Add(served);
+        connection.ServerEnd = served;
+    }
+
+    public void Forget(ServedConnection connection) => _connections.Remove(connection);
+
+    /// <summary>Returns a session id that no other silo uses.</summary>
+    public long NextSessionId() => ((long)_number << 56) | World.NextId() << 16 | ++_lastSession;
+
+    public byte[] MakeRandom(int length)
+    {
+        byte[] bytes = new byte[length];
+        World.Simulator.Random.NextBytes(bytes);
+        return bytes;
+    }
+
+    public CancellationTokenSource ConnectTimeout() => new(_connectTimeout, Process.Time);
+
+    private async Task RunAsync(Action<Exception> ended)
+    {
+        try
+        {
+            await LoadAsync();
+            await await Task.WhenAny(StartParts());
+            throw new InvalidOperationException("a part of the silo has ended");
+        }
+        catch (Exception e)
+        {
+            IsListening = false;
+            if (e is LogHistoryChangedException or SiloDeclaredDeadException)
+            {
+                Permission.Revoke();
+                Tracker.DisconnectClients();
+            }
+            ended(e);
+        }
+    }
+
+    private async Task LoadAsync()
+    {
+        byte[] identity = MakeRandom(16);
+        var shape = World.Shape;
+        Permission = new ServingPermission(shape.Tick, World.Mutations.SessionClock(Process.Time));
+        Tracker = new SessionTracker(new Guid(identity), shape.Tick, Permission)
+        {
+            MaxHandover = World.Mutations.MaxHandover(World.SyncLimit),
+        };
+        var checkpoint = new SimulatedCheckpoint(World.Database, _link, World.Mutations, World.Checker.Advanced);
+        long began = Permission.Now;
+        Replica = await ReplicaLoader.LoadAsync(new Guid(identity), _log, checkpoint, Tracker, default);
+        Permission.SetFreshUntil(began + (long)World.SyncLimit.TotalMilliseconds);
+        Replica.Lock.YieldingToReaders = YieldToReaders;
+        CheckLevel();
+        World.Checker.Loaded(this);
+        Replica.RowApplied += row =>
+        {
+            World.Checker.Applied(this, row);
+            CheckLevel();
+        };
+        long requestedAt = Permission.Now;
+        var entry = new SiloEntry(
+            Replica.Identity, $"10.0.0.{1 + Index}:2181", Role, World.Mutations.DeclaredLevel(Level));
+        _number = await _silos.RegisterAsync(entry, default);
+        EnteredAt = World.Simulator.Now;
+        Permission.SetLeaseEnd(_lease.EndOfService(requestedAt));
+        Permission.LogResponded(requestedAt);
+        _entered = await _silos.ReadAsync(default);
+    }
+
+    // A silo of the older version cannot read a newer format.
+    private void CheckLevel()
+    {
+        if (Replica.State.FormatLevel > Level)
+            throw new NewerFormatException();
+    }
+
+    private Task[] StartParts()
+    {
+        var time = Process.Time;
+        var shape = World.Shape;
+        var checkpoint = new SimulatedCheckpoint(World.Database, _link, World.Mutations, World.Checker.Advanced);
+        var notices = new SimulatedNotices(Process, World.Notices, World.Network);
+        World.Notices.Add(notices);
+        var validator = new WriteValidator(Replica.State, Replica.Identity)
+        {
+            BeginsEpoch = Role == SiloRole.Participant || World.Mutations.ObserversBeginEpochs,
+        };
+        Pipeline = new WritePipeline(Replica, time, validator);
+        Writer = new SiloWriter(Pipeline);
+        Tail = new LogTailReader(_log, Replica, Pipeline, time);
+        var limits = new SessionLimits(shape.MinTimeout, shape.MaxTimeout);
+        SessionWriter = new SessionWriter(Writer, Replica, limits, new TicketSigner(new byte[32]));
+        Sessions = new SessionCalls(
+            SessionWriter, _log, Tail, Replica, time,
+            new GrainReadiness { Grains = FactoryProxy.Of<IGrainFactory>(id => new SimulatedSession(id, this)) });
+        var ensemble = new Ensemble(Replica.Identity, World.Mutations.RoleInEnsemble(Role), _entered);
+        Serving = new ServingState(Tracker, ensemble, new GatewayOptions());
+        ReadOnlySessions = new ReadOnlySessions(Tracker, limits, Replica) { MakeRandom = MakeRandom };
+        var pace = new CheckpointOptions
+        {
+            MaxAge = shape.CheckpointAge,
+            LogRetention = shape.LogRetention,
+            MaxLagBytes = 8 * shape.LogRetention,
+            // The age of the checkpoint depends only on the seed, so that restarts apply long logs and slow silos find them
+            // trimmed.
+            IdleDelay = null,
+        };
+        var commits = StartCommitting(notices);
+        IsListening = true;
+        World.Simulator.Log($"{Name}: serves as {_number}, {Replica.Identity}, at row {Replica.Tail.Position}");
+        return
+        [
+            commits,
+            new SiloLiveness(
+                _silos, Tail, Replica, Tracker, Permission, ensemble, _lease, time,
+                NullLogger<SiloLiveness>.Instance).RunAsync(default),
+            new LeaseGuard(Tracker, Permission, _lease, time, NullLogger<LeaseGuard>.Instance).RunAsync(default),
+            new LogFollower(Tail, notices, Replica, Pipeline, Permission, World.SyncLimit, NullLogger<LogFollower>.Instance)
+                .RunAsync(default),
+            new ServingMonitor(Serving, ReadOnlySessions, time).RunAsync(default),
+            new SessionExpiry(Tracker, Sessions, time, NullLogger<SessionExpiry>.Instance).RunAsync(default),
+            new Checkpointer(_log, checkpoint, Replica, ensemble, pace, time, NullLogger<Checkpointer>.Instance).RunAsync(default),
+            new EnsemblePublisher(ensemble, Replica, Writer, _lease, time, NullLogger<EnsemblePublisher>.Instance)
+                .RunAsync(default),
+            new ExtensionsPublisher(ensemble, Replica, Writer, _lease, time).RunAsync(default),
+            new FormatLevelKeeper(
+                ensemble, Replica, Writer, _lease, Level, time, NullLogger<FormatLevelKeeper>.Instance)
+                .RunAsync(default),
+            new Sweeper(
+                Replica, Writer, ensemble, new SweepOptions { Interval = TimeSpan.FromSeconds(2) }, time,
+                NullLogger<Sweeper>.Instance).RunAsync(default),
+        ];
+    }
+
+    // Gives readers time between the chunks of a large entry. There is no need to before the first chunk.
+    private void YieldToReaders()
+    {
+        if (Replica.State.HasPartialEntry)
+            SimulatedThread.Current!.Sleep(World.Simulator.Between(TimeSpan.Zero, _maxChunkTime));
+    }
+
+    private Task StartCommitting(SimulatedNotices notices)
+    {
+        var ended = new TaskCompletionSource();
+        Process.StartThread(
+            thread =>
+            {
+                var committer = new BatchCommitter(
+                    _log, notices, Replica, Pipeline, World.Metrics, NullLogger.Instance, thread.Sleep, default);
+                while (true)
+                {
+                    thread.WaitUntil(() => Pipeline.HasWork);
+                    Pipeline.TryTake(out var batch);
+                    committer.Process(batch);
+                }
+            },
+            failure => ended.SetException(failure!));
+        return ended.Task;
+    }
+}

@@ -1,6 +1,0 @@
-using Coordination.Protocol;
-
-namespace Coordination.Simulation.Tests.Connecting;
-
-/// <summary>The event of a watch.</summary>
-internal sealed record EventMessage(WatchEventType Type, string Path, long Zxid);

@@ -1,0 +1,65 @@
+using Coordination.Consensus;
+using Coordination.Consensus.Messages;
+using Coordination.Quorum.Rows;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>Loses, repeats, delays and reorders messages. Links can be cut in one direction.</summary>
+internal sealed class Network(World world)
+{
+    private readonly Dictionary<(int From, int To), long> _cutUntil = [];
+
+    public void Cut(int from, int to, long duration) => _cutUntil[(from, to)] = world.Clock.Now + duration;
+
+    public void Heal() => _cutUntil.Clear();
+
+    public void Disconnect(MemberId peer)
+    {
+        foreach (var server in world.Servers.Where(server => server.Id != peer))
+            server.After(world.Random.Next(10), member => member.Disconnected(peer));
+    }
+
+    public void Send(SimulatedServer sender, Message message)
+    {
+        if (message is CheckpointRequest)
+        {
+            sender.After(world.Random.Next(50), _ => Transfer(sender, message.Header));
+            return;
+        }
+        bool isLost = IsLost(message.Header);
+        if (world.IsTraced && message is not (HeartbeatRequest or HeartbeatResponse))
+            world.Trace($"{message}{(isLost ? " is lost" : "")}");
+        if (isLost)
+            return;
+        Deliver(message.To, member => member.Receive(message));
+        if (world.HasFaults && world.Chance(0.03))
+            Deliver(message.To, member => member.Receive(message));
+    }
+
+    private bool IsLost(Header header) =>
+        _cutUntil.GetValueOrDefault((header.From.Server, header.To.Server)) > world.Clock.Now
+            || (world.HasFaults && world.Chance(0.02));
+
+    private void Transfer(SimulatedServer sender, Header header)
+    {
+        var leader = sender.Member!;
+        bool isSent = leader.Node.Role == NodeRole.Leader && leader.Node.Term == header.Term
+            && leader.Applicable >= leader.Log.Committed.Position && !IsLost(header);
+        var checkpoint = new ReceivedCheckpoint(leader.Log.Committed, leader.Log.CommittedState!, "");
+        world.Trace($"checkpoint up to {checkpoint.Tail.Position} from {header}{(isSent ? "" : " fails")}");
+        if (isSent)
+            Deliver(header.To, member => member.Receive(header, checkpoint));
+        sender.After(100, member => member.ReportCheckpoint(header.To, isSent));
+    }
+
+    private void Deliver(MemberId to, Action<Quorum.Members.Member> receive)
+    {
+        var recipient = world.Servers[to.Server - 1];
+        int delay = world.HasFaults && world.Chance(0.03) ? world.Random.Next(1_000) : 1 + world.Random.Next(8);
+        world.Clock.After(delay, () =>
+        {
+            if (to.Folder == 0 || recipient.Id == to)
+                recipient.After(0, receive);
+        });
+    }
+}

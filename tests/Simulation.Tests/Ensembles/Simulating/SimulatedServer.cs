@@ -1,0 +1,152 @@
+using Coordination.Consensus;
+using Coordination.Consensus.Messages;
+using Coordination.Quorum.Members;
+using Coordination.Quorum.Rows;
+using Coordination.Quorum.Servers;
+using Coordination.Storage;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>A server with its member, its disk and its own clock. It can crash, pause and lose its data.</summary>
+internal sealed class SimulatedServer(Server address, IReadOnlyList<Server> founders, World world, Network network)
+    : IMemberDisk, IPeers
+{
+    private const int TickLength = 50;
+
+    private readonly double _drift = 0.7 + (0.6 * world.Random.NextDouble());
+    private readonly List<(Task Task, Action Then)> _waiting = [];
+    private readonly Queue<FolderWrite> _unflushed = [];
+    private long _diskBusyUntil;
+    private long _diskFullUntil;
+    private long _pausedUntil;
+
+    public Server Address => address;
+
+    public MemberId Id { get; private set; } = new(address.Id, 1);
+
+    public SimulatedDisk Disk { get; private set; } = new();
+
+    /// <summary>Null while the server is down.</summary>
+    public Member? Member { get; private set; }
+
+    /// <summary>The last position that was compared with the other members.</summary>
+    public long Checked { get; set; }
+
+    public void Start()
+    {
+        if (Member is not null)
+            return;
+        world.Trace($"{Id} starts");
+        var options = new MemberOptions
+        {
+            Servers = [.. founders.Union([address])],
+            ClientAddress = $"client{address.Id}:2181",
+            Seed = world.Random.NextInt64(),
+            Time = world,
+            ElectionTimeout = 8,
+            MaxCachedBytes = 2000,
+            MaxCounter = 60,
+            Rules = world.Mutation.Rules,
+            StoreRules = world.Mutation.StoreRules,
+        };
+        Member = new Member(Disk.Load(Id), options, this, this);
+        _diskBusyUntil = 0;
+        Tick();
+        new SimulatedSilo(this, world).Start();
+    }
+
+    /// <param name="closesConnections">Whether the others notice it, as after a kill. They do not after a power failure.</param>
+    public void Crash(bool closesConnections)
+    {
+        world.Trace($"{Id} crashes");
+        Member = null;
+        // The disk may have completed a write without a report.
+        while (_unflushed.TryDequeue(out var write) && world.Chance(0.5))
+            Disk.Write(write);
+        _unflushed.Clear();
+        _waiting.Clear();
+        if (closesConnections)
+            network.Disconnect(Id);
+    }
+
+    public void LoseDisk()
+    {
+        Crash(closesConnections: true);
+        world.Trace($"{Id} loses its disk");
+        if (!world.Mutation.KeepsIdentity)
+            Id = Id with { Folder = Id.Folder + 1 };
+        Disk = new SimulatedDisk();
+        Checked = 0;
+    }
+
+    public void Pause(long duration) => _pausedUntil = world.Clock.Now + duration;
+
+    public void StallDisk(long duration) => _diskBusyUntil = world.Clock.Now + duration;
+
+    public void FillDisk(long duration) => _diskFullUntil = world.Clock.Now + duration;
+
+    public void Resume() => _pausedUntil = _diskFullUntil = 0;
+
+    /// <summary>Calls the member after a delay, unless it has crashed by then.</summary>
+    public void After(long delay, Action<Member> action)
+    {
+        if (Member is { } member)
+            world.Clock.After(delay, () => Call(member, action));
+    }
+
+    /// <summary>Calls an action when a request of the member has ended.</summary>
+    public void When(Task request, Action then) => _waiting.Add((request, then));
+
+    public void BeginWrite(FolderWrite write)
+    {
+        if (_diskFullUntil > world.Clock.Now)
+        {
+            After(0, _ => Crash(closesConnections: true));
+            world.Clock.At(_diskFullUntil, Start);
+            return;
+        }
+        _unflushed.Enqueue(write);
+        int duration = world.HasFaults && world.Chance(0.02) ? world.Random.Next(400) : world.Random.Next(4);
+        _diskBusyUntil = Math.Max(_diskBusyUntil, world.Clock.Now) + duration;
+        After(_diskBusyUntil - world.Clock.Now, member =>
+        {
+            Disk.Write(_unflushed.Dequeue());
+            if (!world.Mutation.CompletesEarly)
+                member.CompleteWrite();
+        });
+        if (world.Mutation.CompletesEarly)
+            After(0, static member => member.CompleteWrite());
+    }
+
+    public LogTail? FindTail(long position) => Disk.FindTail(position);
+
+    public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => Disk.Read(after, through);
+
+    public void Send(Message message) => network.Send(this, message);
+
+    private void Call(Member member, Action<Member> action)
+    {
+        if (Member != member)
+            return;
+        if (_pausedUntil > world.Clock.Now)
+        {
+            After(_pausedUntil - world.Clock.Now, action);
+            return;
+        }
+        action(member);
+        if (Member == member)
+            world.Checker.Check(this, member);
+        while (_waiting.FindIndex(static waiting => waiting.Task.IsCompleted) is >= 0 and var index)
+        {
+            var then = _waiting[index].Then;
+            _waiting.RemoveAt(index);
+            then();
+        }
+    }
+
+    private void Tick() => After((long)(TickLength * _drift) + world.Random.Next(-4, 5), member =>
+    {
+        member.Tick();
+        Tick();
+    });
+}

@@ -1,0 +1,83 @@
+using Coordination.Consensus;
+using Coordination.Quorum.Rows;
+using Coordination.Quorum.Servers;
+using Coordination.Storage;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>A run in virtual time: servers found an ensemble, suffer faults for some seconds, and recover.</summary>
+internal sealed class SimulationRun
+{
+    private const long FaultyTime = 8_000;
+    private const long MaxRecoveryTime = 30_000;
+
+    private readonly World _world;
+    private readonly Faults _faults;
+
+    private SimulationRun(int seed, Mutation mutation, List<string>? trace)
+    {
+        _world = new World(seed, mutation, trace);
+        var network = new Network(_world);
+        int founders = _world.Any([1, 3, 3, 3, 3, 5, 5]);
+        Server[] all = [.. Enumerable.Range(1, founders + 1).Select(
+            static id => new Server(id, $"host{id}", 2888, 3888, SiloRole.Participant, ""))];
+        _world.Servers.AddRange(all.Select(server => new SimulatedServer(server, all[..founders], _world, network)));
+        _faults = new Faults(_world, network, founders);
+        if (_world.Chance(0.3))
+            AddStandaloneData(_world.Servers[_world.Random.Next(founders)].Disk);
+    }
+
+    /// <summary>Whether a majority of the voters have lost their folders, so that no progress is possible.</summary>
+    private bool HasLostQuorum => _world.Servers.Select(static server => server.Member?.Log.LatestState)
+        .Append(_world.Checker.State).OfType<EnsembleState>().Select(static state => state.Membership)
+        .Any(members => members.Voters.Count(voter => _world.Servers[voter.Server - 1].Id == voter) < members.Quorum);
+
+    public static Outcome Play(int seed, Mutation mutation, List<string>? trace = null)
+    {
+        var run = new SimulationRun(seed, mutation, trace);
+        try
+        {
+            return new Outcome(Failure: null, HasRecovered: run.Play(), run._world.Checker.Appends);
+        }
+        catch (Exception failure) when (failure is SimulationFailure or InvariantViolationException)
+        {
+            return new Outcome(failure is SimulationFailure ? failure.Message : $"invariant: {failure.Message}", false, 0);
+        }
+    }
+
+    private void AddStandaloneData(SimulatedDisk disk)
+    {
+        disk.AddStandalone(RowEntry.BeginEpoch(default, 7, DateTimeOffset.UnixEpoch).Row);
+        disk.AddStandalone(SimulatedSilo.CreateRow(disk.Tail, 0));
+        _world.Checker.Appended(disk.Tail, isCommitted: true);
+    }
+
+    private bool Play()
+    {
+        foreach (var server in _world.Servers)
+            _world.Clock.After(_world.Random.Next(_world.Chance(0.2) ? 1_000 : 50), server.Start);
+        _world.Clock.After(_world.Random.Next(1_000), _faults.Start);
+        while (_world.Clock.Now < FaultyTime)
+            _world.Clock.RunNext();
+        _faults.Stop();
+        var checker = _world.Checker;
+        var (commit, appends, reads) = (checker.Commit, checker.Appends, checker.Reads);
+        while (checker.Appends == appends || checker.Reads == reads || !HaveAllPassed(commit))
+        {
+            if (_world.Clock.Now > FaultyTime + MaxRecoveryTime)
+                return HasLostQuorum ? false : throw new SimulationFailure($"progress: not all servers have rows after {commit}");
+            _world.Clock.RunNext();
+        }
+        return true;
+    }
+
+    /// <summary>Whether all listed servers have their roles, and a row after a position.</summary>
+    private bool HaveAllPassed(long position) => _world.Checker.State is { } state && state.Servers.All(listed =>
+        _world.Servers[listed.Id - 1] is { Member: { } member } && member.Id == listed.Member && member.Applicable > position
+        && listed.IsVoter == (listed.Role == SiloRole.Participant));
+
+    /// <param name="Failure">The violation; null if there is none.</param>
+    /// <param name="HasRecovered">False if a majority of the folders was lost.</param>
+    /// <param name="Appends">The number of acknowledged rows.</param>
+    public sealed record Outcome(string? Failure, bool HasRecovered, int Appends);
+}

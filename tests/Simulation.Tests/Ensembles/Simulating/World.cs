@@ -1,0 +1,33 @@
+using Coordination.Simulation.Tests.Raft.Simulating;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>What all parts of a run share.</summary>
+internal sealed class World(int seed, Mutation mutation, List<string>? trace) : TimeProvider
+{
+    public VirtualClock Clock { get; } = new();
+
+    public Random Random { get; } = new(seed);
+
+    public Mutation Mutation { get; } = mutation;
+
+    public Checker Checker { get; } = new();
+
+    public List<SimulatedServer> Servers { get; } = [];
+
+    public bool IsTraced => trace is not null;
+
+    /// <summary>Whether faults occur.</summary>
+    public bool HasFaults { get; set; } = true;
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddMilliseconds(Clock.Now);
+
+    public bool Chance(double probability) => Random.NextDouble() < probability;
+
+    public T Any<T>(IReadOnlyList<T> items) => items[Random.Next(items.Count)];
+
+    public void Trace(string line) => trace?.Add($"{Clock.Now,6} {line}");
+}
+
+/// <summary>A promise of the store is broken.</summary>
+internal sealed class SimulationFailure(string message) : Exception(message);

@@ -1,0 +1,71 @@
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Simulation.Tests.Ensembles.Simulating;
+
+namespace Coordination.Simulation.Tests.Ensembles;
+
+/// <summary>Members with the real consensus core, on simulated disks and networks.</summary>
+/// <remarks>COORDINATION_ENSEMBLE_SEEDS is the number of runs, and COORDINATION_ENSEMBLE_SEED the first seed.</remarks>
+public sealed class SimulationTests(ITestOutputHelper output)
+{
+    private const int DefaultRuns = 300;
+    private const int MaxMutationSeeds = 3_000;
+    private const int MaxTraceLines = 200;
+
+    [Fact]
+    public void Store_keeps_its_promises_under_random_faults()
+    {
+        int? given = Number("COORDINATION_ENSEMBLE_SEED");
+        int first = given ?? 1;
+        int runs = Number("COORDINATION_ENSEMBLE_SEEDS") ?? (given is null ? DefaultRuns : 1);
+        var started = Stopwatch.StartNew();
+        var (recovered, appends) = (0, 0L);
+        for (int seed = first; seed < first + runs; seed++)
+        {
+            var outcome = SimulationRun.Play(seed, new Mutation());
+            if (outcome.Failure is not null)
+                Report(seed, outcome.Failure);
+            recovered += outcome.HasRecovered ? 1 : 0;
+            appends += outcome.Appends;
+        }
+        output.WriteLine(
+            $"{runs} runs in {started.Elapsed.TotalSeconds:0.0} s; {recovered} kept a majority; {appends} rows acknowledged");
+        Assert.True(
+            runs < DefaultRuns || recovered > runs * 0.9, "too many runs lose their majority, and do not check the progress");
+    }
+
+    [Theory]
+    [InlineData(typeof(AnswerBeforeFlush), "lost row")]
+    [InlineData(typeof(EmptyFolderVotes), "lost row")]
+    [InlineData(typeof(UncommittedRowDecides), "lost row")]
+    [InlineData(typeof(SentRowFails), "rejected row")]
+    [InlineData(typeof(HeartbeatWithoutQuorum), "lease")]
+    [InlineData(typeof(MajorityFounds), "lost row")]
+    [InlineData(typeof(TwoVotesInATerm), "election safety")]
+    [InlineData(typeof(StaleReadIndex), "stale read")]
+    [Trait("Length", "long")]
+    public void Broken_rule_is_detected(Type mutation, string finding)
+    {
+        for (int seed = 1; seed <= MaxMutationSeeds; seed++)
+        {
+            string? failure = SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!).Failure;
+            if (failure?.StartsWith(finding, StringComparison.Ordinal) != true)
+                continue;
+            output.WriteLine($"seed {seed}: {failure}");
+            return;
+        }
+        Assert.Fail($"{MaxMutationSeeds} runs have not found '{finding}'");
+    }
+
+    private static void Report(int seed, string failure)
+    {
+        var trace = new List<string>();
+        SimulationRun.Play(seed, new Mutation(), trace);
+        Assert.Fail(
+            $"{failure}\n\nThe last steps:\n{string.Join('\n', trace.TakeLast(MaxTraceLines))}\n\n"
+            + $"To repeat it: COORDINATION_ENSEMBLE_SEED={seed} dotnet test -c Release tests/Simulation.Tests --filter Store_keeps");
+    }
+
+    private static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+}

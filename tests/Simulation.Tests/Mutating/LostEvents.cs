@@ -1,7 +1,0 @@
-namespace Coordination.Simulation.Tests.Mutating;
-
-/// <summary>Silos lose some watch events.</summary>
-internal sealed class LostEvents : Mutations
-{
-    public override bool LosesEvent(Random random) => random.Next(50) == 0;
-}

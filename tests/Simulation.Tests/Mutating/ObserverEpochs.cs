@@ -1,7 +1,0 @@
-namespace Coordination.Simulation.Tests.Mutating;
-
-/// <summary>Observers begin epochs like participants.</summary>
-internal sealed class ObserverEpochs : Mutations
-{
-    public override bool ObserversBeginEpochs => true;
-}

@@ -1,7 +1,0 @@
-namespace Coordination.Simulation.Tests.Mutating;
-
-/// <summary>Silos respond to reads before earlier writes of the session.</summary>
-internal sealed class ReadsBeforeWrites : Mutations
-{
-    public override bool AwaitsWrites => false;
-}

@@ -1,7 +1,0 @@
-namespace Coordination.Simulation.Tests.Mutating;
-
-/// <summary>Reads return the state of a partially applied entry.</summary>
-internal sealed class ReadsOfPartialEntries : Mutations
-{
-    public override bool AwaitsSettled => false;
-}

@@ -1,0 +1,36 @@
+using Coordination.Simulation.Tests.Raft.Mutating;
+using Coordination.Simulation.Tests.Raft.Simulating;
+
+namespace Coordination.Simulation.Tests.Raft;
+
+/// <summary>Verifies that the simulation detects broken rules.</summary>
+public sealed class MutationTests(ITestOutputHelper output)
+{
+    private const int MaxSeeds = 2_000;
+
+    /// <remarks>An entry that is committed too early is missing at a leader that was elected before, as its reads reveal.</remarks>
+    [Theory]
+    [InlineData(typeof(EarlyConfirmation), "leader completeness")]
+    [InlineData(typeof(EarlyVote), "election safety")]
+    [InlineData(typeof(EarlyCandidate), "election safety")]
+    [InlineData(typeof(ForgottenVote), "election safety")]
+    [InlineData(typeof(EmptyFolderVotes), "leader completeness")]
+    [InlineData(typeof(SeveralVotes), "election safety")]
+    [InlineData(typeof(OutdatedLeader), "leader completeness")]
+    [InlineData(typeof(CommitOfEarlierTerm), "stale read")]
+    [InlineData(typeof(ConcurrentMembershipChanges), "leader completeness")]
+    [InlineData(typeof(EarlyReadIndex), "stale read")]
+    [InlineData(typeof(StaleReadIndex), "stale read")]
+    public void Broken_rule_is_detected(Type mutation, string finding)
+    {
+        for (int seed = 1; seed <= MaxSeeds; seed++)
+        {
+            string? failure = SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!);
+            if (failure?.StartsWith(finding, StringComparison.Ordinal) != true)
+                continue;
+            output.WriteLine($"seed {seed}: {failure}");
+            return;
+        }
+        Assert.Fail($"{MaxSeeds} runs have found no violation of {finding}");
+    }
+}

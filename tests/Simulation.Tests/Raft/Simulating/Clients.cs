@@ -1,0 +1,28 @@
+using Coordination.Simulation.Tests.Raft.Members;
+
+namespace Coordination.Simulation.Tests.Raft.Simulating;
+
+/// <summary>Propose entries and ask for read indexes at all servers.</summary>
+internal sealed class Clients(World world)
+{
+    private const int MaxPause = 60;
+
+    private long _requests;
+
+    public void Start() => world.Clock.After(world.Random.Next(MaxPause), () =>
+    {
+        var server = world.Any(world.Servers);
+        long request = ++_requests;
+        if (world.Chance(0.4))
+        {
+            world.Checker.StartRead(request);
+            server.Call(node => node.RequestReadIndex(request));
+        }
+        else
+        {
+            string text = new('x', world.Random.Next(30));
+            server.Call(node => node.Propose(node.Last, TestEntry.After(node.Last, node.Term, $"{request}{text}")));
+        }
+        Start();
+    });
+}

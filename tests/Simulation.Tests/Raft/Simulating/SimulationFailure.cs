@@ -1,0 +1,4 @@
+namespace Coordination.Simulation.Tests.Raft.Simulating;
+
+/// <summary>The simulation has found a violation.</summary>
+internal sealed class SimulationFailure(string message) : Exception(message);

@@ -1,0 +1,53 @@
+// Preloaded into a server by SlowHardware.
+//   SLOW_FLUSH_MICROSECONDS  the delay before each flush
+//   SLOW_LINKS               a folder. If it has a symbolic link PORT -> OTHER, connections to PORT go to OTHER on the same host.
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+#include <limits.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+// The delay comes first, so that a server that is killed meanwhile has not flushed.
+static int flush_late(const char *call, int file) {
+    const char *text = getenv("SLOW_FLUSH_MICROSECONDS");
+    long delay = text ? atol(text) : 0;
+    struct timespec left = {.tv_sec = delay / 1000000, .tv_nsec = delay % 1000000 * 1000};
+    while (delay > 0 && nanosleep(&left, &left) != 0 && errno == EINTR) {
+    }
+    int (*next)(int) = dlsym(RTLD_NEXT, call);
+    return next(file);
+}
+
+int fsync(int file) { return flush_late("fsync", file); }
+
+int fdatasync(int file) { return flush_late("fdatasync", file); }
+
+static void redirect(in_port_t *port) {
+    const char *folder = getenv("SLOW_LINKS");
+    char link[PATH_MAX], other[8] = {0};
+    if (!folder)
+        return;
+    snprintf(link, sizeof link, "%s/%d", folder, ntohs(*port));
+    if (readlink(link, other, sizeof other - 1) > 0)
+        *port = htons(atoi(other));
+}
+
+int connect(int socket, const struct sockaddr *address, socklen_t length) {
+    int (*next)(int, const struct sockaddr *, socklen_t) = dlsym(RTLD_NEXT, "connect");
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    } target;
+    if (length > sizeof target || (address->sa_family != AF_INET && address->sa_family != AF_INET6))
+        return next(socket, address, length);
+    memcpy(&target, address, length);
+    redirect(address->sa_family == AF_INET ? &target.v4.sin_port : &target.v6.sin6_port);
+    return next(socket, &target.any, length);
+}
