@@ -1,5 +1,4 @@
 using Coordination.Simulation.Tests.Clusters.Checking;
-using Coordination.Simulation.Tests.Clusters.Scheduling;
 
 namespace Coordination.Simulation.Tests.Clusters;
 

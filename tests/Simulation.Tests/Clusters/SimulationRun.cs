@@ -1,6 +1,5 @@
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Mutating;
-using Coordination.Simulation.Tests.Clusters.Scheduling;
 using Coordination.Simulation.Tests.Clusters.Silos;
 
 namespace Coordination.Simulation.Tests.Clusters;

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Coordination.Simulation.Tests.Clusters;
 
 /// <summary>The settings in the environment.</summary>
@@ -18,16 +16,11 @@ internal sealed record SimulationSettings(int FirstSeed, TimeSpan? Duration, str
     /// random. With only a seed, there is a single run.</summary>
     public static SimulationSettings FromEnvironment()
     {
-        int? seconds = Number(SecondsVariable);
-        int? seed = Number(SeedVariable);
+        int? seconds = Seeds.Number(SecondsVariable);
+        int? seed = Seeds.Number(SeedVariable);
         return new SimulationSettings(
             seed ?? (seconds is null ? 1 : Random.Shared.Next(1_000_000_000)),
             seconds is { } given ? TimeSpan.FromSeconds(given) : seed is null ? _defaultDuration : null,
             Environment.GetEnvironmentVariable(TraceVariable));
     }
-
-    private static int? Number(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : null;
 }

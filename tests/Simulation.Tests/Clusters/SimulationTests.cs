@@ -55,9 +55,9 @@ public sealed class SimulationTests(ITestOutputHelper output)
         text.AppendLine("\nIts last lines:");
         foreach (string line in shortest.Trace.TakeLast(MaxTraceLines))
             text.AppendLine(line);
-        text.AppendLine(
-            $"\nTo repeat it: {SimulationSettings.SeedVariable}={run.Seed} {SimulationSettings.TraceVariable}=trace.txt "
-            + "dotnet test -c Release tests/Simulation.Tests");
+        text.AppendLine().AppendLine(Seeds.Command(
+            $"{SimulationSettings.SeedVariable}={run.Seed} {SimulationSettings.TraceVariable}=$PWD/trace.txt",
+            typeof(SimulationTests), nameof(Guarantees_hold_under_random_faults)));
         return text.ToString();
     }
 }

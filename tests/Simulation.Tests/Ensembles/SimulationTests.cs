@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
 
 namespace Coordination.Simulation.Tests.Ensembles;
@@ -10,14 +9,13 @@ public sealed class SimulationTests(ITestOutputHelper output)
 {
     private const int DefaultRuns = 300;
     private const int MaxMutationSeeds = 3_000;
-    private const int MaxTraceLines = 200;
 
     [Fact]
     public void Store_keeps_its_promises_under_random_faults()
     {
-        int? given = Number("COORDINATION_ENSEMBLE_SEED");
+        int? given = Seeds.Number("COORDINATION_ENSEMBLE_SEED");
         int first = given ?? 1;
-        int runs = Number("COORDINATION_ENSEMBLE_SEEDS") ?? (given is null ? DefaultRuns : 1);
+        int runs = Seeds.Number("COORDINATION_ENSEMBLE_SEEDS") ?? (given is null ? DefaultRuns : 1);
         var started = Stopwatch.StartNew();
         var (recovered, appends) = (0, 0L);
         for (int seed = first; seed < first + runs; seed++)
@@ -44,28 +42,14 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [InlineData(typeof(TwoVotesInATerm), "election safety")]
     [InlineData(typeof(StaleReadIndex), "stale read")]
     [Trait("Length", "long")]
-    public void Broken_rule_is_detected(Type mutation, string finding)
-    {
-        for (int seed = 1; seed <= MaxMutationSeeds; seed++)
-        {
-            string? failure = SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!).Failure;
-            if (failure?.StartsWith(finding, StringComparison.Ordinal) != true)
-                continue;
-            output.WriteLine($"seed {seed}: {failure}");
-            return;
-        }
-        Assert.Fail($"{MaxMutationSeeds} runs have not found '{finding}'");
-    }
+    public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(Seeds.Find(
+        finding, MaxMutationSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!).Failure));
 
     private static void Report(int seed, string failure)
     {
         var trace = new List<string>();
         SimulationRun.Play(seed, new Mutation(), trace);
-        Assert.Fail(
-            $"{failure}\n\nThe last steps:\n{string.Join('\n', trace.TakeLast(MaxTraceLines))}\n\n"
-            + $"To repeat it: COORDINATION_ENSEMBLE_SEED={seed} dotnet test -c Release tests/Simulation.Tests --filter Store_keeps");
+        Seeds.Fail(failure, trace, Seeds.Command(
+            $"COORDINATION_ENSEMBLE_SEED={seed}", typeof(SimulationTests), nameof(Store_keeps_its_promises_under_random_faults)));
     }
-
-    private static int? Number(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 }

@@ -21,16 +21,6 @@ public sealed class MutationTests(ITestOutputHelper output)
     [InlineData(typeof(ConcurrentMembershipChanges), "leader completeness")]
     [InlineData(typeof(EarlyReadIndex), "stale read")]
     [InlineData(typeof(StaleReadIndex), "stale read")]
-    public void Broken_rule_is_detected(Type mutation, string finding)
-    {
-        for (int seed = 1; seed <= MaxSeeds; seed++)
-        {
-            string? failure = SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!);
-            if (failure?.StartsWith(finding, StringComparison.Ordinal) != true)
-                continue;
-            output.WriteLine($"seed {seed}: {failure}");
-            return;
-        }
-        Assert.Fail($"{MaxSeeds} runs have found no violation of {finding}");
-    }
+    public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(
+        Seeds.Find(finding, MaxSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!)));
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Coordination.Simulation.Tests.Raft.Mutating;
 using Coordination.Simulation.Tests.Raft.Simulating;
 
@@ -10,13 +9,12 @@ namespace Coordination.Simulation.Tests.Raft;
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     private const int DefaultRuns = 2_000;
-    private const int MaxTraceLines = 300;
 
     [Fact]
     public void Guarantees_hold_under_random_faults()
     {
-        int? seconds = Number("COORDINATION_CONSENSUS_SECONDS");
-        int? seed = Number("COORDINATION_CONSENSUS_SEED");
+        int? seconds = Seeds.Number("COORDINATION_CONSENSUS_SECONDS");
+        int? seed = Seeds.Number("COORDINATION_CONSENSUS_SEED");
         int first = seed ?? (seconds is null ? 1 : Random.Shared.Next(1_000_000_000));
         var started = Stopwatch.StartNew();
         int runs = 0;
@@ -35,13 +33,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             return;
         var trace = new List<string>();
         SimulationRun.Play(seed, Mutation.None, trace);
-        Assert.Fail(
-            $"{failure}\n\nThe last steps:\n{string.Join('\n', trace.TakeLast(MaxTraceLines))}\n\n"
-            + $"To repeat it: COORDINATION_CONSENSUS_SEED={seed} dotnet test -c Release tests/Simulation.Tests");
+        Seeds.Fail(failure, trace, Seeds.Command(
+            $"COORDINATION_CONSENSUS_SEED={seed}", typeof(SimulationTests), nameof(Guarantees_hold_under_random_faults)));
     }
-
-    private static int? Number(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : null;
 }

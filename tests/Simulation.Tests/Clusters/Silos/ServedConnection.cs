@@ -9,7 +9,6 @@ using Coordination.Replication;
 using Coordination.Replication.Sessions;
 using Coordination.Simulation.Tests.Clusters.Checking;
 using Coordination.Simulation.Tests.Clusters.Connecting;
-using Coordination.Simulation.Tests.Clusters.Scheduling;
 using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters.Silos;

@@ -1,5 +1,3 @@
-using Coordination.Simulation.Tests.Raft.Simulating;
-
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
 /// <summary>What all parts of a run share.</summary>

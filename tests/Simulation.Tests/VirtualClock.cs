@@ -1,4 +1,4 @@
-namespace Coordination.Simulation.Tests.Raft.Simulating;
+namespace Coordination.Simulation.Tests;
 
 /// <summary>Runs actions in the order of their virtual times, in milliseconds.</summary>
 internal sealed class VirtualClock

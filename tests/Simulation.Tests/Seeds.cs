@@ -1,0 +1,34 @@
+using System.Globalization;
+
+namespace Coordination.Simulation.Tests;
+
+/// <summary>What the three simulations have in common: a seed decides everything in a run.</summary>
+internal static class Seeds
+{
+    private const int MaxTraceLines = 300;
+
+    /// <summary>Returns the number in an environment variable; null if it is not set.</summary>
+    public static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>The command that runs only one test, whether it is long or not, with some variables.</summary>
+    public static string Command(string variables, Type type, string test) =>
+        $"To repeat it: COORDINATION_TESTS=all {variables} dotnet test -c Release tests/Simulation.Tests "
+        + $"--filter {type.FullName}.{test}";
+
+    /// <summary>Fails a test with the end of the trace of a run.</summary>
+    public static void Fail(string failure, List<string> trace, string command) =>
+        Assert.Fail($"{failure}\n\nThe last steps:\n{string.Join('\n', trace.TakeLast(MaxTraceLines))}\n\n{command}");
+
+    /// <summary>Expects that the failure of at least one run begins with a text.</summary>
+    /// <returns>The first such seed, and its failure.</returns>
+    public static string Find(string finding, int maxSeed, Func<int, string?> play)
+    {
+        for (int seed = 1; seed <= maxSeed; seed++)
+        {
+            if (play(seed) is { } failure && failure.StartsWith(finding, StringComparison.Ordinal))
+                return $"seed {seed}: {failure}";
+        }
+        throw Xunit.Sdk.FailException.ForFailure($"{maxSeed} runs have not found '{finding}'");
+    }
+}
