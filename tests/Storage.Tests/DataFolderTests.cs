@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.Versioning;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Sqlite;
 
@@ -250,19 +251,17 @@ public sealed class DataFolderTests : IDisposable
             Assert.Throws<DataFolderException>(() => DataFolder.Open("/proc/coordination", Changes.Genesis, Genesis()));
     }
 
-    [Fact]
+    [LinuxFact]
+    [SupportedOSPlatform("linux")]
     public async Task Read_only_folder_is_rejected()
     {
-        // Permissions do not apply to root.
-        if (OperatingSystem.IsWindows() || Environment.IsPrivilegedProcess)
-            return;
         await using (Open())
         {
         }
         File.SetUnixFileMode(Path.Combine(Folder, "log.db"), UnixFileMode.UserRead);
-        ExpectRejected("log.db");
+        FilePermissions.Enforce(() => ExpectRejected("log.db"));
         File.SetUnixFileMode(Folder, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        ExpectRejected("");
+        FilePermissions.Enforce(() => ExpectRejected(""));
         File.SetUnixFileMode(Folder, UnixFileMode.UserRead | UnixFileMode.UserExecute | UnixFileMode.UserWrite);
     }
 

@@ -7,9 +7,9 @@ public class WalTests
 {
     private const int FrameSize = 4096 + 24;
 
-    // The number of commits during a copy depends on the scheduler, hence the margin and the rounds.
+    // The number of commits during a copy depends on how long the scheduler and the disk delay it, hence the margin.
     [Fact]
-    public Task Wal_stays_short_under_constant_load() => Rounds.RetryAsync(async _ =>
+    public Task Wal_stays_short_under_constant_load() => Timing.RepeatOnceAsync(async () =>
     {
         const int limit = 100;
         using var folder = new TempFolder();
@@ -24,7 +24,10 @@ public class WalTests
         await log.AppendRowsAsync(default, 5000);
         await stop.CancelAsync();
         await reads;
-        Assert.InRange(new FileInfo(folder.File("log.db-wal")).Length, limit * FrameSize, 30 * limit * FrameSize);
+        long frames = new FileInfo(folder.File("log.db-wal")).Length / FrameSize;
+        Assert.True(frames >= limit, $"the WAL was copied at {frames} frames");
+        if (frames > 30 * limit)
+            throw new TimingException($"a copy of the WAL took until it had {frames} frames");
     });
 
     [Fact]

@@ -225,11 +225,9 @@ public sealed class ConnectionGrainTests : IAsyncLifetime
     }
 
     // The old activation may still be deactivating; the next one does not know the connection.
-    private Task AssertIsGoneAsync() => Wait.ForAsync(AsksUntilGoneAsync());
-
-    private async Task AsksUntilGoneAsync()
+    private Task AssertIsGoneAsync()
     {
-        for (int i = 1000; await _grain.ReceiveAsync(i) != ConnectionChunk.Gone; i++)
-            await Task.Delay(1);
+        int number = 1000;
+        return Wait.UntilAsync(async () => await _grain.ReceiveAsync(number++) == ConnectionChunk.Gone);
     }
 }

@@ -12,9 +12,7 @@ public sealed class ReplicaLockTests
     [Fact]
     public void Readers_enter_together()
     {
-        // Readers on the same processor wait for each other, so this needs two.
-        if (Environment.ProcessorCount < 2)
-            return;
+        SkipException.ThrowIf(Environment.ProcessorCount < 2, "needs two processors: readers on the same one wait for each other");
         int inside = 0, most = 0;
         var waited = Stopwatch.StartNew();
         Run(4, () =>

@@ -316,9 +316,8 @@ public sealed class ZnodeSubscriptionTests : IAsyncLifetime
     // The grain notices the failure on a later turn, and keeps the subscription until then.
     private async Task<long> SubscribeAnewAsync(IZnodeObserver reference)
     {
-        long start;
-        while ((start = await Watched.SubscribeAsync(reference)) != _silo.Replica.LastZxid)
-            await Task.Delay(1);
+        long start = 0;
+        await Wait.UntilAsync(async () => (start = await Watched.SubscribeAsync(reference)) == _silo.Replica.LastZxid);
         return start;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Postgres;
 using Npgsql;
@@ -176,11 +175,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
             SELECT count(*) FROM pg_locks
             WHERE locktype = 'advisory' AND NOT granted AND (classid::bigint << 32 | objid::bigint) = $1
             """;
-        for (var waited = Stopwatch.StartNew(); (long)(await QueryAsync(text))! != silos;)
-        {
-            Assert.True(waited.Elapsed < s_timeout, $"{silos} silos do not wait for the lock");
-            await Task.Delay(1);
-        }
+        await Wait.UntilAsync(async () => (long)(await QueryAsync(text))! == silos, $"{silos} silos wait for the lock");
     }
 
     private async Task<object?> QueryAsync(string text)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Postgres;
 
@@ -119,11 +118,7 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         {
             int before = Volatile.Read(ref acknowledged);
             await Task.Delay(300);
-            for (var waited = Stopwatch.StartNew(); Volatile.Read(ref acknowledged) < before + more;)
-            {
-                Assert.True(waited.Elapsed < s_timeout, "nothing is acknowledged");
-                await Task.Delay(10);
-            }
+            await Wait.UntilAsync(() => Volatile.Read(ref acknowledged) >= before + more);
         }
     }
 

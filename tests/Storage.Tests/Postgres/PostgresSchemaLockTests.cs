@@ -64,26 +64,8 @@ public sealed class PostgresSchemaLockTests(PostgresFixture fixture) : IAsyncLif
         ALTER TABLE silo DROP COLUMN entry, DROP COLUMN is_observer, DROP COLUMN format_level
         """,
         "entry")]
-    public async Task Start_waits_for_a_table_without_blocking_others(string table, string removal, string column)
-    {
-        await ExecuteAsync(_other, removal);
-        await using var transaction = await _holder.BeginTransactionAsync();
-        await ExecuteAsync(_holder, $"LOCK TABLE {table} IN ACCESS SHARE MODE");
-        var opening = OpenAsync(s_longTimeouts);
-        var tries = new HashSet<string>();
-        while (tries.Count < 3)
-        {
-            Assert.False(opening.IsCompleted, "the table was not waited for");
-            await ExpectReadAsync(table);
-            if (await WaitingAsync() is { } waiting)
-                tries.Add(waiting);
-        }
-        Assert.False(await HasAsync(table, column));
-        await transaction.CommitAsync();
-        await (await opening.WaitAsync(s_timeout)).DisposeAsync();
-        Assert.True(await HasAsync(table, column));
-        Assert.Equal(PostgresSchema.Version, await ReadAsync("SELECT format FROM log_state"));
-    }
+    public Task Start_waits_for_a_table_without_blocking_others(string table, string removal, string column) =>
+        Timing.RepeatOnceAsync(() => StartWhileTableIsLockedAsync(table, removal, column));
 
     [Fact]
     public async Task Start_reports_a_locked_table_and_changes_nothing()
@@ -113,11 +95,29 @@ public sealed class PostgresSchemaLockTests(PostgresFixture fixture) : IAsyncLif
     // The advisory lock of silos that change a schema.
     private Task HoldAdvisoryLockAsync() => ExecuteAsync(_holder, "SELECT pg_advisory_xact_lock(x'436f6f7264696e61'::bigint)");
 
-    private async Task ExpectReadAsync(string table)
+    private async Task StartWhileTableIsLockedAsync(string table, string removal, string column)
     {
-        long began = Stopwatch.GetTimestamp();
-        await ReadAsync($"SELECT count(*) FROM {table}");
-        Assert.InRange(Stopwatch.GetElapsedTime(began), TimeSpan.Zero, s_maxReadTime);
+        await ExecuteAsync(_other, removal);
+        await using var transaction = await _holder.BeginTransactionAsync();
+        await ExecuteAsync(_holder, $"LOCK TABLE {table} IN ACCESS SHARE MODE");
+        var opening = OpenAsync(s_longTimeouts);
+        var tries = new HashSet<string>();
+        var reads = new List<TimeSpan>();
+        while (tries.Count < 3)
+        {
+            Assert.False(opening.IsCompleted, "the table was not waited for");
+            long began = Stopwatch.GetTimestamp();
+            await ReadAsync($"SELECT count(*) FROM {table}");
+            reads.Add(Stopwatch.GetElapsedTime(began));
+            if (await WaitingAsync() is { } waiting)
+                tries.Add(waiting);
+        }
+        Assert.False(await HasAsync(table, column));
+        await transaction.CommitAsync();
+        await (await opening.WaitAsync(s_timeout)).DisposeAsync();
+        Assert.True(await HasAsync(table, column));
+        Assert.Equal(PostgresSchema.Version, await ReadAsync("SELECT format FROM log_state"));
+        Timing.ExpectAtMost(reads.Max(), s_maxReadTime);
     }
 
     // Returns the transaction that waits for an exclusive lock. Each attempt has another.

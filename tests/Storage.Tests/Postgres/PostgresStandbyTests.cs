@@ -66,9 +66,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
 
         int failures = 0;
         var appending = Task.Run(() => AppendWithRetryAsync(LogRows.After(tail, "offered"), tail, () => failures++));
-        using var timeout = new CancellationTokenSource(s_timeout);
-        while (Volatile.Read(ref failures) < Retries)
-            await Task.Delay(10, timeout.Token);
+        await Wait.UntilAsync(() => Volatile.Read(ref failures) >= Retries);
         Assert.Equal(0L, await QueryAsync<long>(connection, "SELECT count(*) FROM log WHERE body = 'offered'"));
         Assert.Equal(1L, await QueryAsync<long>(
             connection, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query LIKE 'INSERT INTO log%'"));
@@ -124,18 +122,20 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
     // Returns a commit that waits for the standby. From then on, all commits wait.
     private async Task<Task> WaitUntilInForceAsync(NpgsqlConnection connection)
     {
-        using var patience = new CancellationTokenSource(s_timeout);
-        while (true)
-        {
-            var probe = CommitAsync();
-            while (!probe.IsCompleted)
+        var probe = Task.CompletedTask;
+        await Wait.UntilAsync(
+            async () =>
             {
-                if (await QueryAsync<bool>(connection, "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')"))
-                    return probe;
-                await Task.Delay(10, patience.Token);
-            }
-            await probe;
-        }
+                if (probe.IsCompleted)
+                {
+                    await probe;
+                    probe = CommitAsync();
+                }
+                return await QueryAsync<bool>(
+                    connection, "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep')");
+            },
+            "a commit waits for the standby");
+        return probe;
     }
 
     private async Task CommitAsync()
@@ -151,32 +151,20 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
     // Returns the process whose commit of a statement waits for the standby.
     private static async Task<int> WaitingAsync(NpgsqlConnection connection, string statement)
     {
-        using var patience = new CancellationTokenSource(s_timeout);
-        while (true)
-        {
-            int found = await QueryAsync<int>(
-                connection,
-                $"SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query ~ '{statement}'");
-            if (found != 0)
-                return found;
-            await Task.Delay(10, patience.Token);
-        }
+        string text = $"SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query ~ '{statement}'";
+        int found = 0;
+        await Wait.UntilAsync(async () => (found = await QueryAsync<int>(connection, text)) != 0, $"{statement} waits");
+        return found;
     }
 
     // Later waits of the process belong to other statements.
-    private static async Task NotWaitingAsync(NpgsqlConnection connection, int process, DateTime cut)
-    {
-        using var patience = new CancellationTokenSource(s_timeout);
-        while (await QueryAsync<bool>(
+    private static Task NotWaitingAsync(NpgsqlConnection connection, int process, DateTime cut) =>
+        Wait.UntilAsync(() => QueryAsync<bool>(
             connection,
             $"""
-            SELECT EXISTS (SELECT FROM pg_stat_activity
+            SELECT NOT EXISTS (SELECT FROM pg_stat_activity
               WHERE pid = {process} AND wait_event = 'SyncRep' AND query_start < '{cut:O}'::timestamptz)
-            """))
-        {
-            await Task.Delay(10, patience.Token);
-        }
-    }
+            """));
 
     private async Task<bool> AppendWithRetryAsync(LogRow row, LogTail tail, Action? failed = null)
     {

@@ -7,8 +7,6 @@ namespace Coordination.Storage.Tests.Postgres;
 [Trait("Length", "long")]
 public sealed class PostgresVacuumTests
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
-
     [Fact]
     public async Task Start_does_not_wait_for_an_autovacuum()
     {
@@ -31,9 +29,7 @@ public sealed class PostgresVacuumTests
             """);
         await ExecuteAsync(connection, "ALTER SYSTEM SET autovacuum_naptime = 1");
         await ExecuteAsync(connection, "SELECT pg_reload_conf()");
-        using var patience = new CancellationTokenSource(s_timeout);
-        while (!await IsVacuumedAsync(connection))
-            await Task.Delay(20, patience.Token);
+        await Wait.UntilAsync(() => IsVacuumedAsync(connection));
         await (await OpenAsync(server)).DisposeAsync();
         await ExecuteAsync(connection, "SELECT noted_silent FROM orleans_silo");
     }

@@ -138,7 +138,7 @@ public sealed class BackupTests : IAsyncLifetime
         await SetAsync("/a", "2");
         long second = _silo.Replica.LastZxid;
         var betweenWrites = DateTimeOffset.UtcNow.AddMilliseconds(1);
-        await Task.Delay(5);
+        await Wait.UntilAsync(() => DateTimeOffset.UtcNow > betweenWrites.AddMilliseconds(1));
         await SetAsync("/b", "3");
         Assert.Equal(("1", null), await RestoreAsync(log: null, default));
         Assert.Equal(("2", "3"), await RestoreAsync(_silo.Log, default));

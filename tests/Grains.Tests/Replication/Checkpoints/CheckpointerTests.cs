@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
@@ -271,11 +270,13 @@ public sealed class CheckpointerTests : CheckpointTest
         await RestartAsync(_eager);
         int trims = 0;
         _log.Trim = trim => Interlocked.Increment(ref trims) <= 3 ? throw new LogUnavailableException("full") : trim();
-        for (var waited = Stopwatch.StartNew(); Volatile.Read(ref trims) == 0;)
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(1), "the log is not trimmed");
-            await SetAsync(1);
-        }
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await SetAsync(1);
+                return Volatile.Read(ref trims) > 0;
+            },
+            "the log is trimmed");
         // Without further writes.
         await Wait.UntilAsync(() => Volatile.Read(ref trims) > 3, "it tries to trim again");
         await CheckpointedAsync();

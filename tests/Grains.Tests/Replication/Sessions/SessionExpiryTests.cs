@@ -12,7 +12,7 @@ namespace Coordination.Grains.Tests.Replication.Sessions;
 /// <summary>A silo whose sessions expire by the system clock.</summary>
 public sealed class SessionExpiryTests : IAsyncLifetime
 {
-    private static readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(1);
 
     private readonly TempFolder _folder = new();
     private FaultyLog _log = null!;
@@ -36,10 +36,8 @@ public sealed class SessionExpiryTests : IAsyncLifetime
     [Fact]
     public async Task Silent_session_expires_after_timeout_and_not_before()
     {
-        // An attempt during which the machine stood still for a whole timeout proves nothing.
-        long id = 1;
-        while (!await IsClosedOnlyWhenSilentAsync(id))
-            Assert.True(++id < 100, "no session was ever heard for long");
+        long id = 0;
+        await Timing.RepeatOnceAsync(() => KeepAliveThenExpireAsync(++id));
         Assert.Null(await _silo.Znode($"/e{id}").ExistsAsync());
         Assert.Equal(0, _silo.Tracker.Count);
     }
@@ -91,7 +89,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         await Wait.ForAsync(running);
     }
 
-    private async Task<bool> IsClosedOnlyWhenSilentAsync(long id)
+    private async Task KeepAliveThenExpireAsync(long id)
     {
         var heard = Stopwatch.StartNew();
         var ticket = await _silo.OpenSessionAsync(id, (int)_timeout.TotalMilliseconds);
@@ -99,23 +97,26 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         {
             await _silo.Znode($"/e{id}").CreateAsync(new ZnodeCreation([], CreateMode.Ephemeral), ticket);
         }
-        catch (ZnodeException) when (heard.Elapsed >= _timeout)
+        catch (ZnodeException failure) when (failure.Code == ErrorCode.SessionExpired)
         {
-            return false;
+            ExpectAlive(false);
         }
-        for (var alive = Stopwatch.StartNew(); alive.Elapsed < 3 * _timeout;)
+        for (var alive = Stopwatch.StartNew(); alive.Elapsed < 2 * _timeout;)
         {
             await Task.Delay(20);
             var asked = Stopwatch.StartNew();
-            if (!await _silo.Session(id).PingAsync(ticket.AttachZxid))
-            {
-                Assert.True(heard.Elapsed >= _timeout, "it was closed although it was heard");
-                return false;
-            }
+            ExpectAlive(await _silo.Session(id).PingAsync(ticket.AttachZxid));
             heard = asked;
         }
         await Wait.UntilAsync(() => !_silo.Replica.State.Sessions.ContainsKey(id), "the session is closed");
         Assert.True(heard.Elapsed >= _timeout, "it was closed before its timeout");
-        return true;
+
+        // The session may end only if the test was too slow to ping.
+        void ExpectAlive(bool isAlive)
+        {
+            if (!isAlive)
+                Timing.ExpectAtMost(heard.Elapsed, _timeout);
+            Assert.True(isAlive, "it was closed although it was heard");
+        }
     }
 }

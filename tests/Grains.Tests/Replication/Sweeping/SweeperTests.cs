@@ -84,11 +84,13 @@ public sealed class SweeperTests : IAsyncLifetime
             await Task.Delay(50);
             Assert.Equal(left, _silo.Replica.State.ExpiringZnodes.Count);
             Assert.False(sweep.IsCompleted);
-            while (_silo.Replica.State.ExpiringZnodes.Count == left && !sweep.IsCompleted)
-            {
-                _time.Advance(TimeSpan.FromMilliseconds(25));
-                await Task.Delay(5);
-            }
+            await Wait.UntilAsync(
+                () =>
+                {
+                    _time.Advance(TimeSpan.FromMilliseconds(25));
+                    return _silo.Replica.State.ExpiringZnodes.Count != left || sweep.IsCompleted;
+                },
+                "the pause ends");
         }
         Assert.Equal(25, await sweep);
     }
@@ -105,7 +107,7 @@ public sealed class SweeperTests : IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(1));
         await Wait.UntilAsync(() => _silo.Replica.State.ExpiringZnodes.Count == 0, "the sweep has run");
         await stopping.CancelAsync();
-        await running.WaitAsync(TimeSpan.FromSeconds(10));
+        await Wait.ForAsync(running);
     }
 
     [Fact]
@@ -130,7 +132,7 @@ public sealed class SweeperTests : IAsyncLifetime
             },
             "the sweep has run");
         await stopping.CancelAsync();
-        await running.WaitAsync(TimeSpan.FromSeconds(10));
+        await Wait.ForAsync(running);
     }
 
     [Theory]
