@@ -56,13 +56,19 @@ public sealed class CloseSessionTests(SessionSilo silo)
     [Fact(Timeout = 120_000)]
     public async Task CloseSession_works_when_the_client_disconnects_at_once()
     {
-        await using var other = await silo.ConnectAsync();
+        // The sessions do not expire during the test.
+        const int SessionTimeout = 600_000;
+        await using var own = await SiloProcess.StartAsync(
+            new SiloOptions { Arguments = ["--max-session-timeout", $"{SessionTimeout}"] });
+        await using var other = await RawZooKeeperClient.ConnectAsync(own.ClientEndPoint);
         await other.CreateAsync("/hasty", null);
         for (int round = 0; round < 50; round++)
         {
             string path = $"/hasty/{round}";
-            using (var wire = await silo.ConnectWireAsync())
+            using (var wire = await WireConnection.OpenAsync(own.ClientEndPoint))
             {
+                await wire.SendAsync(Frames.Connect(timeout: SessionTimeout));
+                await wire.ReadFrameAsync();
                 // Like ZooKeeper's C client, but with writes in flight.
                 await wire.SendAsync(
                     Frames.Create(1, path, null, CreateMode.Ephemeral),
@@ -72,12 +78,9 @@ public sealed class CloseSessionTests(SessionSilo silo)
                 wire.EndSending();
             }
 
-            // Long before the session's timeout.
-            for (int attempt = 0; !(await other.ExistsAsync($"{path}-kept")).IsOk || (await other.ExistsAsync(path)).IsOk; attempt++)
-            {
-                Assert.True(attempt < 700, $"the session of round {round} lives on");
-                await Task.Delay(10);
-            }
+            await Wait.UntilAsync(
+                async () => (await other.ExistsAsync($"{path}-kept")).IsOk && !(await other.ExistsAsync(path)).IsOk,
+                $"the session of round {round} is closed");
         }
 
         await other.CloseSessionAsync();

@@ -19,22 +19,19 @@ public sealed class ExpiryTests(ExpiringSilo silo) : IClassFixture<ExpiringSilo>
         watcher.KeepAlive(ExpiringSilo.TickTime);
         await watcher.CreateAsync(parent, null);
         int[] timeouts = [800, 801, 999, 1100, 1200, 1399, 1600];
-        double soonest = double.MaxValue;
-        // If the machine pauses for two ticks, all timeouts restart, so a session may expire late in some rounds, but never early.
-        await Rounds.RetryAsync(async round =>
+        await ShortSessions.RunAsync(TimeSpan.FromMilliseconds(timeouts.Min()), async () =>
         {
-            double[] late = await Task.WhenAll(timeouts.Select(timeout => ExpireAsync(timeout, $"{parent}/{round}-{timeout}")));
-            Assert.True(late.Max() < s_slack.TotalMilliseconds, $"sessions expired {late.Max():0} ms too late");
+            var sessions = await Task.WhenAll(timeouts.Select(BeginSilenceAsync));
+            var delays = await Task.WhenAll(sessions.Select(ExpireAsync));
+            Timing.ExpectAtMost(delays.Max(), ExpiringSilo.TickTime + s_slack);
         });
-        Assert.True(soonest >= 0, $"a session expired {-soonest:0} ms before its timeout");
         await watcher.CloseSessionAsync();
 
-        // Returns the delay in milliseconds.
-        async Task<double> ExpireAsync(int timeout, string path)
+        async Task<SilentSession> BeginSilenceAsync(int timeout)
         {
-            await using var client = await ConnectAsync(timeout);
+            var client = await ConnectAsync(timeout);
             Assert.Equal(timeout, client.SessionTimeout.TotalMilliseconds);
-            await client.CreateAsync(path, null, CreateMode.Ephemeral);
+            string path = (await client.CreateAsync($"{parent}/n-", null, CreateMode.EphemeralSequential)).Value;
             // A random offset within the tick.
             await Task.Delay(Random.Shared.Next(400));
             long sent = Stopwatch.GetTimestamp();
@@ -42,16 +39,24 @@ public sealed class ExpiryTests(ExpiringSilo silo) : IClassFixture<ExpiringSilo>
             long answered = Stopwatch.GetTimestamp();
             if (isDisconnected)
                 client.Disconnect();
-            while ((await watcher.ExistsAsync(path)).IsOk)
-                await Task.Delay(5);
-            double early = Stopwatch.GetElapsedTime(sent).TotalMilliseconds;
-            double latest = Stopwatch.GetElapsedTime(answered).TotalMilliseconds;
-            lock (timeouts)
-                soonest = Math.Min(soonest, early - timeout);
+            return new SilentSession(client, path, sent, answered);
+        }
+
+        // Returns the time from the end of the timeout to the expiry.
+        async Task<TimeSpan> ExpireAsync(SilentSession session)
+        {
+            await using var client = session.Client;
+            await using var observer = await silo.ConnectAsync();
+            observer.KeepAlive(ExpiringSilo.TickTime);
+            await WaitUntilGoneAsync(observer, session.Path);
+            var sinceSent = Stopwatch.GetElapsedTime(session.PingSent);
+            var sinceAnswered = Stopwatch.GetElapsedTime(session.PingAnswered);
+            Assert.True(sinceSent >= client.SessionTimeout, $"a timeout of {client.SessionTimeout} ended after {sinceSent}");
             if (!isDisconnected)
                 await client.Ended.WaitAsync(RunningSilo.Soon);
             await Assert.ThrowsAsync<SessionExpiredException>(() => silo.ReattachAsync(client));
-            return latest - timeout - ExpiringSilo.TickTime.TotalMilliseconds;
+            await observer.CloseSessionAsync();
+            return sinceAnswered - client.SessionTimeout;
         }
     }
 
@@ -61,13 +66,13 @@ public sealed class ExpiryTests(ExpiringSilo silo) : IClassFixture<ExpiringSilo>
     {
         await using var watcher = await silo.ConnectAsync();
         watcher.KeepAlive(ExpiringSilo.TickTime);
-        await Rounds.RetryAsync(round => RenewAsync($"/renewed-{round}"));
+        await ShortSessions.RunAsync(TimeSpan.FromMilliseconds(800), RenewAsync);
         await watcher.CloseSessionAsync();
 
-        async Task RenewAsync(string path)
+        async Task RenewAsync()
         {
             await using var first = await ConnectAsync(2000);
-            await first.CreateAsync(path, null, CreateMode.Ephemeral);
+            string path = (await first.CreateAsync("/renewed-", null, CreateMode.EphemeralSequential)).Value;
             first.Disconnect();
             await Task.Delay(500);
             await using var second = await silo.ReattachAsync(first, TimeSpan.FromMilliseconds(7000));
@@ -79,9 +84,8 @@ public sealed class ExpiryTests(ExpiringSilo silo) : IClassFixture<ExpiringSilo>
             third.Disconnect();
 
             // The new, shorter timeout applies.
-            while ((await watcher.ExistsAsync(path)).IsOk)
-                await Task.Delay(10);
-            Assert.True(attached.Elapsed < TimeSpan.FromSeconds(5), $"it took {attached.Elapsed.TotalSeconds:0.0} s");
+            await WaitUntilGoneAsync(watcher, path);
+            Timing.ExpectAtMost(attached.Elapsed, TimeSpan.FromSeconds(5));
         }
     }
 
@@ -139,6 +143,15 @@ public sealed class ExpiryTests(ExpiringSilo silo) : IClassFixture<ExpiringSilo>
         await watcher.CloseSessionAsync();
     }
 
+    // A watch, since the interval of polls would hide an early expiry.
+    private static async Task WaitUntilGoneAsync(RawZooKeeperClient watcher, string path)
+    {
+        if ((await watcher.ExistsAsync(path, watch: true)).IsOk)
+            Assert.Equal(WatchEventType.NodeDeleted, (await watcher.NextNotificationAsync(RunningSilo.Soon)).Type);
+    }
+
     private Task<RawZooKeeperClient> ConnectAsync(int timeoutMilliseconds) => silo.ConnectAsync(
         new ConnectParameters { SessionTimeout = TimeSpan.FromMilliseconds(timeoutMilliseconds) });
+
+    private sealed record SilentSession(RawZooKeeperClient Client, string Path, long PingSent, long PingAnswered);
 }

@@ -61,7 +61,7 @@ public sealed class PingTests(SessionSilo silo)
     [Fact(Timeout = 120_000)]
     public async Task Pings_keep_a_session_alive()
     {
-        await Rounds.RetryAsync(async _ =>
+        await ShortSessions.RunAsync(SessionSilo.MinTimeout, async () =>
         {
             await using var client = await ConnectWithMinTimeoutAsync();
             client.KeepAlive(SessionSilo.MinTimeout / 4);
@@ -78,11 +78,10 @@ public sealed class PingTests(SessionSilo silo)
     [InlineData(OperationCode.Sync)]
     public async Task Requests_keep_a_session_alive(OperationCode operation)
     {
-        await Rounds.RetryAsync(async round =>
+        await ShortSessions.RunAsync(SessionSilo.MinTimeout, async () =>
         {
             await using var client = await ConnectWithMinTimeoutAsync();
-            string path = $"/alive-{operation}-{round}";
-            await client.CreateAsync(path, null);
+            string path = (await client.CreateAsync("/alive-", null, CreateMode.PersistentSequential)).Value;
             var end = DateTime.UtcNow + (3 * SessionSilo.MinTimeout);
             while (DateTime.UtcNow < end)
             {

@@ -139,7 +139,7 @@ public sealed class ReattachTests(SessionSilo silo)
         var attempts = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => TryReattachAsync(first)));
         var clients = attempts.OfType<RawZooKeeperClient>().ToList();
         Assert.NotEmpty(clients);
-        await WaitUntilAsync(() => clients.Count(static client => client.EndReason is null) == 1);
+        await Wait.UntilAsync(() => clients.Count(static client => client.EndReason is null) == 1);
         var last = clients.Single(static client => client.EndReason is null);
         Assert.Equal(first.SessionId, (await last.ExistsAsync("/fought-over")).Value.EphemeralOwner);
         await last.CloseSessionAsync();
@@ -186,15 +186,6 @@ public sealed class ReattachTests(SessionSilo silo)
         catch (Exception exception) when (exception is ConnectionLostException or SessionExpiredException)
         {
             return null;
-        }
-    }
-
-    private static async Task WaitUntilAsync(Func<bool> condition)
-    {
-        for (int attempt = 0; !condition(); attempt++)
-        {
-            Assert.True(attempt < 2400, "it did not come to pass");
-            await Task.Delay(25);
         }
     }
 

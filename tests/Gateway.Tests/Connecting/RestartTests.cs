@@ -15,7 +15,7 @@ public sealed class RestartTests
     [InlineData(false)]
     public async Task Session_has_its_full_timeout_after_restart(bool isKilled)
     {
-        await Rounds.RetryAsync(_ => RestartAsync(isKilled));
+        await ShortSessions.RunAsync(s_timeout, () => RestartAsync(isKilled));
     }
 
     [Fact(Timeout = 180_000)]
@@ -53,8 +53,8 @@ public sealed class RestartTests
 
         // Longer than the timeout, which does not run while the silo is stopped.
         await Task.Delay(s_timeout + s_tick);
+        long launched = MachineWatch.Begin();
         silo.LaunchAgain();
-        long launched = Stopwatch.GetTimestamp();
         await silo.WaitUntilReadyAsync();
         long ready = Stopwatch.GetTimestamp();
 
@@ -66,20 +66,19 @@ public sealed class RestartTests
             SessionTimeout = s_timeout,
         });
         again.KeepAlive(s_tick);
-        var found = await again.ExistsAsync("/kept");
-        BrokenPromiseException.ThrowUnless(
-            found.IsOk && found.Value.EphemeralOwner == kept.SessionId, "a session came back without its ephemeral");
-        Assert.True((await again.ExistsAsync("/forgotten")).IsOk);
-        while ((await again.ExistsAsync("/forgotten")).IsOk)
-            await Task.Delay(10);
+        Assert.Equal(kept.SessionId, (await again.ExistsAsync("/kept")).Value.EphemeralOwner);
+        bool isThere = (await again.ExistsAsync("/forgotten", watch: true)).IsOk;
+        if (!isThere && Stopwatch.GetElapsedTime(launched) >= s_timeout)
+            Timing.ThrowIfStalled(s_timeout, launched);
+        Assert.True(isThere, "a session ended at the start");
+        Assert.Equal(WatchEventType.NodeDeleted, (await again.NextNotificationAsync(RunningSilo.Soon)).Type);
         var sinceLaunch = Stopwatch.GetElapsedTime(launched);
         var sinceReady = Stopwatch.GetElapsedTime(ready);
-        BrokenPromiseException.ThrowUnless(
-            sinceLaunch >= s_timeout, $"gone {sinceLaunch.TotalSeconds:0.0} s after the start");
-        Assert.True(sinceReady <= s_timeout + s_tick + s_slack, $"gone {sinceReady.TotalSeconds:0.0} s after the start");
+        Assert.True(sinceLaunch >= s_timeout, $"gone {sinceLaunch.TotalSeconds:0.0} s after the start");
         Assert.True((await again.ExistsAsync("/kept")).IsOk);
         await again.CloseSessionAsync();
         Assert.False(silo.HasExited, silo.Output);
+        Timing.ExpectAtMost(sinceReady, s_timeout + s_tick + s_slack);
     }
 
     private static Task<RawZooKeeperClient> ConnectAsync(SiloProcess silo) => RawZooKeeperClient.ConnectAsync(

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Gateway.Connections;
 using Coordination.Protocol;
@@ -27,13 +26,15 @@ public sealed class ConnectionBackupTests
         var limit = TimeSpan.FromMilliseconds(200);
         var backup = new ConnectionBackup(isIdle ? Create(idleTimeout: limit) : Create(maxDuration: limit), remote: null);
         int chunk = 0;
-        ErrorCode error;
-        var started = Stopwatch.StartNew();
-        while ((error = await ReadAsync(backup, chunk++)) == ErrorCode.Ok)
-        {
-            Assert.True(started.Elapsed < s_timeout);
-            await Task.Delay(isIdle ? 2 * limit : TimeSpan.FromMilliseconds(1));
-        }
+        var error = ErrorCode.Ok;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                if (isIdle && chunk > 0)
+                    await Task.Delay(2 * limit);
+                return (error = await ReadAsync(backup, chunk++)) != ErrorCode.Ok;
+            },
+            "the backup ends");
         Assert.Equal(ErrorCode.RequestTimeout, error);
         await _store.Ended.Task.WaitAsync(s_timeout);
         Assert.Equal(ErrorCode.HistoryLost, await ReadAsync(backup, chunk));
@@ -49,9 +50,7 @@ public sealed class ConnectionBackupTests
         Assert.Equal(ErrorCode.LimitExceeded, await ReadAsync(connections[2], 0));
         connections[0].End();
         await _store.Ended.Task.WaitAsync(s_timeout);
-        var started = Stopwatch.StartNew();
-        while (await ReadAsync(connections[2], 0) != ErrorCode.Ok)
-            Assert.True(started.Elapsed < s_timeout);
+        await Wait.UntilAsync(async () => await ReadAsync(connections[2], 0) == ErrorCode.Ok);
         connections[1].End();
         connections[2].End();
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
@@ -9,8 +8,6 @@ namespace Coordination.Gateway.Tests.Extensions;
 public sealed partial class NumberedWriteRestartTests
 {
     private const int Writes = 40;
-
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [SiloFact(Timeout = 180_000)]
     public async Task Results_are_restored_from_log_and_checkpoint_after_kill()
@@ -77,12 +74,10 @@ public sealed partial class NumberedWriteRestartTests
         for (int i = 0; i < Writes; i++)
             Assert.True((await client.SetDataAsync("/killed", data)).IsOk);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        long began = Stopwatch.GetTimestamp();
-        while (int.Parse(LagLine().Match(await http.GetStringAsync("/metrics")).Groups[1].Value, CultureInfo.InvariantCulture) >= Writes)
-        {
-            Assert.True(Stopwatch.GetElapsedTime(began) < s_timeout, silo.Output);
-            await Task.Delay(50);
-        }
+        await Wait.UntilAsync(
+            async () => int.Parse(
+                LagLine().Match(await http.GetStringAsync("/metrics")).Groups[1].Value, CultureInfo.InvariantCulture) < Writes,
+            () => silo.Output);
     }
 
     [GeneratedRegex(@"^checkpoint_lag_rows (\d+)", RegexOptions.Multiline)]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
@@ -78,13 +77,9 @@ public sealed partial class FourLetterWordTests(AllWordsSilo silo) : IClassFixtu
         await client.CreateAsync("/measured", new byte[500]);
         await client.GetDataAsync("/measured");
         await client.GetDataAsync("/measured");
-        var after = await MonitorAsync();
+        var after = before;
         // A commit is counted after its responses are sent.
-        for (int attempt = 0; after["zk_cnt_fsynctime"] < before["zk_cnt_fsynctime"] + 1 && attempt < 6000; attempt++)
-        {
-            await Task.Delay(10);
-            after = await MonitorAsync();
-        }
+        await Wait.UntilAsync(async () => (after = await MonitorAsync())["zk_cnt_fsynctime"] > before["zk_cnt_fsynctime"]);
 
         Assert.Equal(1, Grown("zk_cnt_updatelatency"));
         Assert.Equal(2, Grown("zk_cnt_readlatency"));
@@ -197,15 +192,9 @@ public sealed partial class FourLetterWordTests(AllWordsSilo silo) : IClassFixtu
     // Waits until the server has removed the connections of earlier tests.
     private async Task<Dictionary<string, double>> MonitorUntilAsync(int connections)
     {
-        var monitored = await MonitorAsync();
-        for (var waited = Stopwatch.StartNew();
-            monitored["zk_num_alive_connections"] != connections || monitored["zk_watch_count"] != 0;)
-        {
-            Assert.True(waited.Elapsed < RunningSilo.Soon, "connections that are closed are still counted");
-            await Task.Delay(25);
-            monitored = await MonitorAsync();
-        }
-
+        Dictionary<string, double> monitored = [];
+        await Wait.UntilAsync(async () =>
+            (monitored = await MonitorAsync())["zk_num_alive_connections"] == connections && monitored["zk_watch_count"] == 0);
         return monitored;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
@@ -15,14 +14,8 @@ public sealed partial class ListingTests(AllWordsSilo silo) : IClassFixture<AllW
         await WatchAsync(client, other);
         // Waits until the watches of closed connections are removed.
         const string Expected = "2 connections watching 2 paths\nTotal watches:3\n";
-        string summary = await AskAsync("wchs");
-        for (var waited = Stopwatch.StartNew(); summary != Expected && waited.Elapsed < RunningSilo.Soon;)
-        {
-            await Task.Delay(10);
-            summary = await AskAsync("wchs");
-        }
-
-        Assert.Equal(Expected, summary);
+        string summary = "";
+        await Wait.UntilAsync(async () => (summary = await AskAsync("wchs")) == Expected, () => summary);
         await client.CloseSessionAsync();
         await other.CloseSessionAsync();
     }
@@ -164,14 +157,9 @@ public sealed partial class ListingTests(AllWordsSilo silo) : IClassFixture<AllW
     // Waits until the watches of closed connections are removed.
     private async Task<Dictionary<string, List<string>>> ReadSetsAsync(string word, int count)
     {
-        var sets = ReadSets(await AskAsync(word));
-        for (var waited = Stopwatch.StartNew(); sets.Count != count && waited.Elapsed < RunningSilo.Soon;)
-        {
-            await Task.Delay(10);
-            sets = ReadSets(await AskAsync(word));
-        }
-
-        Assert.Equal(count, sets.Count);
+        Dictionary<string, List<string>> sets = [];
+        await Wait.UntilAsync(
+            async () => (sets = ReadSets(await AskAsync(word))).Count == count, () => $"{sets.Count} sets instead of {count}");
         return sets;
     }
 

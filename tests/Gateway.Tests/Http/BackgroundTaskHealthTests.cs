@@ -33,13 +33,10 @@ public sealed class BackgroundTaskHealthTests
 
         async Task<string> WaitForHealthAsync(string start)
         {
-            while (true)
-            {
-                string health = await http.GetStringAsync("/healthz");
-                if (health.StartsWith(start, StringComparison.Ordinal))
-                    return health;
-                await Task.Delay(100);
-            }
+            string text = "";
+            await Wait.UntilAsync(
+                async () => (text = await http.GetStringAsync("/healthz")).StartsWith(start, StringComparison.Ordinal), () => text);
+            return text;
         }
     }
 }

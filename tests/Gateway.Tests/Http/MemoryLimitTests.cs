@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 
@@ -87,11 +86,8 @@ public sealed class MemoryLimitTests
 
         for (int i = 0; i < count * 2 / 3; i++)
             Assert.True((await client.DeleteAsync($"/n{i}")).IsOk);
-        for (var waited = Stopwatch.StartNew(); (await client.CreateAsync("/again", data)).Error != ErrorCode.Ok;)
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(2), $"creates are still rejected:\n{silo.Output}");
-            await Task.Delay(25);
-        }
+        await Wait.UntilAsync(
+            async () => (await client.CreateAsync("/again", data)).IsOk, () => $"creates are still rejected:\n{silo.Output}");
 
         await silo.ExpectOutputAsync("accepting creates and growing sets again");
         string output = silo.Output;
@@ -101,17 +97,13 @@ public sealed class MemoryLimitTests
         await client.CloseSessionAsync();
     }
 
-    private static async Task WaitUntilDegradedAsync(HttpClient http)
-    {
-        for (int attempt = 0; ; attempt++)
+    private static Task WaitUntilDegradedAsync(HttpClient http) => Wait.UntilAsync(
+        async () =>
         {
             // The silo remains ready, since a load balancer must not keep away the clients that delete data.
             using var response = await http.GetAsync("/healthz/ready");
             Assert.Equal(HttpStatusCode.OK, response.StatusCode);
-            if ((await response.Content.ReadAsStringAsync()).StartsWith("degraded: memory", StringComparison.Ordinal))
-                return;
-            Assert.True(attempt < 2400, "a silo over its hard limit does not say so");
-            await Task.Delay(25);
-        }
-    }
+            return (await response.Content.ReadAsStringAsync()).StartsWith("degraded: memory", StringComparison.Ordinal);
+        },
+        "the silo reports its hard limit");
 }

@@ -64,22 +64,14 @@ public sealed partial class MetricsTests(HttpSilo silo)
         await using var client = await silo.ConnectAsync();
         var before = await ReadAsync();
         // Connections of earlier tests may still be open.
-        for (int attempt = 0; before["num_alive_connections"] > 1 && attempt < 2400; attempt++)
-        {
-            await Task.Delay(25);
-            before = await ReadAsync();
-        }
+        await Wait.UntilAsync(async () => (before = await ReadAsync())["num_alive_connections"] <= 1);
 
         await client.CreateAsync("/metrics", null);
         await client.CreateAsync("/metrics/ephemeral", null, CreateMode.Ephemeral);
         await client.GetDataAsync("/metrics", watch: true);
-        var after = await ReadAsync();
+        var after = before;
         // A commit is measured after its responses are sent.
-        for (int attempt = 0; after["fsynctime_count"] < before["fsynctime_count"] + 2 && attempt < 6000; attempt++)
-        {
-            await Task.Delay(10);
-            after = await ReadAsync();
-        }
+        await Wait.UntilAsync(async () => (after = await ReadAsync())["fsynctime_count"] >= before["fsynctime_count"] + 2);
 
         Assert.Equal(before["znode_count"] + 2, after["znode_count"]);
         Assert.Equal(before["ephemerals_count"] + 1, after["ephemerals_count"]);
@@ -147,12 +139,7 @@ public sealed partial class MetricsTests(HttpSilo silo)
         await using var client = await silo.ConnectAsync();
         long before = await BatchesBelowAsync(65536);
         Assert.True((await client.CreateAsync("/bytes", new byte[100_000])).IsOk);
-        for (int attempt = 0; await BatchesBelowAsync(131072) <= before; attempt++)
-        {
-            Assert.True(attempt < 2400, "a batch of 100 kB is in no bucket");
-            await Task.Delay(25);
-        }
-
+        await Wait.UntilAsync(async () => await BatchesBelowAsync(131072) > before);
         await client.CloseSessionAsync();
     }
 

@@ -14,19 +14,16 @@ public sealed class ConnectionChurnTests(LimitSilo silo)
         await using var client = await silo.ConnectAsync();
         await client.CreateAsync("/churn", null);
         await Task.WhenAll(Enumerable.Range(0, 4).Select(number => Task.Run(() => ChurnAsync(new Random(number)))));
-        for (int attempt = 0; ; attempt++)
-        {
-            string text = await FourLetterWord.AskAsync(silo.EndPoint, "mntr", RunningSilo.Soon);
-            // This client's connection, and that of mntr.
-            if (Read(text, "zk_watch_count") == 0 && Read(text, "zk_num_alive_connections") == 2
-                && Read(text, "zk_outstanding_requests") == 0)
+        string text = "";
+        await Wait.UntilAsync(
+            async () =>
             {
-                break;
-            }
-
-            Assert.True(attempt < 2400, text);
-            await Task.Delay(25);
-        }
+                text = await FourLetterWord.AskAsync(silo.EndPoint, "mntr", RunningSilo.Soon);
+                // This client's connection, and that of mntr.
+                return Read(text, "zk_watch_count") == 0 && Read(text, "zk_num_alive_connections") == 2
+                    && Read(text, "zk_outstanding_requests") == 0;
+            },
+            () => text);
 
         Assert.True((await client.ExistsAsync("/")).IsOk);
         await client.CloseSessionAsync();

@@ -17,7 +17,7 @@ public sealed class ConnectionLimitTests
         {
             var clients = new List<RawZooKeeperClient>();
             for (int i = 0; i < MaxConnections; i++)
-                clients.Add(await ConnectWhenThereIsRoomAsync(silo));
+                clients.Add(await Admission.WaitAsync(silo.ClientEndPoint));
             for (int i = 0; i < 20; i++)
             {
                 using var wire = await WireConnection.OpenAsync(silo.ClientEndPoint);
@@ -29,28 +29,12 @@ public sealed class ConnectionLimitTests
 
             // A lost connection no longer counts.
             clients[0].Disconnect();
-            await using (var replacement = await ConnectWhenThereIsRoomAsync(silo))
+            await using (var replacement = await Admission.WaitAsync(silo.ClientEndPoint))
                 await replacement.CloseSessionAsync();
             foreach (var client in clients.Skip(1))
                 await client.CloseSessionAsync();
             foreach (var client in clients)
                 await client.DisposeAsync();
-        }
-    }
-
-    // Retries, since the server may notice the end of the old connection later.
-    private static async Task<RawZooKeeperClient> ConnectWhenThereIsRoomAsync(SiloProcess silo)
-    {
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                return await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-            }
-            catch (ConnectionLostException) when (attempt < 2400)
-            {
-                await Task.Delay(25);
-            }
         }
     }
 }

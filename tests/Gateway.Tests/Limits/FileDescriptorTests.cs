@@ -38,7 +38,7 @@ public sealed class FileDescriptorTests
                 connection?.Dispose();
         }
 
-        await using var next = await ConnectAtLastAsync(silo);
+        await using var next = await Admission.WaitAsync(silo.ClientEndPoint);
         Assert.True((await next.CreateAsync("/next", null)).IsOk);
         await next.CloseSessionAsync();
         await client.CloseSessionAsync();
@@ -67,21 +67,5 @@ public sealed class FileDescriptorTests
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(command, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         return command;
-    }
-
-    // Retries, since the silo may notice the end of connections later.
-    private static async Task<RawZooKeeperClient> ConnectAtLastAsync(SiloProcess silo)
-    {
-        while (true)
-        {
-            try
-            {
-                return await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-            }
-            catch (ConnectionLostException)
-            {
-                await Task.Delay(25);
-            }
-        }
     }
 }

@@ -6,7 +6,7 @@ namespace Coordination.Gateway.Tests.Limits;
 /// <summary>Thousands of mutated frames, next to a well-behaved client.</summary>
 /// <remarks>COORDINATION_FUZZ_SEED repeats the frames of a run, but not its timing.</remarks>
 [Trait("Length", "long")]
-public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : IClassFixture<MeasuredSilo>
+public sealed class FuzzTests(ITestOutputHelper output)
 {
     private const int Connections = 4;
     private const int FramesOfConnection = 8000;
@@ -15,7 +15,21 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
     private static readonly TimeSpan s_maxLatency = TimeSpan.FromSeconds(30);
 
     [SiloFact(Timeout = 180_000)]
-    public async Task Mutated_frames_do_not_affect_other_clients()
+    public Task Mutated_frames_do_not_affect_other_clients() => Timing.RepeatOnceAsync(async () =>
+    {
+        var silo = new MeasuredSilo();
+        await silo.InitializeAsync();
+        try
+        {
+            await RunAsync(silo);
+        }
+        finally
+        {
+            await silo.DisposeAsync();
+        }
+    });
+
+    private async Task RunAsync(MeasuredSilo silo)
     {
         int seed = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_FUZZ_SEED"), out int given)
             ? given
@@ -28,7 +42,7 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
         await client.CreateAsync("/fuzz", null);
         long before = await silo.ReadMemoryAsync();
 
-        var fuzzing = Task.WhenAll(Enumerable.Range(0, Connections).Select(i => Task.Run(() => FuzzAsync(seed + i))));
+        var fuzzing = Task.WhenAll(Enumerable.Range(0, Connections).Select(i => Task.Run(() => FuzzAsync(silo, seed + i))));
         var watching = silo.ReadMaxMemoryAsync(fuzzing);
         var latencies = await BehaveWellAsync(client, fuzzing);
         int connections = (await fuzzing).Sum();
@@ -39,7 +53,6 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
             + $"median {latencies[latencies.Count / 2].TotalMilliseconds:0.0} ms, worst "
             + $"{latencies[^1].TotalMilliseconds:0.0} ms; memory {before >> 20} to {most >> 20} MB");
         Assert.True(latencies.Count > 5, $"only {latencies.Count} rounds");
-        Assert.True(latencies[latencies.Count / 2] < TimeSpan.FromSeconds(1), "the median is too long");
         Assert.True(most - before < MaxGrowth, $"the memory grew from {before >> 20} to {most >> 20} MB");
         Assert.False(silo.Process.HasExited);
 
@@ -50,6 +63,8 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
         await again.AuthenticateAsync("digest", "good:behaviour");
         Assert.Equal(latencies.Count, (await again.GetDataAsync("/well-behaved")).Value.Stat.Version);
         await again.CloseSessionAsync();
+        Timing.ExpectAtMost(latencies[latencies.Count / 2], TimeSpan.FromSeconds(1));
+        Timing.ExpectAtMost(latencies[^1], s_maxLatency);
     }
 
     private static async Task<List<TimeSpan>> BehaveWellAsync(RawZooKeeperClient client, Task meanwhile)
@@ -66,9 +81,8 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
             Assert.Equal(latencies.Count + 1, (await write).Value.Version);
             Assert.Equal(data, (await read).Value.Data);
             Assert.Equal(
-                WatchEventType.NodeDataChanged, (await client.NextNotificationAsync(s_maxLatency)).Type);
+                WatchEventType.NodeDataChanged, (await client.NextNotificationAsync(RunningSilo.Soon)).Type);
             latencies.Add(asked.Elapsed);
-            Assert.True(asked.Elapsed < s_maxLatency, $"a round took {asked.Elapsed.TotalSeconds:0.0} s");
             await Task.Delay(5);
         }
 
@@ -76,7 +90,7 @@ public sealed class FuzzTests(MeasuredSilo silo, ITestOutputHelper output) : ICl
     }
 
     // Returns the number of connections.
-    private async Task<int> FuzzAsync(int seed)
+    private static async Task<int> FuzzAsync(MeasuredSilo silo, int seed)
     {
         var mutator = new FrameMutator(seed);
         int connections = 0;

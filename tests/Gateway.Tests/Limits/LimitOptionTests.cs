@@ -15,10 +15,7 @@ public sealed class LimitOptionTests
         await using var silo = await StartAsync("--max-connections", "3");
         var clients = new List<RawZooKeeperClient>();
         while (clients.Count < 3)
-        {
-            if (await TryConnectAsync(silo) is { } client)
-                clients.Add(client);
-        }
+            clients.Add(await Admission.WaitAsync(silo.ClientEndPoint));
 
         for (int i = 0; i < 10; i++)
         {
@@ -29,7 +26,7 @@ public sealed class LimitOptionTests
         foreach (var client in clients)
             Assert.True((await client.ExistsAsync("/")).IsOk);
         await clients[0].DisposeAsync();
-        await using var next = await ConnectAtLastAsync(silo);
+        await using var next = await Admission.WaitAsync(silo.ClientEndPoint);
         await silo.ExpectOutputAsync("the maximum of 3 connections is reached");
         await next.CloseSessionAsync();
         foreach (var client in clients.Skip(1))
@@ -40,11 +37,23 @@ public sealed class LimitOptionTests
     public async Task Connection_without_connect_request_is_closed_after_its_timeout()
     {
         await using var silo = await StartAsync("--connect-timeout", "500");
-        using var silent = await WireConnection.OpenAsync(silo.ClientEndPoint);
-        var waited = Stopwatch.StartNew();
-        await silent.ExpectCloseAsync();
-        Assert.InRange(waited.Elapsed.TotalSeconds, 0.4, 30);
-        Assert.InRange(await ReadAsync(silo, "zk_sessionless_connections_expired"), 1, int.MaxValue);
+        byte[] connect = Frames.Connect();
+        byte[][] beginnings = [[], connect[..3], connect[..4], connect[..^1], "ruo"u8.ToArray()];
+        await using var client = await Admission.WaitAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(2));
+        await Task.WhenAll(beginnings.Select(async beginning =>
+        {
+            var waited = Stopwatch.StartNew();
+            using var wire = await WireConnection.OpenAsync(silo.ClientEndPoint);
+            await wire.SendAsync(beginning);
+            await wire.ExpectCloseAsync();
+            // Timers have a coarser clock than the stopwatch.
+            Assert.InRange(waited.Elapsed, TimeSpan.FromMilliseconds(450), TimeSpan.MaxValue);
+        }));
+        await silo.ExpectOutputAsync("no connect request within 0.5 s");
+        Assert.InRange(await ReadAsync(silo, "zk_sessionless_connections_expired"), beginnings.Length, int.MaxValue);
+        Assert.True((await client.ExistsAsync("/")).IsOk);
+        await client.CloseSessionAsync();
     }
 
     [SiloFact(Timeout = 180_000)]
@@ -73,12 +82,12 @@ public sealed class LimitOptionTests
             "--connection-throttle-fill-count", "1");
         var clients = new List<RawZooKeeperClient>();
         var connecting = Stopwatch.StartNew();
-        while (await TryConnectAsync(silo) is { } client)
+        while (await Admission.TryConnectAsync(silo.ClientEndPoint) is { } client)
             clients.Add(client);
         // The start of the silo has already used at least one token.
         Assert.InRange(clients.Count, 0, Tokens + (int)(connecting.ElapsedMilliseconds / FillTime));
         await silo.ExpectOutputAsync("too many sessions are being opened");
-        clients.Add(await ConnectAtLastAsync(silo));
+        clients.Add(await Admission.WaitAsync(silo.ClientEndPoint));
         foreach (var client in clients)
             await client.CloseSessionAsync();
     }
@@ -104,30 +113,6 @@ public sealed class LimitOptionTests
 
     private static Task<SiloProcess> StartAsync(params string[] arguments) =>
         SiloProcess.StartAsync(new SiloOptions { Arguments = arguments });
-
-    private static async Task<RawZooKeeperClient?> TryConnectAsync(SiloProcess silo)
-    {
-        try
-        {
-            return await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        }
-        catch (ConnectionLostException)
-        {
-            return null;
-        }
-    }
-
-    private static async Task<RawZooKeeperClient> ConnectAtLastAsync(SiloProcess silo)
-    {
-        for (int attempt = 0; attempt < 2400; attempt++)
-        {
-            if (await TryConnectAsync(silo) is { } client)
-                return client;
-            await Task.Delay(25);
-        }
-
-        throw new TimeoutException("no session can be opened any more");
-    }
 
     private static async Task<long> ReadAsync(SiloProcess silo, string key)
     {

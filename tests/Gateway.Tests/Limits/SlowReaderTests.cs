@@ -119,11 +119,9 @@ public sealed class SlowReaderTests(MeasuredSilo silo) : IClassFixture<MeasuredS
             Frames.Create(0, "/owned-at-reset", null, CreateMode.Ephemeral),
             .. Enumerable.Range(1, 200).Select(static xid => Frames.GetData(xid, "/unread-at-reset")),
         ]);
-        while (!(await client.ExistsAsync("/owned-at-reset")).IsOk)
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => (await client.ExistsAsync("/owned-at-reset")).IsOk);
         wire.Reset();
-        while ((await client.ExistsAsync("/owned-at-reset")).IsOk)
-            await Task.Delay(100);
+        await Wait.UntilAsync(async () => !(await client.ExistsAsync("/owned-at-reset")).IsOk);
         await client.CloseSessionAsync();
     }
 

@@ -126,23 +126,32 @@ public sealed class ExpiringZnodeTests(SweepingSilo silo) : IClassFixture<Sweepi
     {
         await using var client = await silo.ConnectAsync();
         await client.CreateTtlAsync("/long", null, CreateMode.PersistentWithTtl, Long);
-        await Rounds.RetryAsync(async round =>
+        var ttl = TimeSpan.FromMilliseconds(1500);
+        await Timing.RepeatOnceAsync(async () =>
         {
-            string path = $"/short-{round}";
-            await client.CreateTtlAsync(path, null, CreateMode.PersistentWithTtl, 1500);
-            long lastSet = 0;
+            string path = $"/short-{Guid.NewGuid()}";
+            long lastSet = Stopwatch.GetTimestamp();
+            await client.CreateTtlAsync(path, null, CreateMode.PersistentWithTtl, (long)ttl.TotalMilliseconds);
             for (int i = 0; i < 5; i++)
             {
                 await Task.Delay(400);
-                lastSet = Stopwatch.GetTimestamp();
-                Assert.True((await client.SetDataAsync(path, [1])).IsOk);
+                long sent = Stopwatch.GetTimestamp();
+                ExpectAlive((await client.SetDataAsync(path, [1])).IsOk);
+                lastSet = sent;
             }
 
-            Assert.True((await client.ExistsAsync(path, watch: true)).IsOk);
+            ExpectAlive((await client.ExistsAsync(path, watch: true)).IsOk);
             var heard = await client.NextNotificationAsync(RunningSilo.Soon);
-            double milliseconds = Stopwatch.GetElapsedTime(lastSet).TotalMilliseconds;
-            BrokenPromiseException.ThrowUnless(milliseconds >= 1500, $"gone {milliseconds} ms after it was set");
+            Assert.InRange(Stopwatch.GetElapsedTime(lastSet), ttl, TimeSpan.MaxValue);
             Assert.Equal((WatchEventType.NodeDeleted, path), (heard.Type, heard.Path));
+
+            // The znode may be gone only if the test was too slow to set it.
+            void ExpectAlive(bool exists)
+            {
+                if (!exists)
+                    Timing.ExpectAtMost(Stopwatch.GetElapsedTime(lastSet), ttl);
+                Assert.True(exists, "the znode is gone before its time");
+            }
         });
         Assert.True((await client.ExistsAsync("/long")).IsOk);
         await client.CloseSessionAsync();

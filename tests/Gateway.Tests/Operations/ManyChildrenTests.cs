@@ -1,11 +1,9 @@
-using System.Diagnostics;
-
 namespace Coordination.Gateway.Tests.Operations;
 
 /// <summary>Lists and counts of 200,000 children.</summary>
 /// <remarks>The test client fails if an event follows a response that shows its change.</remarks>
 [Trait("Length", "long")]
-public sealed class ManyChildrenTests(ManyChildrenSilo silo, ITestOutputHelper output) : IClassFixture<ManyChildrenSilo>
+public sealed class ManyChildrenTests(ManyChildrenSilo silo) : IClassFixture<ManyChildrenSilo>
 {
     private const int Lists = 20;
 
@@ -27,6 +25,7 @@ public sealed class ManyChildrenTests(ManyChildrenSilo silo, ITestOutputHelper o
             Assert.Equal((WatchEventType.NodeChildrenChanged, "/long"), (notification.Type, notification.Path));
             Assert.True(notification.Arrival > list.Arrival, "an event came before the list that set its watch");
             Assert.True(notification.Zxid > stat.Pzxid);
+            Assert.True((await reader.GetAllChildrenNumberAsync("/long")).Value >= ManyChildrenSilo.Children);
         }
 
         await stopping.CancelAsync();
@@ -94,25 +93,6 @@ public sealed class ManyChildrenTests(ManyChildrenSilo silo, ITestOutputHelper o
         await writer.CloseSessionAsync();
     }
 
-    // On a busy machine, single requests may be slow, but not most of them.
-    [SiloFact(Timeout = 120_000)]
-    public async Task Long_list_or_count_does_not_block_other_clients()
-    {
-        await using var reader = await silo.ConnectAsync();
-        await using var other = await silo.ConnectAsync();
-        await Rounds.RetryAsync(async _ =>
-        {
-            var alone = await MeasureAsync(other, Task.Delay(1500));
-            var lists = ReadAsync(reader);
-            var beside = await MeasureAsync(other, lists);
-            await lists;
-            output.WriteLine($"alone {alone}, beside long lists and counts {beside} (median, 90 %, most)");
-            Assert.True(beside.Median < TimeSpan.FromMilliseconds(20) + alone.Median, $"{beside} beside long lists, {alone} alone");
-        });
-        await reader.CloseSessionAsync();
-        await other.CloseSessionAsync();
-    }
-
     // The data contains its version.
     private static async Task SetAsync(RawZooKeeperClient writer, int length, CancellationToken stopping)
     {
@@ -122,30 +102,6 @@ public sealed class ManyChildrenTests(ManyChildrenSilo silo, ITestOutputHelper o
             Array.Fill(data, (byte)version);
             Assert.Equal(version, (await writer.SetDataAsync("/much", data)).Value.Version);
         }
-    }
-
-    private static async Task ReadAsync(RawZooKeeperClient reader)
-    {
-        for (int i = 0; i < Lists; i++)
-        {
-            Assert.True((await reader.GetChildrenAsync("/long")).IsOk);
-            Assert.True((await reader.GetAllChildrenNumberAsync("/long")).Value >= ManyChildrenSilo.Children);
-        }
-    }
-
-    private static async Task<(TimeSpan Median, TimeSpan Nine, TimeSpan Max)> MeasureAsync(RawZooKeeperClient client, Task until)
-    {
-        var times = new List<TimeSpan>();
-        while (!until.IsCompleted || times.Count < 10)
-        {
-            long started = Stopwatch.GetTimestamp();
-            Assert.True((await client.SetDataAsync("/long", [1])).IsOk);
-            times.Add(Stopwatch.GetElapsedTime(started));
-            await Task.Delay(1);
-        }
-
-        times.Sort();
-        return (times[times.Count / 2], times[times.Count * 9 / 10], times[^1]);
     }
 
     private async Task WriteAsync(CancellationToken stopping)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Coordination.Gateway.Tests.Wire;
 
 namespace Coordination.Gateway.Tests.Options;
 
@@ -280,22 +281,10 @@ public sealed partial class OptionTests
 
     private static string PortOf(IPEndPoint server) => server.Port.ToString(CultureInfo.InvariantCulture);
 
-    // Retries while the server starts.
     private static async Task<TimeSpan> ReadLeastTimeoutAsync(IPEndPoint server)
     {
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                await using var client = await RawZooKeeperClient.ConnectAsync(
-                    server, new ConnectParameters { SessionTimeout = TimeSpan.FromMilliseconds(1) });
-                await client.CloseSessionAsync();
-                return client.SessionTimeout;
-            }
-            catch (ConnectionLostException) when (attempt < 2400)
-            {
-                await Task.Delay(50);
-            }
-        }
+        await using var client = await Admission.WaitAsync(
+            server, new ConnectParameters { SessionTimeout = TimeSpan.FromMilliseconds(1) });
+        return client.SessionTimeout;
     }
 }

@@ -6,42 +6,43 @@ using Coordination.Gateway.Tests.Wire;
 namespace Coordination.Gateway.Tests.Options;
 
 /// <summary>The time that the silo takes to stop after SIGTERM.</summary>
-/// <remarks>On a busy machine, one successful round is enough.</remarks>
 [Trait("Length", "long")]
 public sealed class TerminationTests
 {
     private static readonly TimeSpan s_maxDuration = TimeSpan.FromSeconds(3);
 
     [SiloFact(Timeout = 180_000)]
-    public Task Termination_does_not_wait_for_idle_clients() => Rounds.RetryAsync(async _ =>
+    public Task Termination_does_not_wait_for_idle_clients() => Timing.RepeatOnceAsync(async () =>
     {
         await using var silo = await StartCompletelyAsync();
         var clients = await Task.WhenAll(
             Enumerable.Range(0, 20).Select(_ => RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint)));
         foreach (var client in clients)
             await client.ExistsAsync("/", watch: true);
-        await ExpectTimelyEndAsync(silo);
+        var duration = await TerminateAsync(silo);
         Assert.Contains("Shutting down; closing 20 client connections", silo.Output);
         foreach (var client in clients)
         {
             await client.Ended.WaitAsync(RunningSilo.Soon);
             await client.DisposeAsync();
         }
+        Timing.ExpectAtMost(duration, s_maxDuration);
     });
 
     [SiloFact(Timeout = 180_000)]
-    public Task Termination_does_not_wait_for_silent_connections() => Rounds.RetryAsync(async _ =>
+    public Task Termination_does_not_wait_for_silent_connections() => Timing.RepeatOnceAsync(async () =>
     {
         await using var silo = await StartCompletelyAsync();
         using var silent = await WireConnection.OpenAsync(silo.ClientEndPoint);
         using var beginning = await WireConnection.OpenAsync(silo.ClientEndPoint);
         await beginning.SendAsync(Frames.Connect()[..10]);
-        await Task.Delay(200);
-        await ExpectTimelyEndAsync(silo);
+        // The silo accepts connections in their order.
+        await FourLetterWord.AskAsync(silo.ClientEndPoint, "srvr", RunningSilo.Soon);
+        Timing.ExpectAtMost(await TerminateAsync(silo), s_maxDuration);
     });
 
     [SiloFact(Timeout = 180_000)]
-    public Task Termination_waits_briefly_for_clients_that_do_not_read() => Rounds.RetryAsync(async _ =>
+    public Task Termination_waits_briefly_for_clients_that_do_not_read() => Timing.RepeatOnceAsync(async () =>
     {
         await using var silo = await StartCompletelyAsync();
         await using (var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint))
@@ -55,11 +56,11 @@ public sealed class TerminationTests
         byte[] reads = [.. Enumerable.Range(1, 1000).SelectMany(static xid => Frames.GetData(xid, "/large"))];
         await deaf.SendRepeatedlyAsync(reads, reads.Length, TimeSpan.FromSeconds(1));
         // The silo waits some time for the client.
-        await ExpectTimelyEndAsync(silo, TimeSpan.FromSeconds(8));
+        Timing.ExpectAtMost(await TerminateAsync(silo), TimeSpan.FromSeconds(8));
     });
 
     [SiloFact(Timeout = 180_000)]
-    public Task Termination_under_load_keeps_acknowledged_writes() => Rounds.RetryAsync(async _ =>
+    public Task Termination_under_load_keeps_acknowledged_writes() => Timing.RepeatOnceAsync(async () =>
     {
         await using var silo = await StartCompletelyAsync();
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
@@ -77,16 +78,16 @@ public sealed class TerminationTests
                 // The silo has stopped.
             }
         }));
-        await Task.Delay(500);
-        await ExpectTimelyEndAsync(silo);
+        await Wait.UntilAsync(() => Volatile.Read(ref acknowledged) >= 1000);
+        var duration = await TerminateAsync(silo);
         await writing.WaitAsync(RunningSilo.Soon);
-        Assert.True(acknowledged > 0);
 
         await silo.StartAgainAsync();
         await using var again = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         int found = (await again.ExistsAsync("/busy")).Value.NumChildren;
-        BrokenPromiseException.ThrowUnless(found >= acknowledged, $"{acknowledged} were acknowledged, {found} are there");
+        Assert.True(found >= acknowledged, $"{acknowledged} were acknowledged, {found} are there");
         await again.CloseSessionAsync();
+        Timing.ExpectAtMost(duration, s_maxDuration);
     });
 
     [SiloFact(Timeout = 180_000)]
@@ -118,15 +119,11 @@ public sealed class TerminationTests
     {
         for (int milliseconds = 0; milliseconds < 500; milliseconds += 50)
         {
-            await Rounds.RetryAsync(async _ =>
-            {
-                await using var silo = await SiloProcess.StartAsync(new SiloOptions { NeedsNewProcess = true });
-                await Task.Delay(milliseconds);
-                int exitCode = await silo.TerminateAsync(TimeSpan.FromSeconds(30));
-                BrokenPromiseException.ThrowUnless(
-                    exitCode == 0, $"the exit code after {milliseconds} ms is {exitCode}:\n{silo.Output}");
-                Assert.DoesNotContain(" fail: ", silo.Output);
-            });
+            await using var silo = await SiloProcess.StartAsync(new SiloOptions { NeedsNewProcess = true });
+            await Task.Delay(milliseconds);
+            int exitCode = await silo.TerminateAsync(RunningSilo.Soon);
+            Assert.True(exitCode == 0, $"the exit code after {milliseconds} ms is {exitCode}:\n{silo.Output}");
+            Assert.DoesNotContain(" fail: ", silo.Output);
         }
     }
 
@@ -138,14 +135,14 @@ public sealed class TerminationTests
         return silo;
     }
 
-    private static async Task ExpectTimelyEndAsync(SiloProcess silo, TimeSpan? within = null)
+    private static async Task<TimeSpan> TerminateAsync(SiloProcess silo)
     {
         var stopping = Stopwatch.StartNew();
-        int exitCode = await silo.TerminateAsync(TimeSpan.FromSeconds(30));
+        int exitCode = await silo.TerminateAsync(RunningSilo.Soon);
+        var duration = stopping.Elapsed;
         Assert.True(exitCode == 0, $"the exit code is {exitCode}:\n{silo.Output}");
-        Assert.True(
-            stopping.Elapsed < (within ?? s_maxDuration), $"it took {stopping.Elapsed.TotalSeconds:0.0} s:\n{silo.Output}");
         Assert.Empty(silo.StandardError);
         Assert.Contains("Stopped with exit code 0", silo.Output);
+        return duration;
     }
 }

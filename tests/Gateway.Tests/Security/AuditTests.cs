@@ -93,8 +93,7 @@ public sealed class AuditTests
             new SiloOptions { Arguments = ["--audit-enable", "true", "--audit-file", file] });
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         await client.CreateAsync("/before", null);
-        while (!(await File.ReadAllTextAsync(file)).Contains("znode=/before", StringComparison.Ordinal))
-            await Task.Delay(10);
+        await Wait.UntilAsync(() => File.ReadAllText(file).Contains("znode=/before", StringComparison.Ordinal));
         File.Move(file, rotated);
         // Many configurations of logrotate send this signal.
         silo.Send(UnixSignal.HangUp);

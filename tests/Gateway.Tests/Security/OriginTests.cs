@@ -45,6 +45,7 @@ public sealed class OriginTests
 
     private static async Task<PastChange[]> WriteAndReadHistoryAsync(string[] arguments)
     {
+        SkipException.ThrowIf(OperatingSystem.IsWindows(), "needs SIGTERM");
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = arguments });
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         await client.CreateAsync("/lock", null, CreateMode.Ephemeral);

@@ -58,16 +58,9 @@ public sealed class QuotaTests
         var creates = Enumerable.Range(0, 200)
             .Select(_ => client.CreateAsync("/tenant/n-", null, CreateMode.PersistentSequential));
         Assert.All(await Task.WhenAll(creates), static reply => Assert.True(reply.IsOk));
-        string[] warnings = [];
-        for (int attempt = 0; attempt < 1200 && warnings.Length == 0; attempt++)
-        {
-            await Task.Delay(50);
-            warnings =
-            [
-                .. silo.Output.Split('\n').Where(
-                    static line => line.Contains("Quota exceeded: /tenant", StringComparison.Ordinal)),
-            ];
-        }
+        const string Warning = "Quota exceeded: /tenant";
+        await silo.ExpectOutputAsync(Warning);
+        string[] warnings = [.. silo.Output.Split('\n').Where(static line => line.Contains(Warning, StringComparison.Ordinal))];
         Assert.InRange(warnings.Length, 1, 5);
         Assert.Contains("soft znode limit of 2", warnings[0]);
     }
@@ -95,13 +88,9 @@ public sealed class QuotaTests
         await SetQuotaAsync(client, "/tenant", "count=-1,bytes=-1=;countHardLimit=3");
         Assert.True((await client.CreateContainerAsync("/tenant/c", null)).IsOk);
         Assert.True((await client.CreateTtlAsync("/tenant/t", [1], CreateMode.PersistentWithTtl, 1)).IsOk);
-        string usage = await UsageAsync(client, "/tenant");
-        for (int attempt = 0; attempt < 1200 && usage != "count=2,bytes=0"; attempt++)
-        {
-            Assert.Equal("count=3,bytes=1", usage);
-            await Task.Delay(50);
-            usage = await UsageAsync(client, "/tenant");
-        }
+        string usage = "";
+        await Wait.UntilAsync(async () => (usage = await UsageAsync(client, "/tenant")) != "count=3,bytes=1");
+        Assert.Equal("count=2,bytes=0", usage);
         Assert.True((await client.CreateAsync("/tenant/c/child", null)).IsOk);
         Assert.Equal(ErrorCode.QuotaExceeded, (await client.CreateContainerAsync("/tenant/d", null)).Error);
     }

@@ -230,16 +230,13 @@ public sealed class TlsTests
     }
 
     // Opens connections until the output appears, since files are checked during handshakes.
-    private static async Task ExpectOutputAtHandshakesAsync(TlsServer server, string expected)
-    {
-        for (int attempt = 0; !server.Process.Output.Contains(expected, StringComparison.Ordinal); attempt++)
+    private static Task ExpectOutputAtHandshakesAsync(TlsServer server, string expected) => Wait.UntilAsync(
+        async () =>
         {
-            Assert.True(attempt < 2400, server.Process.Output);
-            if (attempt % 20 == 19)
-                await ReadSerialIfAnyAsync(server);
-            await Task.Delay(25);
-        }
-    }
+            await ReadSerialIfAnyAsync(server);
+            return server.Process.Output.Contains(expected, StringComparison.Ordinal);
+        },
+        () => server.Process.Output);
 
     private static async Task<string> ReadSerialAsync(TlsServer server)
     {
@@ -259,12 +256,6 @@ public sealed class TlsTests
         }
     }
 
-    private static async Task ExpectSerialAsync(TlsServer server, string expected)
-    {
-        for (int attempt = 0; await ReadSerialAsync(server) != expected; attempt++)
-        {
-            Assert.True(attempt < 1200, $"the certificate {expected} is not used");
-            await Task.Delay(50);
-        }
-    }
+    private static Task ExpectSerialAsync(TlsServer server, string expected) =>
+        Wait.UntilAsync(async () => await ReadSerialAsync(server) == expected, $"the certificate {expected} is used");
 }

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Net;
 
-namespace Coordination.Gateway.Tests.Stalls;
+namespace Coordination.Stalls.Benchmark;
 
 /// <summary>Repeats a request on its own thread, and records the maximum latency.</summary>
-/// <remarks>It does not allocate, since a garbage collection in the test's process would distort the latency.</remarks>
-public sealed class Probe : IDisposable
+/// <remarks>It does not allocate, since a garbage collection in this process would distort the latency.</remarks>
+internal sealed class Probe : IDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
@@ -49,8 +49,7 @@ public sealed class Probe : IDisposable
             while (!_isStopped)
             {
                 long asked = Stopwatch.GetTimestamp();
-                _connection.Send(_request);
-                _connection.ReadReply();
+                _connection.Call(_request);
                 long waited = Stopwatch.GetTimestamp() - asked;
                 if (waited > Interlocked.Read(ref _longest))
                     Interlocked.Exchange(ref _longest, waited);

@@ -1,14 +1,16 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Coordination.Gateway.Tests.Wire;
 
-namespace Coordination.Gateway.Tests.Stalls;
+namespace Coordination.Stalls.Benchmark;
 
 /// <summary>A synchronous connection that sends prepared frames, and checks only the errors of responses.</summary>
-public sealed class BlockingConnection : IDisposable
+internal sealed class BlockingConnection : IDisposable
 {
-    private const int SessionTimeout = 40_000;
+    /// <summary>In milliseconds. It sends no pings.</summary>
+    public const int SessionTimeout = 600_000;
+
+    private const int NotificationXid = -1;
     private const int ErrorPosition = 12;
 
     private readonly Socket _socket;
@@ -17,29 +19,32 @@ public sealed class BlockingConnection : IDisposable
 
     public BlockingConnection(IPEndPoint server)
     {
-        _socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 180_000 };
+        _socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        _socket.ReceiveTimeout = 180_000;
         _socket.Connect(server);
-        Send(Frames.Connect(timeout: SessionTimeout));
+        Send(Frames.Connect(SessionTimeout));
         ReadFrame();
     }
 
-    public void Send(byte[] frame)
+    /// <summary>Sends a request and reads its response, skipping events.</summary>
+    public void Call(byte[] frame)
     {
-        for (int sent = 0; sent < frame.Length;)
-            sent += _socket.Send(frame.AsSpan(sent));
-    }
-
-    /// <summary>Reads the next response, skipping events.</summary>
-    public void ReadReply()
-    {
+        Send(frame);
         do
             ReadFrame();
-        while (BinaryPrimitives.ReadInt32BigEndian(_frame) == Frames.NotificationXid);
-        Assert.Equal(0, BinaryPrimitives.ReadInt32BigEndian(_frame.AsSpan(ErrorPosition)));
+        while (BinaryPrimitives.ReadInt32BigEndian(_frame) == NotificationXid);
+        if (BinaryPrimitives.ReadInt32BigEndian(_frame.AsSpan(ErrorPosition)) is not 0 and var error)
+            throw new IOException($"a request failed with {(ErrorCode)error}");
     }
 
     /// <summary>Closes the connection, but not the session.</summary>
     public void Dispose() => _socket.Dispose();
+
+    private void Send(byte[] frame)
+    {
+        for (int sent = 0; sent < frame.Length;)
+            sent += _socket.Send(frame.AsSpan(sent));
+    }
 
     private void ReadFrame()
     {
