@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
-"""Measures how long the clients of the other silos wait when one server of an ensemble fails.
+"""Measures how long the clients of the other silos wait when one of three silos fails.
 
     bench/failover.py [ROUNDS] [FAULT...]
 
-It needs root: each server has a network namespace of its own. The ensemble has 100,000 znodes. During each fault, 20 sessions with
-4 sets in flight load the other two silos, and one more client of each sends one set after the other. The result of a round is the
-longest time without a response to these two.
+The silos are an ensemble. That needs root: each server has a network namespace of its own. If the variable DATABASE has a
+connection string, they use PostgreSQL instead, run on 127.0.0.1, and can only be killed.
+
+The tree has 100,000 znodes. During each fault, 20 sessions with 4 sets in flight load the other two silos, and one more client of
+each sends one set after the other. The result of a round is the longest time without a response to these two. On PostgreSQL, 10
+such sessions also load the silo that fails, so that it can hold the lock of the log.
 """
 import contextlib
 import os
@@ -27,6 +30,18 @@ NAME = f"fo{os.getpid() % 100000}"
 NETWORK = "198.18.77"
 SERVERS = (1, 2, 3)
 FAULTS = ("follower-killed", "leader-killed", "leader-frozen", "leader-disconnected")
+DATABASE = os.environ.get("DATABASE")
+if DATABASE:
+    FAULTS = FAULTS[:2]
+CLUSTER = f"benchmark_{int(time.time())}"
+
+
+def address_of(server):
+    return ("127.0.0.1", 22910 + server) if DATABASE else (f"{NETWORK}.{server}", 2181)
+
+
+def hosts_of(servers):
+    return ",".join("%s:%d" % address_of(server) for server in servers)
 
 
 def ip(command, check=True):
@@ -54,18 +69,36 @@ def networks():
         ip(f"link delete {NAME}", check=False)
 
 
+def check_ports():
+    """Otherwise the load would go to the server that has the port."""
+    for server in SERVERS:
+        try:
+            socket.create_server(address_of(server)).close()
+        except OSError:
+            sys.exit(f"Port {address_of(server)[1]} is in use")
+
+
 def start(work, server):
-    ensemble = ",".join(f"{each}={NETWORK}.{each}:2888" for each in SERVERS)
+    host, port = address_of(server)
+    command = ["dotnet", SILO, "--http-port", "0", "--client-address", host, "--client-port", str(port)]
+    if DATABASE:
+        command += ["--database", DATABASE, "--cluster", CLUSTER]
+    else:
+        ensemble = ",".join(f"{each}={NETWORK}.{each}:2888" for each in SERVERS)
+        command = ["ip", "netns", "exec", f"{NAME}s{server}", *command, "--data-dir", work / str(server), "--ensemble", ensemble,
+                   "--server-id", str(server), "--ensemble-secret-file", work / "secret"]
     with open(work / f"{server}.log", "a") as log:
-        return subprocess.Popen(
-            ["ip", "netns", "exec", f"{NAME}s{server}", "dotnet", SILO, "--data-dir", work / str(server), "--http-port", "0",
-             "--client-address", f"{NETWORK}.{server}", "--ensemble", ensemble, "--server-id", str(server),
-             "--ensemble-secret-file", work / "secret"], stdout=log, stderr=log)
+        return subprocess.Popen(command, stdout=log, stderr=log)
+
+
+def start_load(work, servers):
+    return subprocess.Popen([work / "zkload", "-h", hosts_of(servers), *f"-o set -c {10 * len(servers)} -d 4 -t 60 -w 0".split()],
+                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL if len(servers) == 1 else None)
 
 
 def mode_of(server):
     try:
-        with socket.create_connection((f"{NETWORK}.{server}", 2181), timeout=2) as connection:
+        with socket.create_connection(address_of(server), timeout=2) as connection:
             connection.sendall(b"srvr")
             return connection.makefile().read().partition("Mode: ")[2].partition("\n")[0]
     except OSError:
@@ -78,7 +111,7 @@ def wait_for_leader():
         if sorted(modes) == ["follower", "follower", "leader"]:
             return SERVERS[modes.index("leader")]
         time.sleep(0.1)
-    sys.exit(f"The ensemble does not serve: {modes}")
+    sys.exit(f"The silos do not serve: {modes}")
 
 
 class Probe(threading.Thread):
@@ -86,7 +119,7 @@ class Probe(threading.Thread):
 
     def __init__(self, server):
         super().__init__(daemon=True)
-        self.connection = socket.create_connection((f"{NETWORK}.{server}", 2181), timeout=10)
+        self.connection = socket.create_connection(address_of(server), timeout=10)
         self.responses = self.connection.makefile("rb")
         self.call(struct.pack(">iqiqi16s", 0, 0, 10000, 0, 16, b""))
         self.times = []
@@ -117,8 +150,7 @@ def measure(work, processes, fault):
     leader = wait_for_leader()
     victim = leader % 3 + 1 if fault == "follower-killed" else leader
     others = [server for server in SERVERS if server != victim]
-    hosts = ",".join(f"{NETWORK}.{server}:2181" for server in others)
-    load = subprocess.Popen([work / "zkload", "-h", hosts, *"-o set -c 20 -d 4 -t 60 -w 0".split()], stdout=subprocess.DEVNULL)
+    loads = [start_load(work, servers) for servers in ([others, [victim]] if DATABASE else [others])]
     try:
         probes = [Probe(server) for server in others]
         time.sleep(1.5)
@@ -130,27 +162,32 @@ def measure(work, processes, fault):
         time.sleep(1.5)
         result = max(probe.longest_wait(since) for probe in probes)
     finally:
-        load.kill()
-        load.wait()
+        for load in loads:
+            load.kill()
+            load.wait()
     if fault.endswith("killed"):
         processes[victim].wait()
         processes[victim] = start(work, victim)
-    processes[victim].send_signal(signal.SIGCONT)
-    ip(f"link set {NAME}s{victim} up")
+    elif fault == "leader-frozen":
+        processes[victim].send_signal(signal.SIGCONT)
+    else:
+        ip(f"link set {NAME}s{victim} up")
     return 1000 * result
 
 
 def main(rounds="10", *faults):
     if not set(faults) <= set(FAULTS):
         sys.exit(f"The faults are {', '.join(FAULTS)}")
-    with tempfile.TemporaryDirectory() as folder, networks():
+    if DATABASE:
+        check_ports()
+    with tempfile.TemporaryDirectory() as folder, contextlib.nullcontext() if DATABASE else networks():
         work = pathlib.Path(folder)
         (work / "secret").write_text(os.urandom(16).hex())
         subprocess.run(["gcc", "-O2", "-o", work / "zkload", ROOT / "bench/zkload.c"], check=True)
         processes = {server: start(work, server) for server in SERVERS}
         try:
             leader = wait_for_leader()
-            subprocess.run([work / "zkload", "-h", f"{NETWORK}.{leader}:2181", *"-o create -n 100000 -R tree".split()],
+            subprocess.run([work / "zkload", "-h", hosts_of([leader]), *"-o create -n 100000 -R tree".split()],
                            check=True, stdout=subprocess.DEVNULL)
             for fault in faults or FAULTS:
                 waits = [measure(work, processes, fault) for _ in range(int(rounds))]
