@@ -1,7 +1,5 @@
-using System.Net;
 using Coordination.Cluster.Tests.Following;
 using Coordination.Testing.Following;
-using Npgsql;
 
 namespace Coordination.Cluster.Tests;
 
@@ -13,13 +11,16 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     // About as many rows as a silo reads before the requested ones.
     private const int RowsToTrim = 1000;
 
+    // The test waits for the end of the sessions that the writers have lost, which takes 20 ticks.
+    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_ping = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public async Task Moving_watch_receives_every_change_once_despite_killed_silos()
+    [Theory]
+    [AllModes]
+    public async Task Moving_watch_receives_every_change_once_despite_killed_silos(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = ClusterOptions.LongTimeouts.Lease });
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { TickTime = s_tick });
         await using var writers = await TreeWriters.StartAsync(cluster.EndPoints, Top);
         TreeFollower[] followers =
         [
@@ -31,12 +32,13 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         {
             var silo = cluster.Silos[Random.Shared.Next(cluster.Silos.Count)];
             await silo.KillAsync();
-            await WaitForChangesAsync(followers, following, writers, 100);
+            if (mode != ClusterMode.Standalone)
+                await WaitForChangesAsync(followers, following, writers, 100);
             await silo.StartAgainAsync();
             await WaitForChangesAsync(followers, following, writers, 200);
         }
         await writers.StopAsync();
-        Assert.All(cluster.Silos, static silo => Assert.False(silo.HasExited, silo.Output));
+        cluster.AssertAllRun();
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         end.SetResult((await client.SyncAsync("/")).Zxid);
         await following.WaitAsync(s_maxWait);
@@ -84,7 +86,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     [Fact]
     public async Task Watch_reports_no_lost_history_during_a_trim_of_earlier_rows()
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = ClusterOptions.LongTimeouts.Lease });
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
         await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         writer.KeepAlive(s_ping);
         await writer.CreateAsync(Top, null);
@@ -116,7 +118,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         {
             Silos = 2,
             Lease = ClusterOptions.LongTimeouts.Lease,
-            ConnectionString = (silo, direct) => silo == 0 ? direct : Behind(direct, out proxy),
+            ConnectionString = (silo, direct) => silo == 0 ? direct : DatabaseProxy.Through(direct, created => proxy = created),
         });
         await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
@@ -142,14 +144,6 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         var change = Assert.Single(told, static update => update.Kind != ToldUpdateKind.Mark);
         Assert.Equal((last, ToldUpdateKind.DataSet, 2), (change.Zxid, change.Kind, change.Data![0]));
         await proxy.DisposeAsync();
-    }
-
-    private static string Behind(string direct, out TcpProxy proxy)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(direct);
-        proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, settings.Port));
-        settings.Port = proxy.EndPoint.Port;
-        return settings.ConnectionString;
     }
 
     // Waits until each follower has received a number of further changes.

@@ -6,29 +6,52 @@ internal static class ClientChecks
     /// <param name="witness">The client that reads the ephemeral.</param>
     /// <param name="path">The ephemeral.</param>
     /// <param name="session">The client of the session, which has kept it alive.</param>
-    /// <param name="timeout">The session's timeout.</param>
     /// <param name="since">The start of the session. A stall of the machine since then can have ended it.</param>
-    /// <exception cref="BrokenPromiseException">The ephemeral is missing although the machine did not stall.</exception>
-    internal static async Task ThrowUnlessKeptAsync(
-        RawZooKeeperClient witness, string path, RawZooKeeperClient session, TimeSpan timeout, long since)
+    internal static async Task AssertKeptAsync(RawZooKeeperClient witness, string path, RawZooKeeperClient session, long since)
     {
+        await witness.SyncAsync(path);
         var held = await witness.ExistsAsync(path);
-        bool isKept = held.IsOk && held.Value.EphemeralOwner == session.SessionId;
-        if (!isKept && MachineWatch.MayHaveEndedSession(timeout, since))
-            Assert.Fail($"{path} is gone, after the machine stood still for {MachineWatch.MaxStandstill(since)}");
-        BrokenPromiseException.ThrowUnless(isKept, $"{path} has gone with its session, which its client kept");
+        if (!held.IsOk)
+            Timing.ThrowIfStalled(session.SessionTimeout, since);
+        Assert.True(held.IsOk && held.Value.EphemeralOwner == session.SessionId, $"{path} has ended with its live session");
     }
 
-    /// <summary>Whether a new read is answered within a time.</summary>
-    internal static async Task<bool> IsAnsweredAsync(RawZooKeeperClient client, TimeSpan maxWait)
+    /// <summary>Moves a session to one silo after the other until one serves it, as clients do.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="session">The client of the session.</param>
+    /// <param name="silo">The first silo to try.</param>
+    /// <param name="since">When the session was last served. A stall of the machine since then can have ended it.</param>
+    internal static async Task<RawZooKeeperClient> ReconnectAsync(
+        this ITestCluster cluster, RawZooKeeperClient session, int silo, long since)
     {
-        try
+        var parameters = new ConnectParameters
         {
-            return (await client.ExistsAsync("/").WaitAsync(maxWait)).IsOk;
-        }
-        catch (Exception e) when (e is ConnectionLostException or TimeoutException)
+            SessionId = session.SessionId,
+            Password = session.Password,
+            LastZxidSeen = session.LastZxidSeen,
+            SessionTimeout = session.SessionTimeout,
+            ConnectTimeout = session.SessionTimeout / 3,
+        };
+        RawZooKeeperClient? client = null;
+        await Wait.UntilAsync(TryAsync, () => $"no silo serves the session{cluster.Output}");
+        return client!;
+
+        async Task<bool> TryAsync()
         {
-            return false;
+            try
+            {
+                client = await cluster.ConnectAsync(silo++ % cluster.Silos.Count, parameters);
+                return true;
+            }
+            catch (SessionExpiredException)
+            {
+                Timing.ThrowIfStalled(session.SessionTimeout, since);
+                throw;
+            }
+            catch (Exception failure) when (failure is ConnectionLostException or TimeoutException)
+            {
+                return false;
+            }
         }
     }
 }

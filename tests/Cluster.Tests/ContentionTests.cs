@@ -6,17 +6,13 @@ namespace Coordination.Cluster.Tests;
 [Trait("Length", "long")]
 public sealed class ContentionTests(SharedCluster shared, ITestOutputHelper output)
 {
-    [Fact]
-    public async Task Concurrent_writes_through_all_silos_are_committed_once_in_one_order()
+    [Theory]
+    [AllModes]
+    public async Task Concurrent_writes_through_all_silos_are_committed_once_in_one_order(ClusterMode mode)
     {
-        var cluster = shared.Silos;
-        await using var load = await ClusterLoad.StartAsync(cluster, 3, TimeSpan.FromSeconds(10));
-        await Task.Delay(ClusterSettings.Contention);
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        int[] counts = await Task.WhenAll(cluster.EndPoints.Select(silo => Verification.VerifyAsync(silo, load)));
-        output.WriteLine($"{load.Acknowledged} writes acknowledged, {counts[0]} there");
-        Assert.Single(counts.Distinct());
-        Assert.All(load.Clients, client => Assert.Equal(0, client.Losses));
+        await using var load = await WriteLoad.StartAsync(await shared.OfAsync(mode), new LoadOptions { ClientsPerSilo = 3 });
+        await Task.Delay(ClusterSettings.LoadDuration);
+        output.WriteLine(await load.VerifyAsync());
+        Assert.All(load.Clients, static client => Assert.Equal(0, client.Losses));
     }
 }

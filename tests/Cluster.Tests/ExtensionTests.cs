@@ -9,14 +9,14 @@ public sealed class ExtensionTests(SharedCluster shared)
     private const int Children = 300;
     private const int PageSize = 100;
 
-    private readonly PostgresCluster _cluster = shared.Silos;
-
-    [Fact]
-    public async Task Child_pages_continue_at_another_silo_from_the_same_zxid()
+    [Theory]
+    [ClusteredModes]
+    public async Task Child_pages_continue_at_another_silo_from_the_same_zxid(ClusterMode mode)
     {
-        await using var writer = await _cluster.ConnectAsync(2);
+        var cluster = await shared.OfAsync(mode);
+        await using var writer = await cluster.ConnectAsync(2);
         string[] names = await CreateChildrenAsync(writer, "/walk");
-        var walker = await _cluster.ConnectAsync(0);
+        var walker = await cluster.ConnectAsync(0);
         await walker.SyncAsync("/");
         var page = (await walker.GetChildrenPageAsync("/walk", "", PageSize, -1)).Value;
         Assert.Equal((Children, false), (page.Total, page.IsLast));
@@ -24,7 +24,7 @@ public sealed class ExtensionTests(SharedCluster shared)
         var set = (await writer.SetDataAsync($"/walk/{names[^1]}", [2])).Value;
         foreach (int silo in (int[])[1, 2])
         {
-            var moved = await _cluster.MoveAsync(walker, silo);
+            var moved = await cluster.MoveAsync(walker, silo);
             await walker.DisposeAsync();
             walker = moved;
             await walker.SyncAsync("/");
@@ -40,17 +40,19 @@ public sealed class ExtensionTests(SharedCluster shared)
         await walker.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Child_pages_with_lost_history_continue_only_at_their_silo()
+    [Theory]
+    [ClusteredModes]
+    public async Task Child_pages_with_lost_history_continue_only_at_their_silo(ClusterMode mode)
     {
-        await using var writer = await _cluster.ConnectAsync(2);
+        var cluster = await shared.OfAsync(mode);
+        await using var writer = await cluster.ConnectAsync(2);
         string[] names = await CreateChildrenAsync(writer, "/gone");
-        await using var walker = await _cluster.ConnectAsync(0);
+        await using var walker = await cluster.ConnectAsync(0);
         await walker.SyncAsync("/");
         var page = (await walker.GetChildrenPageAsync("/gone", "", PageSize, -1)).Value;
         await writer.DeleteAsync($"/gone/{names[150]}");
         await writer.CreateAsync("/gone/0150a", null);
-        await using var other = await _cluster.ConnectAsync(1);
+        await using var other = await cluster.ConnectAsync(1);
         await other.SyncAsync("/");
         Assert.Equal(
             ErrorCode.HistoryLost, (await other.GetChildrenPageAsync("/gone", page.Children[^1].Name, PageSize, page.Zxid)).Error);
@@ -60,20 +62,22 @@ public sealed class ExtensionTests(SharedCluster shared)
         Assert.Equal(2, next.Children[150 - PageSize].State);
     }
 
-    [Fact]
-    public async Task Tree_is_deleted_atomically_while_its_session_moves()
+    [Theory]
+    [ClusteredModes]
+    public async Task Tree_is_deleted_atomically_while_its_session_moves(ClusterMode mode)
     {
-        var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        var client = await cluster.ConnectAsync(0);
         for (int round = 1; round <= 6; round++)
         {
             string top = $"/tree-{round}";
             await CreateChildrenAsync(client, top);
             var deleting = client.DeleteTreeAsync(top);
-            var moved = await _cluster.MoveAsync(client, round % 3);
+            var moved = await cluster.MoveAsync(client, round % 3);
             bool isAcknowledged = await IsAcknowledgedAsync(deleting);
             await client.DisposeAsync();
             client = moved;
-            int[] there = await Task.WhenAll(_cluster.EndPoints.Select(endPoint => CountAsync(endPoint, top)));
+            int[] there = await Task.WhenAll(cluster.EndPoints.Select(endPoint => CountAsync(endPoint, top)));
             Assert.Single(there.Distinct());
             Assert.True(there[0] == -1 || (there[0] == Children && !isAcknowledged), $"{there[0]} of {Children} children are there");
             // After another delete, the tree is gone in any case.
@@ -85,14 +89,16 @@ public sealed class ExtensionTests(SharedCluster shared)
         await client.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Fencing_token_is_valid_at_every_silo_until_release()
+    [Theory]
+    [ClusteredModes]
+    public async Task Fencing_token_is_valid_at_every_silo_until_release(ClusterMode mode)
     {
-        await using var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await cluster.ConnectAsync(0);
         long token = (await client.Create2Async("/lock", null, CreateMode.Ephemeral)).Value.Stat.Czxid;
         await client.CreateAsync("/protected", null);
-        await using var moved = await _cluster.MoveAsync(client, 1);
-        await using var other = await _cluster.ConnectAsync(2);
+        await using var moved = await cluster.MoveAsync(client, 1);
+        await using var other = await cluster.ConnectAsync(2);
         Assert.True(await WriteHeldAsync(moved, token));
         Assert.True(await WriteHeldAsync(other, token));
         Assert.False(await WriteHeldAsync(other, token - 1));

@@ -11,7 +11,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
     private static readonly TimeSpan s_maxOutage = TimeSpan.FromSeconds(15);
 
     [Fact]
-    public Task Clients_write_again_after_a_failover() => FaultRounds.RunAsync(async () =>
+    public Task Clients_write_again_after_a_failover() => Timing.RepeatOnceAsync(async () =>
     {
         // Disposed by the cluster.
         var primary = await PostgresServer.StartAsync();
@@ -25,7 +25,7 @@ public sealed class FailoverTests(ITestOutputHelper output)
                     $"Host=127.0.0.1:{primary.Port},127.0.0.1:{standby.Port};Username=coordination;Database=postgres",
             },
             primary);
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_sessionTimeout);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_sessionTimeout });
         await load.WaitUntilAllWriteAsync();
 
         primary.Pause();
@@ -34,12 +34,12 @@ public sealed class FailoverTests(ITestOutputHelper output)
         await load.WaitUntilAllWriteAsync();
         var outage = Stopwatch.GetElapsedTime(promoted);
         output.WriteLine($"all write again {outage.TotalSeconds:0.0} s after the promotion");
-        Assert.True(outage < s_maxOutage, $"no writes for {outage}");
-        await load.StopAsync();
         // All clients may have moved to the silo that recovered first.
-        await Task.WhenAll(cluster.Silos.Select(static silo => silo.WaitUntilReadyAsync())).WaitAsync(s_maxOutage);
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+        await cluster.WaitUntilReadyAsync();
+        var recovery = Stopwatch.GetElapsedTime(promoted) - outage;
+        output.WriteLine(await load.VerifyAsync(database: standby));
+        cluster.AssertAllRun();
+        Timing.ExpectAtMost(outage, s_maxOutage);
+        Timing.ExpectAtMost(recovery, s_maxOutage);
     });
 }

@@ -59,10 +59,10 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public Task Silos_of_two_versions_serve_together_during_an_upgrade() => FaultRounds.RunAsync(async () =>
+    public async Task Silos_of_two_versions_serve_together_during_an_upgrade()
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Version = s_olderVersion });
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = s_olderVersion });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_timeout });
         foreach (var silo in cluster.Silos)
         {
             Assert.DoesNotContain(cluster.Silos, other => other.Output.Contains(Raised, StringComparison.Ordinal));
@@ -74,11 +74,8 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
         await Wait.UntilAsync(
             () => cluster.Silos.Any(silo => silo.Output.Contains(Raised, StringComparison.Ordinal)), s_maxWait,
             () => "the level is not raised");
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-    });
+        output.WriteLine(await load.VerifyAsync());
+    }
 
     [Fact]
     public async Task Older_silo_can_return_until_all_silos_are_upgraded()

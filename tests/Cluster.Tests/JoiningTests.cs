@@ -32,46 +32,38 @@ public sealed class JoiningTests(ITestOutputHelper output)
         Assert.True((await reader.ExistsAsync("/during-a-backup")).IsOk);
     }
 
-    [Fact]
-    public Task Silos_join_and_leave_under_load() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Silos_join_and_leave_under_load(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
         // Longer than the test, so that no lease expires.
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_longLease });
+        await using var cluster = await TestCluster.StartAsync(mode, new ClusterOptions { Silos = 2, Lease = s_longLease });
         var addresses = cluster.EndPoints.ToList();
-        await using var load = await ClusterLoad.StartAsync(cluster, 3, s_timeout, addresses);
-        var third = await cluster.AddSiloAsync();
-        addresses.Add(third.ClientEndPoint);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 3, Servers = addresses });
+        addresses.Add((await cluster.AddSiloAsync()).ClientEndPoint);
         await load.WaitUntilAllWriteAsync();
-        Assert.Equal(3, await DatabaseQuery.CountSilosAsync(cluster));
+        await ExpectSilosAsync(cluster, 3);
 
         // A client that ends together with its silo.
-        var dead = await RawZooKeeperClient.ConnectAsync(
-            addresses[0], new ConnectParameters { SessionTimeout = s_timeout });
+        await using var dead = await cluster.ConnectAsync(0, new ConnectParameters { SessionTimeout = s_timeout });
         long lastAsked = Stopwatch.GetTimestamp();
         await dead.CreateAsync("/dead", null, CreateMode.Ephemeral);
-        Assert.Equal(0, await cluster.Silos[0].TerminateAsync(TimeSpan.FromSeconds(60)));
-        await dead.DisposeAsync();
-        Assert.Equal(2, await DatabaseQuery.CountSilosAsync(cluster));
+        Assert.Equal(0, await cluster.Silos[0].TerminateAsync(Wait.Timeout));
+        if (cluster is PostgresCluster shared)
+            Assert.Equal(2, await DatabaseQuery.CountSilosAsync(shared));
         await load.WaitUntilAllWriteAsync();
 
         // The other silos own its sessions as soon as it has left.
-        await using var client = await RawZooKeeperClient.ConnectAsync(third.ClientEndPoint);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        var gone = await Wait.UntilAsync(
-            async () => (await client.ExistsAsync("/dead")).Error == ErrorCode.NoNode, s_longLease / 2,
-            () => "the ephemeral of a client that died with a silo that left is there");
-        var sinceLastAsked = Stopwatch.GetElapsedTime(lastAsked);
-        BrokenPromiseException.ThrowUnless(
-            sinceLastAsked >= s_timeout, $"an ephemeral went {sinceLastAsked} after its client, its timeout is {s_timeout}");
-        output.WriteLine(
-            $"an ephemeral went {gone.TotalSeconds:0.0} s after its client and its silo, with a timeout of {s_timeout.TotalSeconds:0.0} s");
+        await using var client = await cluster.ConnectAsync(2);
+        await client.SyncAsync("/");
+        await Wait.UntilAsync(async () => (await client.ExistsAsync("/dead")).Error == ErrorCode.NoNode);
+        var gone = Stopwatch.GetElapsedTime(lastAsked);
+        Assert.True(gone >= s_timeout, $"an ephemeral was deleted {gone} after its client's last request");
 
         await cluster.Silos[0].StartAgainAsync();
-        await cluster.Silos[1].TerminateAsync(TimeSpan.FromSeconds(60));
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        foreach (var silo in new[] { cluster.Silos[0], third })
-            output.WriteLine($"{await Verification.VerifyAsync(silo.ClientEndPoint, load)} writes at {silo.HostAndPort}");
+        Assert.Equal(0, await cluster.Silos[1].TerminateAsync(Wait.Timeout));
+        output.WriteLine(await load.VerifyAsync([cluster.Silos[0], cluster.Silos[2]]));
+        Timing.ExpectAtMost(gone, s_longLease / 2);
     });
 
     /// <summary>The first byte of a session id depends on the number of its silo, and there can be more silos than
@@ -100,4 +92,11 @@ public sealed class JoiningTests(ITestOutputHelper output)
         await atFirst.SyncAsync("/");
         Assert.Equal(atLast.SessionId, (await atFirst.ExistsAsync("/last")).Value.EphemeralOwner);
     }
+
+    // A server that joins an ensemble votes once it has caught up.
+    private static Task ExpectSilosAsync(ITestCluster cluster, int count) => Wait.UntilAsync(
+        async () => cluster is PostgresCluster shared
+            ? await DatabaseQuery.CountSilosAsync(shared) == count
+            : (await SiloCommands.MonitorAsync(cluster.EndPoints[await cluster.FindLeaderAsync()]))["zk_quorum_size"] == $"{count}",
+        $"{count} silos");
 }

@@ -13,10 +13,10 @@ public sealed class LongPathTests
     // Random, since PostgreSQL compresses index entries.
     private static readonly string s_path = "/" + Convert.ToHexString(RandomNumberGenerator.GetBytes(4000));
 
-    [ReleasedFact]
+    [Fact]
     public async Task Checkpoint_continues_after_a_long_path_once_all_silos_are_upgraded()
     {
-        var released = await ReleasedVersion.GetAsync();
+        var released = await ReleasedVersion.FirstAsync();
         int httpPort = FreePort.Take();
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {

@@ -6,14 +6,14 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    private readonly PostgresCluster _cluster = shared.Silos;
-
-    [Fact]
-    public async Task Write_over_the_old_connection_fails_after_a_move()
+    [Theory]
+    [AllModes]
+    public async Task Write_over_the_old_connection_fails_after_a_move(ClusterMode mode)
     {
-        await using var old = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        await using var old = await cluster.ConnectAsync(0);
         await old.CreateAsync("/mine", null, CreateMode.Ephemeral);
-        await using var moved = await _cluster.MoveAsync(old, 1);
+        await using var moved = await cluster.MoveAsync(old, cluster.Silos.Count - 1);
         // The old silo may not know of the move yet.
         var late = await Assert.ThrowsAnyAsync<Exception>(async () => (await old.CreateAsync("/late", null)).Value.ToString());
         Assert.True(
@@ -26,33 +26,37 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
         Assert.True((await moved.SetDataAsync("/mine", [1])).IsOk);
     }
 
-    [Fact]
-    public async Task Old_connection_receives_no_events_after_a_move()
+    [Theory]
+    [ClusteredModes]
+    public async Task Old_connection_receives_no_events_after_a_move(ClusterMode mode)
     {
-        await using var old = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        await using var old = await cluster.ConnectAsync(0);
         await old.CreateAsync("/told", null);
         await old.GetDataAsync("/told", watch: true);
-        await using var writer = await _cluster.ConnectAsync(1);
+        await using var writer = await cluster.ConnectAsync(1);
         // The paused silo later reads the move and the change together.
-        _cluster.Silos[0].Pause();
-        await using var moved = await _cluster.MoveAsync(old, 1);
+        cluster.Silos[0].Pause();
+        await using var moved = await cluster.MoveAsync(old, 1);
         await writer.SetDataAsync("/told", [1]);
-        _cluster.Silos[0].Continue();
+        cluster.Silos[0].Continue();
         await old.Ended.WaitAsync(s_maxWait);
         Assert.False(old.Notifications.TryRead(out _));
     }
 
-    [Fact]
-    public async Task Writes_in_flight_are_committed_at_most_once_during_moves()
+    [Theory]
+    [AllModes]
+    public async Task Writes_in_flight_are_committed_at_most_once_during_moves(ClusterMode mode)
     {
-        var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        var client = await cluster.ConnectAsync(0);
         await client.CreateAsync("/round", null);
         var acknowledged = new List<string>();
         for (int move = 1; move <= 9; move++)
         {
             var sent = Enumerable.Range(0, 20)
                 .Select(i => client.CreateAsync($"/round/{move}-{i}", null)).ToList();
-            var next = await _cluster.MoveAsync(client, move % 3);
+            var next = await cluster.MoveAsync(client, move % cluster.Silos.Count);
             foreach (var write in sent)
             {
                 if (await ReplyOrNullAsync(write) is { IsOk: true } reply)
@@ -62,7 +66,7 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
             client = next;
             var there = (await client.GetChildrenAsync("/round")).Value.Select(name => $"/round/{name}").ToHashSet();
             Assert.Subset(there, acknowledged.ToHashSet());
-            await Task.WhenAll(_cluster.EndPoints.Select(async endPoint =>
+            await Task.WhenAll(cluster.EndPoints.Select(async endPoint =>
             {
                 await using var other = await RawZooKeeperClient.ConnectAsync(endPoint);
                 await other.SyncAsync("/");
@@ -72,21 +76,25 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
         await client.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Numbered_write_is_committed_once_despite_moves_and_kills()
+    [Theory]
+    [AllModes]
+    public async Task Numbered_write_is_committed_once_despite_moves_and_kills(ClusterMode mode)
     {
         const int Writes = 20;
-        var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        var client = await cluster.ConnectAsync(0);
         await client.CreateAsync("/numbered", null);
         var names = new List<string>();
         for (int move = 1; move <= 9; move++)
         {
             int last = move * Writes, firstOpen = last - Writes + 1;
             var sent = Enumerable.Range(firstOpen, Writes).Select(i => CreateAsync(client, i, firstOpen)).ToList();
-            var left = _cluster.Silos[(move - 1) % 3];
+            var left = cluster.Silos[(move - 1) % cluster.Silos.Count];
             if (move % 3 == 0)
                 await left.KillAsync();
-            var next = await _cluster.MoveAsync(client, move % 3);
+            if (move % 3 == 0 && mode == ClusterMode.Standalone)
+                await left.StartAgainAsync();
+            var next = await cluster.MoveAsync(client, move % cluster.Silos.Count);
             // Twice, since further repeats must return the same response.
             foreach (int number in Enumerable.Range(firstOpen, Writes).Concat(Enumerable.Range(firstOpen, Writes)))
             {
@@ -99,7 +107,7 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
             }
             await client.DisposeAsync();
             client = next;
-            if (move % 3 == 0)
+            if (left.HasExited)
                 await left.StartAgainAsync();
         }
         await client.SyncAsync("/");
@@ -113,13 +121,15 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
             client.CreateOnceAsync(number, firstOpen, "/numbered/s-", null, CreateMode.PersistentSequential);
     }
 
-    [Fact]
-    public async Task Moved_watches_report_missed_and_later_changes()
+    [Theory]
+    [AllModes]
+    public async Task Moved_watches_report_missed_and_later_changes(ClusterMode mode)
     {
-        await using var writer = await _cluster.ConnectAsync(2);
+        var cluster = await shared.OfAsync(mode);
+        await using var writer = await cluster.ConnectAsync(cluster.Silos.Count / 2);
         foreach (string path in (string[])["/kept", "/set", "/deleted", "/parent"])
             await writer.CreateAsync(path, null);
-        var watching = await _cluster.ConnectAsync(0);
+        var watching = await cluster.ConnectAsync(0);
         await watching.SyncAsync("/");
         await watching.GetDataAsync("/kept", watch: true);
         await watching.GetDataAsync("/set", watch: true);
@@ -134,7 +144,7 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
         await writer.CreateAsync("/created", null);
         var last = await writer.Create2Async("/parent/child", null);
         // The client has seen this zxid, so the silo must not respond before it has applied it.
-        await using var moved = await RawZooKeeperClient.ConnectAsync(_cluster.EndPoints[1], new ConnectParameters
+        await using var moved = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[^1], new ConnectParameters
         {
             SessionId = watching.SessionId,
             Password = watching.Password,
@@ -156,16 +166,18 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
         Assert.False(moved.Notifications.TryRead(out _));
     }
 
-    [Fact]
-    public async Task Moved_session_never_reads_older_state()
+    [Theory]
+    [AllModes]
+    public async Task Moved_session_never_reads_older_state(ClusterMode mode)
     {
-        await using var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await cluster.ConnectAsync(0);
         await client.CreateAsync("/seen", [0]);
         var current = client;
         for (int move = 1; move <= 30; move++)
         {
             Assert.True((await current.SetDataAsync("/seen", [(byte)move])).IsOk);
-            var next = await _cluster.MoveAsync(current, move % 3);
+            var next = await cluster.MoveAsync(current, move % cluster.Silos.Count);
             var (data, stat) = (await next.GetDataAsync("/seen")).Value;
             Assert.Equal(((byte)move, move), (data![0], stat.Version));
             await current.DisposeAsync();
@@ -174,39 +186,43 @@ public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedClus
         await current.DisposeAsync();
     }
 
-    [Fact]
-    public async Task Close_over_the_old_connection_does_not_close_a_moved_session()
+    [Theory]
+    [ClusteredModes]
+    public async Task Close_over_the_old_connection_does_not_close_a_moved_session(ClusterMode mode)
     {
-        int earlierOutput = _cluster.Silos[0].Output.Length;
+        var cluster = await shared.OfAsync(mode);
+        int earlierOutput = cluster.Silos[0].Output.Length;
         for (int round = 0; round < 3; round++)
         {
-            await using var old = await _cluster.ConnectAsync(0);
+            await using var old = await cluster.ConnectAsync(0);
             string path = (await old.CreateAsync("/mine", null, CreateMode.EphemeralSequential)).Value;
             // The paused silo does not know of the move when the request arrives.
-            _cluster.Silos[0].Pause();
-            await using var moved = await _cluster.MoveAsync(old, 1);
+            cluster.Silos[0].Pause();
+            await using var moved = await cluster.MoveAsync(old, 1);
             var closing = old.CloseSessionAsync();
-            _cluster.Silos[0].Continue();
+            cluster.Silos[0].Continue();
             await ReplyOrNullAsync(closing);
             await old.Ended.WaitAsync(s_maxWait);
             await moved.SyncAsync("/");
             Assert.Equal(moved.SessionId, (await moved.ExistsAsync(path)).Value.EphemeralOwner);
         }
-        await _cluster.Silos[0].TerminateAsync(s_maxWait);
+        await cluster.Silos[0].TerminateAsync(s_maxWait);
         // Orleans logs the probes that failed during the pause.
         Assert.DoesNotContain(
-            _cluster.Silos[0].Output[earlierOutput..].Split('\n'),
+            cluster.Silos[0].Output[earlierOutput..].Split('\n'),
             static line => line.Contains("failed", StringComparison.Ordinal) && !line.Contains(": Orleans.", StringComparison.Ordinal));
-        await _cluster.Silos[0].StartAgainAsync();
+        await cluster.Silos[0].StartAgainAsync();
     }
 
-    [Fact]
-    public async Task Wrong_password_does_not_move_the_session()
+    [Theory]
+    [AllModes]
+    public async Task Wrong_password_does_not_move_the_session(ClusterMode mode)
     {
-        await using var client = await _cluster.ConnectAsync(0);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await cluster.ConnectAsync(0);
         await client.CreateAsync("/own", null, CreateMode.Ephemeral);
         await Assert.ThrowsAsync<SessionExpiredException>(() => RawZooKeeperClient.ConnectAsync(
-            _cluster.EndPoints[1], new ConnectParameters { SessionId = client.SessionId, Password = new byte[16] }));
+            cluster.EndPoints[^1], new ConnectParameters { SessionId = client.SessionId, Password = new byte[16] }));
         Assert.True((await client.SetDataAsync("/own", [1])).IsOk);
     }
 

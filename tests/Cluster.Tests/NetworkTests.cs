@@ -3,92 +3,83 @@ using Coordination.Cluster.Tests.Load;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>A network drops all packets between a silo and the database, or its clients.</summary>
+/// <summary>A network drops all packets between a silo and the log, its clients, or the other silos.</summary>
 [Trait("Length", "long")]
 public sealed class NetworkTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
+    private static readonly LoadOptions s_load = new() { SessionTimeout = TimeSpan.FromSeconds(4) };
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(1.5);
 
-    [Fact]
-    public Task Silo_without_database_serves_no_clients_after_its_lease() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Silo_without_the_log_serves_no_clients_after_its_lease(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
         await using var networks = await SiloNetworks.MakeAsync(3);
-        await using var cluster = await StartAsync(networks, s_lease);
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
+        await using var cluster = await TestCluster.StartAsync(mode, new ClusterOptions { Networks = networks });
+        await using var load = await WriteLoad.StartAsync(cluster, s_load);
         await using var reader = new OutageReader(cluster.EndPoints[0]);
         await reader.WaitUntilReadAsync();
 
-        long began = Stopwatch.GetTimestamp();
-        networks.CutFromDatabase(0);
+        cluster.CutFromLog(0);
         long cut = Stopwatch.GetTimestamp();
         await Task.Delay(ClusterSettings.Outage);
         // All clients write, but not through the isolated silo.
         await load.WaitUntilAllWriteAsync();
-        Assert.All(load.Clients, client => Assert.NotEqual(0, client.Silo));
-        var lastRead = Stopwatch.GetElapsedTime(began, reader.LastAnswered);
-        output.WriteLine($"the last read through it was answered {lastRead.TotalSeconds:0.0} s after the cut");
-        reader.ThrowIfServedAfter(cut, s_lease);
-        Assert.InRange(lastRead, TimeSpan.MinValue, s_lease + s_slack);
+        Assert.All(load.Clients, static client => Assert.NotEqual(0, client.Silo));
+        reader.AssertNotServedAfter(cut, cluster.Options.Lease);
+        var lastRead = Stopwatch.GetElapsedTime(cut, reader.LastAnswered);
 
-        networks.JoinToDatabase(0);
-        Assert.Equal(1, await cluster.Silos[0].WaitForExitAsync(s_maxWait));
-        await cluster.Silos[0].StartAgainAsync();
-        await VerifyAsync(cluster, load);
+        cluster.JoinToLog(0);
+        await cluster.ExpectDeathAndRestartAsync(0, cause: "it has to be started again");
+        output.WriteLine(await load.VerifyAsync());
+        Timing.ExpectAtMost(lastRead, cluster.Options.Lease + s_slack);
     });
 
-    [Fact]
-    public Task Silo_without_clients_expires_their_sessions_and_serves_again() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Silo_without_clients_expires_their_sessions_and_serves_again(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        var lease = TimeSpan.FromSeconds(30);
         await using var networks = await SiloNetworks.MakeAsync(3);
-        await using var cluster = await StartAsync(networks, lease);
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
-        var dead = await RawZooKeeperClient.ConnectAsync(
-            cluster.EndPoints[0], new ConnectParameters { SessionTimeout = s_timeout });
+        await using var cluster = await TestCluster.StartAsync(
+            mode, new ClusterOptions { Networks = networks, Lease = TimeSpan.FromSeconds(30) });
+        await using var load = await WriteLoad.StartAsync(cluster, s_load with { SessionTimeout = TimeSpan.FromSeconds(6) });
+        await using var dead = await cluster.ConnectAsync(0, new ConnectParameters { SessionTimeout = TimeSpan.FromSeconds(2) });
         await dead.CreateAsync("/dead", null, CreateMode.Ephemeral);
-        await using var watching = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
-        watching.KeepAlive(TimeSpan.FromSeconds(1));
+        await using var watching = await cluster.ConnectAsync(1);
         await watching.SyncAsync("/");
         Assert.True((await watching.ExistsAsync("/dead", watch: true)).IsOk);
 
         long pinged = Stopwatch.GetTimestamp();
         await dead.PingAsync();
         networks.CutFromClients(0);
-        var notification = await watching.NextNotificationAsync(lease / 2);
+        var notification = await watching.NextNotificationAsync(Wait.Timeout);
         var gone = Stopwatch.GetElapsedTime(pinged);
         Assert.Equal((WatchEventType.NodeDeleted, "/dead"), (notification.Type, notification.Path));
-        output.WriteLine(
-            $"an ephemeral went {gone.TotalSeconds:0.0} s after its client's last ping, timeout {s_timeout.TotalSeconds:0.0} s");
-        BrokenPromiseException.ThrowUnless(
-            gone >= s_timeout, $"an ephemeral went {gone} after its client's last ping, its timeout is {s_timeout}");
-        Assert.InRange(gone, s_timeout, lease / 2);
+        Assert.True(gone >= dead.SessionTimeout, $"an ephemeral was deleted {gone} after its client's last ping");
         await load.WaitUntilAllWriteAsync();
-        Assert.All(load.Clients, client => Assert.NotEqual(0, client.Silo));
+        Assert.All(load.Clients, static client => Assert.NotEqual(0, client.Silo));
 
         networks.JoinToClients(0);
-        await using (var back = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]))
-            await back.CloseSessionAsync();
-        Assert.False(cluster.Silos[0].HasExited, cluster.Silos[0].Output);
-        await dead.DisposeAsync();
-        await VerifyAsync(cluster, load);
+        output.WriteLine(await load.VerifyAsync());
+        cluster.AssertAllRun();
+        // The silo itself ends the session, so its lease does not matter.
+        Timing.ExpectAtMost(gone, cluster.Options.Lease / 2);
     });
 
-    internal static async Task<PostgresCluster> StartAsync(SiloNetworks networks, TimeSpan lease) => await PostgresCluster.StartAsync(
-        new ClusterOptions
-        {
-            Lease = lease,
-            Networks = networks,
-        },
-        await PostgresServer.StartForAsync(networks.Range));
-
-    private async Task VerifyAsync(PostgresCluster cluster, ClusterLoad load)
+    /// <summary>In an ensemble, this is the loss of the log.</summary>
+    [Fact]
+    public Task Silo_with_the_database_but_without_other_silos_ends() => Timing.RepeatOnceAsync(async () =>
     {
+        await using var networks = await SiloNetworks.MakeAsync(3);
+        await using var cluster = await PostgresCluster.StartAsync(new() { Networks = networks, Lease = TimeSpan.FromSeconds(5) });
+        await using var load = await WriteLoad.StartAsync(cluster, s_load);
+        networks.CutFromSilos(0);
+        await cluster.Silos[0].WaitForExitAsync(Wait.Timeout);
         await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-    }
+
+        networks.JoinToSilos(0);
+        await cluster.ExpectDeathAndRestartAsync(0);
+        output.WriteLine(await load.VerifyAsync());
+        cluster.AssertAllRun();
+    });
 }

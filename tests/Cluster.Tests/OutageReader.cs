@@ -18,13 +18,13 @@ internal sealed class OutageReader : IAsyncDisposable
     internal long LastAnswered => Interlocked.Read(ref _lastAnswered);
 
     /// <summary>Checks that no read was answered that was sent after the lease had expired.</summary>
-    /// <param name="cut">When the silo lost the database.</param>
+    /// <param name="cut">When the silo lost the log.</param>
     /// <param name="lease">The lease.</param>
-    internal void ThrowIfServedAfter(long cut, TimeSpan lease)
+    internal void AssertNotServedAfter(long cut, TimeSpan lease)
     {
         var asked = Stopwatch.GetElapsedTime(cut, Interlocked.Read(ref _askedForLastAnswer));
-        BrokenPromiseException.ThrowUnless(
-            asked <= lease, $"a read was answered that was asked {asked} after the database was gone, with a lease of {lease}");
+        Assert.True(
+            asked <= lease, $"a read was answered that was asked {asked} after the log was lost, with a lease of {lease}");
     }
 
     /// <summary>Waits for the next response.</summary>

@@ -1,53 +1,77 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using Coordination.Cluster.Tests.Load;
-using Npgsql;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>Database outages under load that are longer than the session timeouts and the lease.</summary>
+/// <summary>Outages of the log under load that are longer than the session timeouts and the lease. The log of an ensemble is
+/// unavailable without a majority.</summary>
 [Trait("Length", "long")]
 public sealed class OutageTests(ITestOutputHelper output)
 {
     private const string OrleansStarted = "  Orleans  clients";
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
+    private static readonly LoadOptions s_load = new() { SessionTimeout = TimeSpan.FromSeconds(4) };
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(1.5);
 
-    [Fact]
-    public Task Killed_and_paused_database() => FaultRounds.RunAsync(() => RunAsync(
-        new(async (cluster, _) => await cluster.Database.KillAsync(), async (cluster, _) => await cluster.Database.StartAgainAsync()),
-        new((cluster, _) => Do(cluster.Database.Pause), (cluster, _) => Do(cluster.Database.Continue))));
-
-    [Fact]
-    public Task Network_that_drops_packets_or_resets_connections() => FaultRounds.RunAsync(() => RunAsync(
-        new(
-            (_, proxies) => Do(() => proxies.ForEach(proxy => proxy.Silence())),
-            (_, proxies) => Do(() => proxies.ForEach(proxy => proxy.Restore()))),
-        new(
-            (_, proxies) => Do(() => proxies.ForEach(proxy => proxy.Refuse())),
-            (_, proxies) => Do(() => proxies.ForEach(proxy => proxy.Restore())))));
-
-    [Fact]
-    public Task Writes_wait_for_a_database_restart() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Killed_and_paused_log_loses_no_write_and_no_session(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(20) });
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, TimeSpan.FromSeconds(10));
+        await using var cluster = await TestCluster.StartAsync(mode);
+        await RunAsync(cluster, new(cluster.KillLogAsync, cluster.StartLogAgainAsync), Outage.Of(cluster.PauseLog, cluster.ContinueLog));
+    });
+
+    [Fact]
+    public Task Dropped_packets_and_reset_connections_to_the_database_lose_nothing() => Timing.RepeatOnceAsync(async () =>
+    {
+        var proxies = new List<TcpProxy>();
+        await using var cluster = await PostgresCluster.StartAsync(
+            new ClusterOptions { ConnectionString = (_, direct) => DatabaseProxy.Through(direct, proxies.Add) });
+        try
+        {
+            await RunAsync(
+                cluster,
+                Outage.Of(() => proxies.ForEach(static proxy => proxy.Silence()), Restore),
+                Outage.Of(() => proxies.ForEach(static proxy => proxy.Refuse()), Restore));
+        }
+        finally
+        {
+            foreach (var proxy in proxies)
+                await proxy.DisposeAsync();
+        }
+
+        void Restore() => proxies.ForEach(static proxy => proxy.Restore());
+    });
+
+    [Fact]
+    public Task Dropped_packets_among_all_servers_of_an_ensemble_lose_nothing() => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var networks = await SiloNetworks.MakeAsync(3);
+        await using var cluster = await EnsembleCluster.StartAsync(new ClusterOptions { Networks = networks });
+        int[] others = [1, 2];
+        await RunAsync(
+            cluster, Outage.Of(() => Array.ForEach(others, networks.CutFromSilos), () => Array.ForEach(others, networks.JoinToSilos)));
+    });
+
+    [Fact]
+    public Task Writes_wait_for_a_database_restart() => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts);
+        await using var load = await WriteLoad.StartAsync(cluster);
+        var longest = TimeSpan.Zero;
         for (int restart = 0; restart < 2; restart++)
         {
+            var restarting = Stopwatch.StartNew();
             await cluster.Database.StopAsync();
             await cluster.Database.StartAgainAsync();
+            longest = restarting.Elapsed > longest ? restarting.Elapsed : longest;
             await load.WaitUntilAllWriteAsync();
         }
-        await Task.WhenAll(cluster.Silos.Select(silo => silo.WaitUntilReadyAsync()));
-        await load.StopAsync();
-        Assert.DoesNotContain(
-            load.Clients.SelectMany(client => client.Writes), write => write.Outcome == WriteOutcome.Rejected);
-        foreach (var endPoint in cluster.EndPoints)
-            await Verification.VerifyAsync(endPoint, load);
+        output.WriteLine(await load.VerifyAsync());
+        // Writes wait for 5 s, and then fail as documented.
+        Timing.ExpectAtMost(longest, TimeSpan.FromSeconds(4), "the restart of PostgreSQL");
+        Assert.DoesNotContain(load.Operations, static operation => operation is { IsWrite: true, Response.IsServiceError: true });
     });
 
     [Fact]
@@ -82,143 +106,63 @@ public sealed class OutageTests(ITestOutputHelper output)
     }
 
     // Clients can connect before Orleans has started.
-    private static async Task WaitUntilListeningAsync(SiloProcess silo)
+    private static Task WaitUntilListeningAsync(SiloProcess silo) => Wait.UntilAsync(async () =>
     {
-        for (var waited = Stopwatch.StartNew(); ; await Task.Delay(5))
-        {
-            using var client = new TcpClient();
-            try
-            {
-                await client.ConnectAsync(silo.ClientEndPoint);
-                return;
-            }
-            catch (SocketException) when (waited.Elapsed < s_maxWait)
-            {
-            }
-        }
-    }
-
-    // After the lease, no silo may answer a new request.
-    private static async Task ExpectNoClientIsServedAsync(ClusterLoad load, RawZooKeeperClient waiting)
-    {
-        bool[] areServed = await Task.WhenAll(
-            load.Clients.Select(client => client.IsServedAsync(s_slack)).Append(ClientChecks.IsAnsweredAsync(waiting, s_slack)));
-        BrokenPromiseException.ThrowUnless(
-            areServed.All(isServed => !isServed), "a client is served without the database, after the lease");
-    }
-
-    // Tries one silo after the other, as clients do.
-    private static async Task<RawZooKeeperClient> ReturnAsync(
-        PostgresCluster cluster, RawZooKeeperClient session, TimeSpan silentBefore, long ending)
-    {
-        var tried = Stopwatch.StartNew();
-        for (int attempt = 0; ; attempt++)
-        {
-            try
-            {
-                var client = await RawZooKeeperClient.ConnectAsync(
-                    cluster.EndPoints[attempt % cluster.EndPoints.Count], new ConnectParameters
-                    {
-                        SessionId = session.SessionId,
-                        Password = session.Password,
-                        LastZxidSeen = session.LastZxidSeen,
-                        SessionTimeout = s_timeout,
-                        ConnectTimeout = s_timeout / 3,
-                    });
-                client.KeepAlive(s_timeout / 4);
-                return client;
-            }
-            catch (SessionExpiredException lost)
-            {
-                // Sessions cannot expire during an outage. This one had been heard within its timeout before it.
-                BrokenPromiseException.ThrowUnless(
-                    silentBefore + Stopwatch.GetElapsedTime(ending) > s_timeout, $"a session was lost in an outage: {lost.Message}");
-                throw;
-            }
-            catch (Exception e) when (e is (ConnectionLostException or TimeoutException) && tried.Elapsed < s_maxWait)
-            {
-                await Task.Delay(20);
-            }
-        }
-    }
-
-    private static Task Do(Action action)
-    {
-        action();
-        return Task.CompletedTask;
-    }
-
-    private async Task RunAsync(params Outage[] outages)
-    {
-        var proxies = new List<TcpProxy>();
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
-        {
-            Lease = s_lease,
-            ConnectionString = (_, direct) => Behind(proxies, direct),
-        });
+        using var client = new TcpClient();
         try
         {
-            await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
-            foreach (var outage in outages)
-                await RunAsync(outage, cluster, proxies, load);
-            await Task.WhenAll(cluster.Silos.Select(silo => silo.WaitUntilReadyAsync()));
-            await load.StopAsync();
-            foreach (var endPoint in cluster.EndPoints)
-                output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-            Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+            await client.ConnectAsync(silo.ClientEndPoint);
+            return true;
         }
-        finally
+        catch (SocketException)
         {
-            foreach (var proxy in proxies)
-                await proxy.DisposeAsync();
+            return false;
         }
+    });
+
+    private async Task RunAsync(ITestCluster cluster, params Outage[] outages)
+    {
+        await using var load = await WriteLoad.StartAsync(cluster, s_load);
+        var lastReads = new List<TimeSpan>();
+        foreach (var outage in outages)
+            lastReads.Add(await RunAsync(outage, cluster, load));
+        output.WriteLine(await load.VerifyAsync());
+        cluster.AssertAllRun();
+        Timing.ExpectAtMost(lastReads.Max(), cluster.Options.Lease + s_slack);
     }
 
-    private async Task RunAsync(Outage outage, PostgresCluster cluster, List<TcpProxy> proxies, ClusterLoad load)
+    // Returns when the last read was answered, from the beginning of the outage.
+    private static async Task<TimeSpan> RunAsync(Outage outage, ITestCluster cluster, WriteLoad load)
     {
+        await cluster.WaitUntilReadyAsync();
         await using var reader = new OutageReader(cluster.EndPoints[0]);
         // A session that only sends pings, such as that of a lock holder.
-        var waiting = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1], new ConnectParameters { SessionTimeout = s_timeout });
+        long began = MachineWatch.Begin();
+        await using var waiting = await cluster.ConnectAsync(0, new ConnectParameters { SessionTimeout = s_load.SessionTimeout });
         string path = $"/waiting-{waiting.SessionId}";
         await waiting.CreateAsync(path, null, CreateMode.Ephemeral);
-        waiting.KeepAlive(s_timeout / 4);
         await reader.WaitUntilReadAsync();
 
-        long began = Stopwatch.GetTimestamp();
-        await waiting.PingAsync();
-        await outage.BeginAsync(cluster, proxies);
+        await outage.BeginAsync();
         long gone = Stopwatch.GetTimestamp();
         await Task.Delay(ClusterSettings.Outage);
-        await ExpectNoClientIsServedAsync(load, waiting);
-        reader.ThrowIfServedAfter(gone, s_lease);
-        var lastRead = reader.LastAnswered - began;
-        bool isAnyConnected = load.Clients.Any(client => client.IsConnected) || waiting.EndReason is null;
-        long ending = Stopwatch.GetTimestamp();
-        await outage.EndAsync(cluster, proxies);
-        var returning = ReturnAsync(cluster, waiting, Stopwatch.GetElapsedTime(began, gone), ending);
-        long restored = Stopwatch.GetTimestamp();
-        await load.WaitUntilAllWriteAsync();
-        output.WriteLine($"all write again {Stopwatch.GetElapsedTime(restored).TotalSeconds:0.0} s after the end");
-        Assert.InRange(Stopwatch.GetElapsedTime(0, lastRead), TimeSpan.MinValue, s_lease + s_slack);
-        Assert.False(isAnyConnected, "a client is served without the database, after the lease");
+        await Wait.UntilAsync(() => waiting.EndReason is not null && !load.Clients.Any(static client => client.IsConnected));
+        Assert.DoesNotContain(load.Clients, client => client.WasServedAfter(gone, cluster.Options.Lease));
+        Assert.DoesNotContain(load.Clients, client => client.HasWrittenSince(gone));
+        reader.AssertNotServedAfter(gone, cluster.Options.Lease);
+        var lastRead = Stopwatch.GetElapsedTime(gone, reader.LastAnswered);
 
-        await waiting.DisposeAsync();
+        var returning = cluster.ReconnectAsync(waiting, 0, began);
+        await outage.EndAsync();
         await using var back = await returning;
-        var held = await back.ExistsAsync(path);
-        BrokenPromiseException.ThrowUnless(
-            held.IsOk && held.Value.EphemeralOwner == waiting.SessionId, "a session came back without its ephemeral");
+        await ClientChecks.AssertKeptAsync(back, path, waiting, began);
+        await load.WaitUntilAllWriteAsync();
+        return lastRead;
     }
 
-    private static string Behind(List<TcpProxy> proxies, string direct)
+    /// <summary>A fault that cuts all silos off from the log, and its end.</summary>
+    private sealed record Outage(Func<Task> BeginAsync, Func<Task> EndAsync)
     {
-        var settings = new NpgsqlConnectionStringBuilder(direct);
-        var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, settings.Port));
-        proxies.Add(proxy);
-        settings.Port = proxy.EndPoint.Port;
-        return settings.ConnectionString;
+        public static Outage Of(Action begin, Action end) => new(() => Task.Run(begin), () => Task.Run(end));
     }
-
-    /// <summary>A fault that cuts all silos off from the database, and its end.</summary>
-    private sealed record Outage(
-        Func<PostgresCluster, List<TcpProxy>, Task> BeginAsync, Func<PostgresCluster, List<TcpProxy>, Task> EndAsync);
 }

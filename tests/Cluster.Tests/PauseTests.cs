@@ -7,15 +7,14 @@ namespace Coordination.Cluster.Tests;
 public sealed class PauseTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public Task Silo_paused_beyond_its_lease_serves_no_clients_and_ends() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Silo_paused_beyond_its_lease_serves_no_clients_and_ends(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = TimeSpan.FromSeconds(3) });
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
-        await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
-        writer.KeepAlive(TimeSpan.FromSeconds(1));
+        await using var cluster = await TestCluster.StartAsync(mode);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = 2 * s_timeout });
+        await using var writer = await cluster.ConnectAsync(1);
         await writer.CreateAsync("/value", [0]);
         await using var reader = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         await reader.SyncAsync("/");
@@ -31,119 +30,76 @@ public sealed class PauseTests(ITestOutputHelper output)
         // It neither answers the read nor does the write.
         await ExpectDisconnectedAsync(lateRead);
         await ExpectDisconnectedAsync(lateWrite);
-        Assert.Equal(1, await cluster.Silos[0].WaitForExitAsync(s_maxWait));
-        Assert.Contains("declared this silo dead", cluster.Silos[0].Output, StringComparison.Ordinal);
-        BrokenPromiseException.ThrowUnless(
-            (await writer.ExistsAsync("/late")).Error == ErrorCode.NoNode, "/late was created by a silo that was declared dead");
-        await cluster.Silos[0].StartAgainAsync();
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
+        await cluster.ExpectDeathAndRestartAsync(0);
+        await writer.SyncAsync("/");
+        Assert.Equal(ErrorCode.NoNode, (await writer.ExistsAsync("/late")).Error);
+        output.WriteLine(await load.VerifyAsync());
     });
 
-    [Fact]
-    public Task Silo_paused_beyond_the_sync_limit_serves_no_stale_reads() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public async Task Silo_paused_beyond_the_sync_limit_serves_no_stale_reads(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
-        {
-            Silos = 2,
-            Lease = TimeSpan.FromSeconds(60),
-            Arguments = _ => ["--sync-limit", "1000"],
-        });
-        await using var writer = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
+        await using var cluster = await StartWithLongLeaseAsync(mode, syncLimit: "1000");
+        int paused = (await cluster.FindLeaderAsync() + 1) % cluster.Silos.Count;
+        await using var writer = await cluster.ConnectAsync((paused + 1) % cluster.Silos.Count);
         await writer.CreateAsync("/value", [0]);
-        await using var reader = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
+        await using var reader = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[paused]);
         await reader.SyncAsync("/");
-        cluster.Silos[0].Pause();
+        cluster.Silos[paused].Pause();
         var late = reader.GetDataAsync("/value");
         Assert.True((await writer.SetDataAsync("/value", [1])).IsOk);
         await Task.Delay(s_timeout);
-        cluster.Silos[0].Continue();
+        cluster.Silos[paused].Continue();
         // The client is disconnected, or the silo has read the log first.
         try
         {
-            byte[] shown = (await late).Value.Data!;
-            BrokenPromiseException.ThrowUnless(
-                shown is [1], $"{shown[0]} was shown beyond the sync limit after 1 was acknowledged elsewhere");
+            Assert.Equal([1], (await late).Value.Data!);
         }
         catch (ConnectionLostException)
         {
             output.WriteLine("the client was disconnected");
         }
-        await Wait.UntilAsync(() => IsServedAsync(cluster.Silos[0]), s_maxWait, () => cluster.Silos[0].Output);
-    });
+        await cluster.Silos[paused].WaitUntilReadyAsync();
+    }
 
-    [Fact]
-    public Task Silo_paused_within_its_lease_keeps_the_sessions_of_live_clients() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [AllModes]
+    public Task Silo_paused_within_its_lease_keeps_the_sessions_of_live_clients(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
-        {
-            Silos = 2,
-            Lease = TimeSpan.FromSeconds(60),
-            Arguments = _ => ["--sync-limit", "60000"],
-        });
+        await using var cluster = await StartWithLongLeaseAsync(mode, syncLimit: "60000");
+        var session = new ConnectParameters { SessionTimeout = s_timeout };
         long began = MachineWatch.Begin();
-        await using var staying = await RawZooKeeperClient.ConnectAsync(
-            cluster.EndPoints[0], new ConnectParameters { SessionTimeout = s_timeout });
+        await using var staying = await cluster.ConnectAsync(0, session);
         await staying.CreateAsync("/staying", null, CreateMode.Ephemeral);
-        staying.KeepAlive(s_timeout / 4);
-        var leaving = await RawZooKeeperClient.ConnectAsync(
-            cluster.EndPoints[0], new ConnectParameters { SessionTimeout = s_timeout });
+        await using var leaving = await cluster.ConnectAsync(0, session);
         await leaving.CreateAsync("/leaving", null, CreateMode.Ephemeral);
-        await using var other = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1]);
-        other.KeepAlive(TimeSpan.FromSeconds(1));
+        await using var other = await cluster.ConnectAsync(cluster.Silos.Count - 1);
 
         cluster.Silos[0].Pause();
-        await using var moved = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[1], new ConnectParameters
-        {
-            SessionId = leaving.SessionId,
-            Password = leaving.Password,
-            LastZxidSeen = leaving.LastZxidSeen,
-            SessionTimeout = s_timeout,
-        });
-        moved.KeepAlive(s_timeout / 4);
+        await using var moved = mode == ClusterMode.Standalone ? null : await cluster.MoveAsync(leaving, 1);
         await Task.Delay(2 * s_timeout);
         cluster.Silos[0].Continue();
 
         // Once the silo has expired a new silent session, it has also checked the older ones.
-        var silent = await RawZooKeeperClient.ConnectAsync(
-            cluster.EndPoints[0], new ConnectParameters { SessionTimeout = s_timeout });
+        await using var silent = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0], session);
         await silent.CreateAsync("/silent", null, CreateMode.Ephemeral);
-        await Wait.UntilAsync(
-            async () => (await other.ExistsAsync("/silent")).Error == ErrorCode.NoNode, s_maxWait, () => "/silent is there");
-        await silent.DisposeAsync();
-        await ClientChecks.ThrowUnlessKeptAsync(other, "/staying", staying, s_timeout, began);
-        await ClientChecks.ThrowUnlessKeptAsync(other, "/leaving", moved, s_timeout, began);
+        await other.SyncAsync("/");
+        await Wait.UntilAsync(async () => (await other.ExistsAsync("/silent")).Error == ErrorCode.NoNode);
+        await ClientChecks.AssertKeptAsync(other, "/staying", staying, began);
+        await ClientChecks.AssertKeptAsync(other, "/leaving", leaving, began);
         Assert.True((await staying.SetDataAsync("/staying", [1])).IsOk);
-        await leaving.Ended.WaitAsync(s_maxWait);
-        await leaving.DisposeAsync();
+        if (moved is not null)
+            await Wait.ForAsync(leaving.Ended);
     });
 
-    private static async Task ExpectDisconnectedAsync<T>(Task<Reply<T>> late)
-    {
-        try
+    private static Task<ITestCluster> StartWithLongLeaseAsync(ClusterMode mode, string syncLimit) => TestCluster.StartAsync(
+        mode, new ClusterOptions
         {
-            var reply = await late;
-            BrokenPromiseException.ThrowUnless(!reply.IsOk, "a silo did a write after it was declared dead");
-            Assert.Fail($"{reply.Error} came from a silo that was declared dead");
-        }
-        catch (ConnectionLostException)
-        {
-            // Expected.
-        }
-    }
+            Silos = ModeFaults.SilosToSurviveOne(mode),
+            Lease = TimeSpan.FromSeconds(60),
+            Arguments = _ => ["--sync-limit", syncLimit],
+        });
 
-    private static async Task<bool> IsServedAsync(SiloProcess silo)
-    {
-        try
-        {
-            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-            return (await client.CloseSessionAsync()).IsOk;
-        }
-        catch (ConnectionLostException)
-        {
-            return false;
-        }
-    }
+    private static Task ExpectDisconnectedAsync(Task late) => Assert.ThrowsAsync<ConnectionLostException>(() => late);
 }

@@ -1,20 +1,20 @@
 using System.Net;
-using Npgsql;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>A silo that cannot reach the database serves only read-only clients, or no clients.</summary>
+/// <summary>A silo that cannot reach the log serves only read-only clients, or no clients.</summary>
 [Trait("Length", "long")]
 public sealed class ReadOnlyTests
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
     private static readonly ConnectParameters s_readOnly = new() { ReadOnly = true };
 
-    [Fact]
-    public async Task Read_only_clients_are_served_without_the_database()
+    [Theory]
+    [ClusteredModes]
+    public async Task Read_only_clients_are_served_without_the_log(ClusterMode mode)
     {
         int httpPort = FreePort.Take();
-        await using var cluster = await PostgresCluster.StartAsync(OneSilo("--http-port", $"{httpPort}"));
+        await using var cluster = await StartAsync(mode, "--http-port", $"{httpPort}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}/") };
         var silo = cluster.EndPoints[0];
         await using var client = await RawZooKeeperClient.ConnectAsync(silo, s_readOnly);
@@ -26,7 +26,7 @@ public sealed class ReadOnlyTests
         Assert.Contains("\"read_only\": false", await http.GetStringAsync("commands/is_read_only"), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("healthz/ready")).StatusCode);
 
-        await cluster.Database.KillAsync();
+        await cluster.KillLogAsync();
         await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "ro", s_maxWait, () => "the silo is not read-only");
         // Existing clients are disconnected.
@@ -62,7 +62,7 @@ public sealed class ReadOnlyTests
                 () => RawZooKeeperClient.ConnectAsync(silo, again with { Password = new byte[16] }));
         }
 
-        await cluster.Database.StartAgainAsync();
+        await cluster.StartLogAgainAsync();
         await reader.Ended.WaitAsync(s_maxWait);
         await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "rw", s_maxWait, () => "the silo is read-only");
@@ -75,12 +75,13 @@ public sealed class ReadOnlyTests
             silo, s_readOnly with { SessionId = reader.SessionId, Password = reader.Password }));
     }
 
-    [Fact]
-    public async Task Local_session_ends_by_timeout_or_close()
+    [Theory]
+    [ClusteredModes]
+    public async Task Local_session_ends_by_timeout_or_close(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync(OneSilo());
+        await using var cluster = await StartAsync(mode);
         var silo = cluster.EndPoints[0];
-        await cluster.Database.KillAsync();
+        await cluster.KillLogAsync();
         await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "ro", s_maxWait, () => "the silo is not read-only");
         var first = await RawZooKeeperClient.ConnectAsync(silo, s_readOnly with { SessionTimeout = s_maxWait });
@@ -102,12 +103,13 @@ public sealed class ReadOnlyTests
         Assert.Equal("0", (await SiloCommands.MonitorAsync(silo))["zk_local_sessions"]);
     }
 
-    [Fact]
-    public async Task Disabled_read_only_mode_serves_no_clients()
+    [Theory]
+    [ClusteredModes]
+    public async Task Disabled_read_only_mode_serves_no_clients(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync(OneSilo("--read-only-mode", "false"));
+        await using var cluster = await StartAsync(mode, "--read-only-mode", "false");
         var silo = cluster.EndPoints[0];
-        await cluster.Database.KillAsync();
+        await cluster.KillLogAsync();
         await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(silo, "isro") == "null", s_maxWait, () => "the silo serves");
         Assert.Equal("This ZooKeeper instance is not currently serving requests\n", await SiloCommands.ModeAsync(silo));
@@ -115,42 +117,38 @@ public sealed class ReadOnlyTests
         await ExpectRejectedAsync(silo, s_readOnly);
     }
 
-    [Fact]
-    public async Task Silo_becomes_read_only_after_the_sync_limit()
+    [Theory]
+    [ClusteredModes]
+    public async Task Silo_becomes_read_only_after_the_sync_limit(ClusterMode mode)
     {
-        TcpProxy? proxy = null;
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
+        await using var networks = await SiloNetworks.MakeAsync(3);
+        await using var cluster = await TestCluster.StartAsync(mode, new ClusterOptions
         {
-            Silos = 2,
+            Silos = ModeFaults.SilosToSurviveOne(mode),
+            Networks = networks,
             // Longer than the test, so that only the sync limit is exceeded.
             Lease = 10 * s_maxWait,
-            ConnectionString = (number, direct) => number == 0 ? Through(direct, out proxy) : direct,
-            Arguments = _ => ["--sync-limit", "1000"],
+            Arguments = silo => silo == 0 ? ["--sync-limit", "1000"] : [],
         });
-        await using var network = proxy!;
-        await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        network.Silence();
+        await using var client = await cluster.ConnectAsync(0);
+        cluster.CutFromLog(0);
         await client.Ended.WaitAsync(s_maxWait);
         Assert.Equal("ro", await SiloCommands.SendAsync(cluster.EndPoints[0], "isro"));
         Assert.Equal("rw", await SiloCommands.SendAsync(cluster.EndPoints[1], "isro"));
         await ExpectRejectedAsync(cluster.EndPoints[0], new ConnectParameters());
-        network.Restore();
+        cluster.JoinToLog(0);
         await Wait.UntilAsync(
             async () => await SiloCommands.SendAsync(cluster.EndPoints[0], "isro") == "rw", s_maxWait, () => "the silo is read-only");
         await using var again = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
     }
 
-    private static string Through(string connectionString, out TcpProxy proxy)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, settings.Port));
-        settings.Port = proxy.EndPoint.Port;
-        return settings.ConnectionString;
-    }
-
-    private static ClusterOptions OneSilo(params string[] arguments) =>
-        new() { Silos = 1, Arguments = _ => ["--four-letter-words", "*", .. arguments] };
+    // The tests use the first silo, which receives the arguments.
+    private static Task<ITestCluster> StartAsync(ClusterMode mode, params string[] arguments) => TestCluster.StartAsync(
+        mode, new ClusterOptions
+        {
+            Silos = mode == ClusterMode.Ensemble ? 2 : 1,
+            Arguments = silo => silo == 0 ? ["--four-letter-words", "*", .. arguments] : [],
+        });
 
     private static async Task ExpectReadsAsync(RawZooKeeperClient reader)
     {

@@ -9,16 +9,16 @@ public sealed class ReadTests(SharedCluster shared)
     // The silo queries the log for 100 ms. This is shorter to allow for clock errors.
     private static readonly TimeSpan s_minQueryTime = TimeSpan.FromMilliseconds(90);
 
-    private readonly PostgresCluster _cluster = shared.Silos;
-
-    [Fact]
-    public async Task Write_is_visible_at_every_silo_after_a_sync()
+    [Theory]
+    [AllModes]
+    public async Task Write_is_visible_at_every_silo_after_a_sync(ClusterMode mode)
     {
-        foreach (var (endPoint, number) in _cluster.EndPoints.Select((endPoint, number) => (endPoint, number)))
+        var cluster = await shared.OfAsync(mode);
+        foreach (var (endPoint, number) in cluster.EndPoints.Select((endPoint, number) => (endPoint, number)))
         {
             await using var writer = await RawZooKeeperClient.ConnectAsync(endPoint);
             Assert.Equal($"/from-{number}", (await writer.CreateAsync($"/from-{number}", [(byte)number])).Value);
-            foreach (var other in _cluster.EndPoints)
+            foreach (var other in cluster.EndPoints)
             {
                 await using var reader = await RawZooKeeperClient.ConnectAsync(other);
                 await reader.SyncAsync("/");
@@ -28,11 +28,13 @@ public sealed class ReadTests(SharedCluster shared)
     }
 
     /// <summary>Before a silo returns NoNode, it checks for up to 100 ms whether it has applied the whole log.</summary>
-    [Fact]
-    public async Task New_znode_is_found_at_every_silo_without_a_sync()
+    [Theory]
+    [AllModes]
+    public async Task New_znode_is_found_at_every_silo_without_a_sync(ClusterMode mode)
     {
         const int rounds = 40;
-        var clients = await Task.WhenAll(_cluster.EndPoints.Select(silo => RawZooKeeperClient.ConnectAsync(silo)));
+        var cluster = await shared.OfAsync(mode);
+        var clients = await Task.WhenAll(cluster.EndPoints.Select(silo => RawZooKeeperClient.ConnectAsync(silo)));
         for (int round = 0; round < rounds; round++)
         {
             string path = $"/made-{round}";

@@ -1,13 +1,19 @@
 namespace Coordination.Cluster.Tests;
 
-/// <summary>Three silos for several tests, which must not stop them and must use different paths and sessions.</summary>
+/// <summary>A cluster of each mode for several tests, which must leave all silos running and must use different paths and
+/// sessions. It starts when the first test needs it.</summary>
 public sealed class SharedCluster : IAsyncLifetime
 {
-    public PostgresCluster Silos { get; private set; } = null!;
+    private readonly Dictionary<ClusterMode, Task<ITestCluster>> _clusters = [];
 
-    public async Task InitializeAsync() => Silos = await PostgresCluster.StartAsync();
+    public Task<ITestCluster> OfAsync(ClusterMode mode) => _clusters.TryGetValue(mode, out var cluster)
+        ? cluster
+        : _clusters[mode] = TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts);
 
-    public Task DisposeAsync() => Silos.DisposeAsync().AsTask();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => Task.WhenAll(
+        _clusters.Values.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result.DisposeAsync().AsTask()));
 }
 
 /// <summary>Test classes that neither stop nor pause a silo.</summary>

@@ -7,17 +7,16 @@ namespace Coordination.Cluster.Tests;
 [Trait("Length", "long")]
 public sealed class StandbyTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Heartbeats are commits too, so the leases expire.</summary>
     [Fact]
-    public Task Clients_are_served_only_with_the_synchronous_standby() => FaultRounds.RunAsync(async () =>
+    public Task Clients_are_served_only_with_the_synchronous_standby() => Timing.RepeatOnceAsync(async () =>
     {
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = s_lease });
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_timeout });
         await using var reader = new OutageReader(cluster.EndPoints[0]);
         await reader.WaitUntilReadAsync();
 
@@ -35,10 +34,9 @@ public sealed class StandbyTests(ITestOutputHelper output)
                 s_maxWait, () => $"{silo.HostAndPort} continues without heartbeats");
         }
         await Task.Delay(ClusterSettings.Outage);
-        bool[] areServed = await Task.WhenAll(load.Clients.Select(client => client.IsServedAsync(s_slack)));
-        BrokenPromiseException.ThrowUnless(areServed.All(isServed => !isServed), "a client is served after the lease");
-        reader.ThrowIfServedAfter(missing, s_lease);
-        BrokenPromiseException.ThrowUnless(
+        Assert.DoesNotContain(load.Clients, client => client.WasServedAfter(missing, s_lease));
+        reader.AssertNotServedAfter(missing, s_lease);
+        Assert.True(
             !load.Clients.Any(client => client.HasWrittenSince(missing)), "a write is acknowledged that no standby has");
         output.WriteLine($"{await CountConnectionsAsync(cluster)} connections to the database");
 
@@ -46,11 +44,8 @@ public sealed class StandbyTests(ITestOutputHelper output)
         long back = Stopwatch.GetTimestamp();
         await load.WaitUntilAllWriteAsync();
         output.WriteLine($"all write again {Stopwatch.GetElapsedTime(back).TotalSeconds:0.0} s after the end");
-        await Task.WhenAll(cluster.Silos.Select(silo => silo.WaitUntilReadyAsync()));
-        await load.StopAsync();
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+        output.WriteLine(await load.VerifyAsync());
+        cluster.AssertAllRun();
     });
 
     private static Task<long> CountConnectionsAsync(PostgresCluster cluster) => DatabaseQuery.QueryAsync<long>(

@@ -2,55 +2,66 @@ using System.Diagnostics;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>A shutdown without the database or the other silos.</summary>
+/// <summary>A shutdown without the log or the other silos.</summary>
 [Trait("Length", "long")]
-public sealed class StoppingTests(ITestOutputHelper output)
+public sealed class StoppingTests
 {
     private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(5);
     // 15 s longer, since writes in flight may still be committed.
-    private static readonly TimeSpan s_maxStopWithPausedDatabase = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_maxStopWithPausedLog = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(4);
 
-    [Fact]
-    public Task Silo_stops_while_the_database_is_stopped() => ExpectStopAsync(s_maxStop, database => database.KillAsync());
-
-    [Fact]
-    public Task Silo_stops_while_the_database_is_paused() => ExpectStopAsync(s_maxStopWithPausedDatabase, database =>
+    [Theory]
+    [ClusteredModes]
+    public Task Silo_stops_while_the_log_is_killed(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        database.Pause();
-        return Task.CompletedTask;
+        await using var cluster = await StartAsync(mode);
+        await cluster.KillLogAsync();
+        await ExpectStopAsync(SilosWithoutLog(cluster), s_maxStop);
+    });
+
+    [Theory]
+    [ClusteredModes]
+    public Task Silo_stops_while_the_log_is_paused(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var cluster = await StartAsync(mode);
+        cluster.PauseLog();
+        await ExpectStopAsync(SilosWithoutLog(cluster), s_maxStopWithPausedLog);
     });
 
     [Fact]
-    public Task Silo_stops_while_Orleans_waits_for_a_paused_silo() => FaultRounds.RunAsync(async () =>
+    public Task Silo_stops_while_Orleans_waits_for_a_paused_silo() => Timing.RepeatOnceAsync(async () =>
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
         cluster.Silos[0].Pause();
         var joining = await cluster.AddSiloAsync();
+        // Orleans starts in the background, and reports nothing before it has reached the other silo.
         await Task.Delay(TimeSpan.FromSeconds(1));
         // The start of Orleans first gets five seconds to complete.
-        Assert.Equal(0, await joining.TerminateAsync(TimeSpan.FromSeconds(5) + s_maxStop + s_slack));
+        await ExpectStopAsync([joining], TimeSpan.FromSeconds(5) + s_maxStop);
         Assert.DoesNotContain("Started version", joining.Output);
     });
 
-    private Task ExpectStopAsync(TimeSpan within, Func<PostgresServer, Task> end) => FaultRounds.RunAsync(async () =>
+    private static IEnumerable<SiloProcess> SilosWithoutLog(ITestCluster cluster) =>
+        cluster.Mode == ClusterMode.Postgres ? cluster.Silos : cluster.Silos.Take(1);
+
+    private static async Task ExpectStopAsync(IEnumerable<SiloProcess> silos, TimeSpan within)
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = TimeSpan.FromSeconds(20) });
-        await WaitUntilConfiguredAsync(cluster);
-        await end(cluster.Database);
         long requested = Stopwatch.GetTimestamp();
-        int[] exitCodes = await Task.WhenAll(cluster.Silos.Select(silo => silo.TerminateAsync(within + s_slack)));
-        output.WriteLine($"stopped after {Stopwatch.GetElapsedTime(requested).TotalSeconds:0.0} s");
-        Assert.All(exitCodes, exitCode => Assert.Equal(0, exitCode));
-    });
+        int[] exitCodes = await Task.WhenAll(silos.Select(static silo => silo.TerminateAsync(Wait.Timeout)));
+        Assert.All(exitCodes, static exitCode => Assert.Equal(0, exitCode));
+        Timing.ExpectAtMost(Stopwatch.GetElapsedTime(requested), within + s_slack, "the stop");
+    }
 
     // The configuration is the last write of a starting silo.
-    private static async Task WaitUntilConfiguredAsync(PostgresCluster cluster)
+    private static async Task<ITestCluster> StartAsync(ClusterMode mode)
     {
-        await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
+        var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Silos = ModeFaults.SilosToSurviveOne(mode) });
+        await using var client = await cluster.ConnectAsync(0);
         await Wait.UntilAsync(
-            async () => (await client.GetDataAsync("/zookeeper/config")).Value.Data?.Count(static value => value == ';') == cluster.Silos.Count,
-            s_maxStopWithPausedDatabase, () => "the configuration does not name all silos");
+            async () => (await client.GetDataAsync("/zookeeper/config")).Value.Data.AsSpan().Count((byte)';') == cluster.Silos.Count,
+            "the configuration names all silos");
         await client.CloseSessionAsync();
+        return cluster;
     }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Coordination.Cluster.Tests.Histories.Clients;
 using Coordination.Cluster.Tests.Load;
 using Npgsql;
 
@@ -18,41 +19,43 @@ public sealed class TurnHolderTests(ITestOutputHelper output)
 
     private const string NamePrefix = "silo-";
 
-    // PostgreSQL releases the lock after 100 ms, and the others wait for at most 40 ms. CI is slower.
-    private static readonly TimeSpan s_maxGap = TimeSpan.FromSeconds(ClusterSettings.IsMeasured ? 0.25 : 5);
+    // PostgreSQL releases the lock after 100 ms, and the others wait for at most 40 ms. A busy machine is slower.
+    private static readonly TimeSpan s_maxGap = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_window = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
 
     [Fact]
-    public Task Other_silos_append_when_the_lock_holder_is_killed() => FaultRounds.RunAsync(async () =>
+    public Task Other_silos_append_when_the_lock_holder_is_killed() => Timing.RepeatOnceAsync(async () =>
     {
         await using var cluster = await StartAsync();
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_timeout });
         int holder = await PauseHolderAsync(cluster);
         var others = OthersOf(load, holder);
         long killed = Stopwatch.GetTimestamp();
         await cluster.Silos[holder].KillAsync();
-        await CheckAsync(others, killed);
+        var gap = await MeasureGapAsync(others, killed);
         await cluster.Silos[holder].StartAgainAsync();
-        await EndAsync(cluster, load);
+        output.WriteLine(await load.VerifyAsync());
+        Timing.ExpectAtMost(gap, s_maxGap);
     });
 
     [Fact]
-    public Task Other_silos_append_while_the_lock_holder_is_paused() => FaultRounds.RunAsync(async () =>
+    public Task Other_silos_append_while_the_lock_holder_is_paused() => Timing.RepeatOnceAsync(async () =>
     {
         await using var cluster = await StartAsync();
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_timeout });
         int holder = await PauseHolderAsync(cluster);
-        await CheckAsync(OthersOf(load, holder), Stopwatch.GetTimestamp());
+        var gap = await MeasureGapAsync(OthersOf(load, holder), Stopwatch.GetTimestamp());
         // The paused silo has lost the lock.
         await using var connection = new NpgsqlConnection(cluster.Database.ConnectionString);
         await connection.OpenAsync();
         await Wait.UntilAsync(
             async () => await FindHolderAsync(connection) != holder, s_maxWait, () => "the paused silo still has the lock");
         cluster.Silos[holder].Continue();
-        await EndAsync(cluster, load);
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+        output.WriteLine(await load.VerifyAsync());
+        cluster.AssertAllRun();
+        Timing.ExpectAtMost(gap, s_maxGap);
     });
 
     private static Task<PostgresCluster> StartAsync() => PostgresCluster.StartAsync(new ClusterOptions
@@ -89,28 +92,20 @@ public sealed class TurnHolderTests(ITestOutputHelper output)
             : null;
     }
 
-    private static List<LoadClient> OthersOf(ClusterLoad load, int holder)
+    private static List<HistoryClient> OthersOf(WriteLoad load, int holder)
     {
         var others = load.Clients.Where(client => client.Silo != holder).ToList();
         Assert.NotEmpty(others);
         return others;
     }
 
-    private async Task CheckAsync(List<LoadClient> others, long since)
+    private async Task<TimeSpan> MeasureGapAsync(List<HistoryClient> others, long since)
     {
         foreach (var client in others)
             await Wait.UntilAsync(
-                () => client.HasWrittenSince(since), s_maxWait, () => $"{client.Name} writes nothing at silo {client.Silo}");
+                () => client.HasWrittenSince(since), s_maxWait, () => $"{client} writes nothing");
         var gap = others.Max(client => client.MaxGapAround(since, s_window));
         output.WriteLine($"no answer to one of {others.Count} others for {gap.TotalMilliseconds:0} ms");
-        Assert.InRange(gap, TimeSpan.Zero, s_maxGap);
-    }
-
-    private async Task EndAsync(PostgresCluster cluster, ClusterLoad load)
-    {
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
+        return gap;
     }
 }

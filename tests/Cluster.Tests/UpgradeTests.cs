@@ -4,63 +4,84 @@ using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>Silos of the released version and of today's in one cluster, with clients of both.</summary>
+/// <summary>Silos of a released version and of today's in one cluster, with clients of both.</summary>
 [Trait("Length", "long")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(10);
 
-    [ReleasedFact]
+    [Fact]
     public async Task Rolling_upgrade_and_downgrade_keep_sessions_and_writes()
     {
-        var released = await ReleasedVersion.GetAsync();
-        await FaultRounds.RunAsync(async () =>
+        var released = await ReleasedVersion.FirstAsync();
+        await using var cluster = await PostgresCluster.StartAsync(released.Cluster);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 1 });
+        await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
         {
-            await using var cluster = await PostgresCluster.StartAsync(released.Cluster);
-            await using var load = await ClusterLoad.StartAsync(cluster, 1, s_sessionTimeout);
-            await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
-            {
-                ConnectionString = string.Join(',', cluster.EndPoints),
-                SessionTimeout = s_sessionTimeout,
-            });
-            var session = await client.ConnectedAsync();
-            await client.CreateAsync("/session", "", CreateOptions.Ephemeral);
-            await using var releasedWriter = OrleansWriter.Start(released.Client, cluster, s_sessionTimeout, "released");
-            await using var currentWriter = OrleansWriter.Start(ReleasedVersion.CurrentClient, cluster, s_sessionTimeout, "current");
-
-            // A later format level cannot come into force while silo 2 is of the released version, so all can go back to it.
-            (int Silo, SiloVersion Version)[] steps =
-            [
-                (0, SiloVersion.Current), (1, SiloVersion.Current),
-                (1, released.Silo), (0, released.Silo),
-                (0, SiloVersion.Current), (1, SiloVersion.Current), (2, SiloVersion.Current),
-            ];
-            foreach (var (number, version) in steps)
-            {
-                await WaitUntilAllWriteAsync();
-                var silo = cluster.Silos[number];
-                Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
-                silo.Version = version;
-                await silo.StartAgainAsync();
-            }
-
-            await WaitUntilAllWriteAsync();
-            await releasedWriter.StopAsync();
-            await currentWriter.StopAsync();
-            await load.StopAsync();
-            foreach (var endPoint in cluster.EndPoints)
-                output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
-
-            Task WaitUntilAllWriteAsync() => Task.WhenAll(
-                load.WaitUntilAllWriteAsync(), releasedWriter.WaitUntilAllWriteAsync(), currentWriter.WaitUntilAllWriteAsync(),
-                CheckEphemeralAsync());
-
-            async Task CheckEphemeralAsync()
-            {
-                long? owner = (await client.ExistsAsync("/session"))?.EphemeralOwner;
-                BrokenPromiseException.ThrowUnless(owner == session.Id, "the ephemeral of a client that kept its session is gone");
-            }
+            ConnectionString = string.Join(',', cluster.EndPoints),
+            SessionTimeout = s_sessionTimeout,
         });
+        var session = await client.ConnectedAsync();
+        await client.CreateAsync("/session", "", CreateOptions.Ephemeral);
+        await using var releasedWriter = OrleansWriter.Start(released.Client, cluster, s_sessionTimeout, "released");
+        await using var currentWriter = OrleansWriter.Start(ReleasedVersion.CurrentClient, cluster, s_sessionTimeout, "current");
+
+        // A later format level cannot come into force while silo 2 is of the released version, so all can go back to it.
+        (int Silo, SiloVersion Version)[] steps =
+        [
+            (0, SiloVersion.Current), (1, SiloVersion.Current),
+            (1, released.Silo), (0, released.Silo),
+            (0, SiloVersion.Current), (1, SiloVersion.Current), (2, SiloVersion.Current),
+        ];
+        foreach (var (number, version) in steps)
+        {
+            await WaitUntilAllWriteAsync();
+            var silo = cluster.Silos[number];
+            Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
+            silo.Version = version;
+            await silo.StartAgainAsync();
+        }
+
+        await WaitUntilAllWriteAsync();
+        await releasedWriter.StopAsync();
+        await currentWriter.StopAsync();
+        output.WriteLine(await load.VerifyAsync());
+
+        Task WaitUntilAllWriteAsync() => Task.WhenAll(
+            load.WaitUntilAllWriteAsync(), releasedWriter.WaitUntilAllWriteAsync(), currentWriter.WaitUntilAllWriteAsync(),
+            CheckEphemeralAsync());
+
+        async Task CheckEphemeralAsync()
+        {
+            long? owner = (await client.ExistsAsync("/session"))?.EphemeralOwner;
+            Assert.True(owner == session.Id, "the ephemeral of a client that kept its session is gone");
+        }
+    }
+
+    [Theory]
+    [AllModes]
+    public async Task Upgrade_from_the_last_release_and_back_keeps_sessions_and_writes(ClusterMode mode)
+    {
+        var released = (await ReleasedVersion.LastAsync()).Silo;
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(20) });
+        // The way back is open until the last silo is upgraded.
+        foreach (var silo in cluster.Silos.SkipLast(1).Take(1))
+        {
+            await ReplaceAsync(silo, SiloVersion.Current);
+            await ReplaceAsync(silo, released);
+        }
+        foreach (var silo in cluster.Silos)
+            await ReplaceAsync(silo, SiloVersion.Current);
+        output.WriteLine(await load.VerifyAsync());
+
+        async Task ReplaceAsync(SiloProcess silo, SiloVersion version)
+        {
+            Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
+            silo.Version = version;
+            await silo.StartAgainAsync();
+            await load.WaitUntilAllWriteAsync();
+        }
     }
 }

@@ -34,7 +34,7 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         await ExpectActiveAsync(client, Silos + 1);
         await ExpectAnswersAsync(client);
         await added.ExpectOutputAsync("  Orleans  clients 127.0.0.1:");
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+        cluster.AssertAllRun();
     }
 
     [Trait("Length", "long")]
@@ -46,21 +46,18 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         // All have the same addresses, and the same ports.
         foreach (var silo in cluster.Silos)
             await silo.ExpectOutputAsync("silos 127.0.0.1:11111");
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_sessionTimeout);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = s_sessionTimeout });
         await Task.Delay(s_observation);
         await load.WaitUntilAllWriteAsync();
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
+        cluster.AssertAllRun();
         Assert.Equal(Silos, await CountActiveAsync(cluster));
 
         await cluster.Silos[0].KillAsync();
         await cluster.Silos[0].StartAgainAsync();
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
         // The restarted silo replaces its own row, and no other.
         await ExpectActiveAsync(cluster);
-        Assert.All(cluster.Silos, silo => Assert.False(silo.HasExited, silo.Output));
-        foreach (var endPoint in cluster.EndPoints)
-            output.WriteLine($"{await Verification.VerifyAsync(endPoint, load)} writes at {endPoint}");
+        cluster.AssertAllRun();
+        output.WriteLine(await load.VerifyAsync());
     }
 
     [Trait("Length", "long")]
@@ -81,14 +78,8 @@ public sealed class DefaultSettingsTests(ITestOutputHelper output)
         await ExpectAnswersAsync(client);
     }
 
-    private static async Task<PostgresCluster> StartAsync(SiloNetworks networks, Func<int, IReadOnlyList<string>> arguments) =>
-        await PostgresCluster.StartAsync(
-            ClusterOptions.Default with
-            {
-                Networks = networks,
-                Arguments = arguments,
-            },
-            await PostgresServer.StartForAsync(networks.Range));
+    private static Task<PostgresCluster> StartAsync(SiloNetworks networks, Func<int, IReadOnlyList<string>> arguments) =>
+        PostgresCluster.StartAsync(ClusterOptions.Default with { Networks = networks, Arguments = arguments });
 
     private static Task ExpectActiveAsync(OrleansClient client, int count) => Wait.UntilAsync(
         async () =>

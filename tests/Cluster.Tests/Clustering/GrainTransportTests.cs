@@ -10,10 +10,12 @@ public sealed class GrainTransportTests(SharedCluster shared)
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    [Fact]
-    public async Task Client_works_over_grains_as_over_TCP()
+    [Theory]
+    [AllModes]
+    public async Task Client_works_over_grains_as_over_TCP(ClusterMode mode)
     {
-        await using var orleans = await OrleansClient.ConnectAsync(shared.Silos);
+        var cluster = await shared.OfAsync(mode);
+        await using var orleans = await OrleansClient.ConnectAsync(cluster);
         await using var client = await ConnectAsync(orleans);
         await using var other = await ConnectAsync(orleans);
         byte[] large = new byte[900_000];
@@ -35,10 +37,12 @@ public sealed class GrainTransportTests(SharedCluster shared)
         Assert.True(next.IsHeld);
     }
 
-    [Fact]
-    public async Task Session_survives_the_death_of_its_silo()
+    [Theory]
+    [ClusteredModes]
+    public async Task Session_survives_the_death_of_its_silo(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Arguments = _ => ["--four-letter-words", "*"] });
+        await using var cluster = await TestCluster.StartAsync(
+            mode, new ClusterOptions { Arguments = _ => ["--four-letter-words", "*"] });
         await using var orleans = await OrleansClient.ConnectAsync(cluster);
         await using var client = await ConnectAsync(orleans);
         await client.CreateAsync("/mine", "1", CreateOptions.Ephemeral);
@@ -77,7 +81,7 @@ public sealed class GrainTransportTests(SharedCluster shared)
         return CoordinationClient.ConnectAsync(options.UseOrleans(orleans.Grains)).WaitAsync(s_maxWait);
     }
 
-    private static async Task<int> FindAsync(PostgresCluster cluster, ClientSession session, int except = -1)
+    private static async Task<int> FindAsync(ITestCluster cluster, ClientSession session, int except = -1)
     {
         for (int i = 0; i < cluster.EndPoints.Count; i++)
         {

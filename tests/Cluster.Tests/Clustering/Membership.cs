@@ -1,51 +1,51 @@
 using System.Globalization;
-using Npgsql;
+using System.Net;
+using System.Text.Json.Nodes;
+using Orleans.Runtime;
 
 namespace Coordination.Cluster.Tests.Clustering;
 
 /// <summary>A cluster with the default lease, and its Orleans membership table.</summary>
-internal sealed class Membership : IAsyncDisposable
+internal sealed class Membership(ITestCluster cluster, int[] ports) : IAsyncDisposable
 {
-    private const int Dead = 6; // Orleans.Runtime.SiloStatus.Dead
-    private const int Silos = 3;
+    private const int Dead = (int)SiloStatus.Dead;
 
-    private readonly int[] _ports;
+    internal ITestCluster Cluster => cluster;
 
-    private Membership(PostgresCluster cluster, int[] ports)
+    internal static async Task<Membership> StartAsync(ClusterMode mode)
     {
-        Cluster = cluster;
-        _ports = ports;
-    }
-
-    internal PostgresCluster Cluster { get; }
-
-    internal static async Task<Membership> StartAsync()
-    {
-        int[] ports = [.. Enumerable.Range(0, Silos).Select(_ => FreePort.Take())];
-        var cluster = await PostgresCluster.StartAsync(new ClusterOptions
+        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
+        var cluster = await TestCluster.StartAsync(mode, new ClusterOptions
         {
-            Silos = Silos,
-            Lease = TimeSpan.FromSeconds(10),
+            Lease = ClusterOptions.Default.Lease,
             Arguments = number => ["--silo-port", ports[number].ToString(CultureInfo.InvariantCulture)],
         });
         return new Membership(cluster, ports);
     }
 
-    internal async Task<bool> IsDeadAsync(int silo) => (await DeadAsync()).Contains(silo);
+    /// <summary>Returns the index of the silo with an address.</summary>
+    internal int IndexOf(SiloAddress silo) => Array.IndexOf(ports, silo.Endpoint.Port);
 
     /// <summary>Returns the indexes of the silos that were declared dead.</summary>
-    internal async Task<IReadOnlyList<int>> DeadAsync()
-    {
-        var settings = new NpgsqlConnectionStringBuilder(Cluster.Database.ConnectionString) { SearchPath = Cluster.Name };
-        await using var connection = new NpgsqlConnection(settings.ConnectionString);
-        await connection.OpenAsync();
-        await using var command = new NpgsqlCommand($"SELECT port FROM orleans_silo WHERE status = {Dead}", connection);
-        var dead = new List<int>();
-        await using var reader = await command.ExecuteReaderAsync();
-        while (await reader.ReadAsync())
-            dead.Add(Array.IndexOf(_ports, reader.GetInt32(0)));
-        return dead;
-    }
+    /// <param name="running">A silo that runs.</param>
+    internal async Task<IReadOnlyList<int>> DeadAsync(int running) =>
+    [
+        .. (cluster is PostgresCluster shared ? await DeadPortsAsync(shared) : await DeadPortsAsync(cluster.EndPoints[running]))
+            .Select(port => Array.IndexOf(ports, port)),
+    ];
 
-    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+
+    private static async Task<IEnumerable<int>> DeadPortsAsync(PostgresCluster cluster) => await DatabaseQuery.QueryAsync<int[]>(
+        cluster.Database, $"SELECT ARRAY(SELECT port FROM {cluster.Name}.orleans_silo WHERE status = {Dead})");
+
+    private static async Task<IEnumerable<int>> DeadPortsAsync(IPEndPoint silo)
+    {
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo);
+        byte[] table = (await client.GetDataAsync("/zookeeper/orleans/members")).Value.Data!;
+        await client.CloseSessionAsync();
+        return JsonNode.Parse(table, new JsonNodeOptions { PropertyNameCaseInsensitive = true })!["silos"]!.AsArray()
+            .Where(static row => Enum.Parse<SiloStatus>(row!["status"]!.ToString()) == SiloStatus.Dead)
+            .Select(static row => SiloAddress.FromParsableString(row!["address"]!.ToString()).Endpoint.Port);
+    }
 }

@@ -8,105 +8,88 @@ namespace Coordination.Cluster.Tests.Clustering;
 [Trait("Length", "long")]
 public sealed class MembershipTests(ITestOutputHelper output)
 {
-    private const int Victim = 0;
-
     private static readonly TimeSpan s_minDetection = TimeSpan.FromSeconds(2.5);
     private static readonly TimeSpan s_maxDetection = TimeSpan.FromSeconds(5);
     // A margin for a busy machine.
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(0.5);
     // Well below the detection time, so that a write that waits for the detection fails the test.
-    private static readonly TimeSpan s_maxGap = TimeSpan.FromSeconds(ClusterSettings.IsMeasured ? 0.25 : 1);
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
-
+    private static readonly TimeSpan s_maxGap = TimeSpan.FromSeconds(1);
     // Two probes are missed; three would be too many.
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan s_betweenPauses = TimeSpan.FromSeconds(4);
-    // A longer stall of the machine can explain a dead silo.
-    private static readonly TimeSpan s_maxStandstill = TimeSpan.FromSeconds(1);
 
-    [Fact]
-    public Task Paused_silo_is_declared_dead_without_delaying_writes() => FaultRounds.RunAsync(async () =>
-    {
-        await using var membership = await Membership.StartAsync();
-        var silo = membership.Cluster.Silos[Victim];
-        var noticed = await MeasureDetectionAsync(membership, () =>
-        {
-            silo.Pause();
-            return Task.CompletedTask;
-        });
-        Assert.InRange(noticed, s_minDetection, s_maxDetection + s_slack);
-        silo.Continue();
-        Assert.Equal(1, await silo.WaitForExitAsync(s_maxWait));
-        Assert.Contains("declared this silo dead", silo.Output, StringComparison.Ordinal);
-    });
+    [Theory]
+    [ClusteredModes]
+    public Task Paused_silo_is_declared_dead_without_delaying_writes(ClusterMode mode) =>
+        Timing.RepeatOnceAsync(() => MeasureDetectionAsync(mode, isKilled: false));
 
-    [Fact]
-    public Task Killed_silo_is_declared_dead_without_delaying_writes() => FaultRounds.RunAsync(async () =>
-    {
-        await using var membership = await Membership.StartAsync();
-        var noticed = await MeasureDetectionAsync(membership, membership.Cluster.Silos[Victim].KillAsync);
-        Assert.InRange(noticed, TimeSpan.Zero, s_maxDetection + s_slack);
-    });
+    [Theory]
+    [ClusteredModes]
+    public Task Killed_silo_is_declared_dead_without_delaying_writes(ClusterMode mode) =>
+        Timing.RepeatOnceAsync(() => MeasureDetectionAsync(mode, isKilled: true));
 
-    [Fact]
-    public Task Busy_or_briefly_paused_silos_are_not_declared_dead() => FaultRounds.RunAsync(async () =>
+    [Theory]
+    [ClusteredModes]
+    public Task Busy_or_briefly_paused_silos_are_not_declared_dead(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
-        await using var membership = await Membership.StartAsync();
+        await using var membership = await Membership.StartAsync(mode);
         var cluster = membership.Cluster;
         long began = MachineWatch.Begin();
-        await using var load = await ClusterLoad.StartAsync(cluster, 8, s_timeout);
-        for (int held = 0; Stopwatch.GetElapsedTime(began) < ClusterSettings.LoadDuration; held = (held + 1) % cluster.Silos.Count)
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 8 });
+        for (int held = 0; held < 2 || Stopwatch.GetElapsedTime(began) < ClusterSettings.LoadDuration; held++)
         {
             await Task.Delay(s_betweenPauses);
-            await ThrowIfAnyDiedAsync(membership, began);
-            cluster.Silos[held].Pause();
+            await AssertNoneDiedAsync(membership, began);
+            cluster.Silos[held % cluster.Silos.Count].Pause();
             await Task.Delay(s_pause);
-            cluster.Silos[held].Continue();
+            cluster.Silos[held % cluster.Silos.Count].Continue();
         }
         // After this time, a pending declaration would be complete.
         await Task.Delay(s_maxDetection);
-        await ThrowIfAnyDiedAsync(membership, began);
-        await load.WaitUntilAllWriteAsync();
-        await load.StopAsync();
-        output.WriteLine(
-            $"{load.Acknowledged} writes in {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s, the longest standstill of the machine "
-            + $"was {MachineWatch.MaxStandstill(began).TotalMilliseconds:0} ms");
+        await AssertNoneDiedAsync(membership, began);
+        output.WriteLine(await load.VerifyAsync());
     });
 
-    private static async Task ThrowIfAnyDiedAsync(Membership membership, long since)
+    private static async Task AssertNoneDiedAsync(Membership membership, long since)
     {
-        var dead = await membership.DeadAsync();
-        var silos = membership.Cluster.Silos;
-        string[] lost = [.. Enumerable.Range(0, silos.Count).Where(number => dead.Contains(number) || silos[number].HasExited)
-            .Select(number => $"silo {number} was declared dead, or has ended:\n{silos[number].Output}")];
-        if (lost.Length > 0 && MachineWatch.MaxStandstill(since) >= s_maxStandstill)
-            Assert.Fail($"after the machine stood still for {MachineWatch.MaxStandstill(since)}, {string.Join('\n', lost)}");
-        BrokenPromiseException.ThrowUnless(lost.Length == 0, string.Join('\n', lost));
+        bool areAlive = !membership.Cluster.Silos.Any(static silo => silo.HasExited) && await membership.DeadAsync(0) is [];
+        // A stall of a second, together with the pause, is as long as three probes.
+        if (!areAlive)
+            Timing.ThrowIfStalled(TimeSpan.FromSeconds(3), since);
+        Assert.True(areAlive, $"a silo was declared dead, or has ended:{membership.Cluster.Output}");
     }
 
-    // Returns the time until the silo was declared dead.
-    private async Task<TimeSpan> MeasureDetectionAsync(Membership membership, Func<Task> stopAsync)
+    // The victim is a follower: the loss of an ensemble's leader delays writes until the election.
+    private async Task MeasureDetectionAsync(ClusterMode mode, bool isKilled)
     {
+        await using var membership = await Membership.StartAsync(mode);
         var cluster = membership.Cluster;
+        int leader = await cluster.FindLeaderAsync();
+        int victim = (leader + 1) % cluster.Silos.Count;
         await using var client = await OrleansClient.ConnectAsync(cluster);
-        await using var load = await ClusterLoad.StartAsync(cluster, 2, s_timeout, [.. cluster.EndPoints.Skip(Victim + 1)]);
-        long began = MachineWatch.Begin();
-        await stopAsync();
-        await Wait.UntilAsync(() => membership.IsDeadAsync(Victim), s_maxWait, () => "the silo is not declared dead");
+        await using var load = await WriteLoad.StartAsync(
+            cluster, new LoadOptions { Servers = [.. cluster.EndPoints.Except([cluster.EndPoints[victim]])] });
+        long began = Stopwatch.GetTimestamp();
+        if (isKilled)
+            await cluster.Silos[victim].KillAsync();
+        else
+            cluster.Silos[victim].Pause();
+        await Wait.UntilAsync(async () => (await membership.DeadAsync(leader)).Contains(victim));
         var noticed = Stopwatch.GetElapsedTime(began);
+        Assert.True(isKilled || noticed >= s_minDetection, $"the silo was declared dead after {noticed}");
         await load.WaitUntilAllWriteAsync();
         var gap = load.Clients.Max(one => one.MaxGapAround(began, noticed));
-        output.WriteLine(
-            $"dead after {noticed.TotalSeconds:0.00} s, no answer to one of {load.Clients.Count} clients elsewhere for "
-            + $"{gap.TotalMilliseconds:0} ms");
-        await load.StopAsync();
-        Assert.All(load.Clients, one => Assert.Equal(0, one.Losses));
-        Assert.InRange(gap, TimeSpan.Zero, s_maxGap);
-        BrokenPromiseException.ThrowUnless((await membership.DeadAsync()).Count == 1, "a running silo was declared dead");
-        await Wait.UntilAsync(
-            () => ListsOneDeadSiloAsync(client), s_maxWait, () => "Orleans' clients do not know it");
-        return noticed;
+        output.WriteLine($"dead after {noticed.TotalSeconds:0.00} s; a client elsewhere waited {gap.TotalMilliseconds:0} ms");
+        Assert.Equal([victim], await membership.DeadAsync(leader));
+        await Wait.UntilAsync(() => ListsOneDeadSiloAsync(client));
+
+        if (!isKilled)
+            cluster.Silos[victim].Continue();
+        await (isKilled ? cluster.Silos[victim].StartAgainAsync() : cluster.ExpectDeathAndRestartAsync(victim));
+        output.WriteLine(await load.VerifyAsync());
+        Assert.All(load.Clients, static one => Assert.Equal(0, one.Losses));
+        Timing.ExpectAtMost(gap, s_maxGap);
+        Timing.ExpectAtMost(noticed, s_maxDetection + s_slack);
     }
 
     private static async Task<bool> ListsOneDeadSiloAsync(OrleansClient client)

@@ -13,7 +13,7 @@ using ErrorCode = Coordination.Protocol.ErrorCode;
 
 namespace Coordination.Cluster.Tests.Clustering;
 
-/// <summary>An Orleans client in the test process, which finds the silos through the database.</summary>
+/// <summary>An Orleans client in the test process. It finds the silos through their database, if they have one.</summary>
 internal sealed class OrleansClient : IAsyncDisposable
 {
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(3);
@@ -26,15 +26,20 @@ internal sealed class OrleansClient : IAsyncDisposable
 
     public ISequencerGrain Sequencer => Grains.GetGrain<ISequencerGrain>(0);
 
-    public static Task<OrleansClient> ConnectAsync(PostgresCluster cluster, Action<IClientBuilder>? configure = null) => ConnectAsync(
-        cluster.Name,
+    public static Task<OrleansClient> ConnectAsync(ITestCluster cluster, Action<IClientBuilder>? configure = null) => ConnectAsync(
+        cluster.Options.Name,
         client =>
         {
-            client.UseAdoNetClustering(options =>
+            if (cluster is PostgresCluster shared)
             {
-                options.Invariant = "Npgsql";
-                options.ConnectionString = $"{cluster.Database.ConnectionString};Search Path={cluster.Name}";
-            });
+                client.UseAdoNetClustering(options =>
+                {
+                    options.Invariant = "Npgsql";
+                    options.ConnectionString = $"{shared.Database.ConnectionString};Search Path={shared.Name}";
+                });
+            }
+            else
+                client.UseStaticClustering([.. cluster.Gateways]);
             configure?.Invoke(client);
         });
 

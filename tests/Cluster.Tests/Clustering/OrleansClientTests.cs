@@ -1,4 +1,3 @@
-using System.Globalization;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -20,12 +19,12 @@ public sealed class OrleansClientTests(SharedCluster shared)
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
-    private readonly PostgresCluster _cluster = shared.Silos;
-
-    [Fact]
-    public async Task Identities_of_an_Orleans_client_are_checked_against_ACLs()
+    [Theory]
+    [AllModes]
+    public async Task Identities_of_an_Orleans_client_are_checked_against_ACLs(ClusterMode mode)
     {
-        await using var client = await OrleansClient.ConnectAsync(_cluster);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
         var ticket = await client.Session(5).OpenAsync(
             new SessionOpening(SessionTimeout, Credentials: [new Credential("digest", "taier:secret"u8.ToArray())]));
         var acl = new Acl(Permissions.All, Assert.Single(ticket.Identities));
@@ -37,7 +36,8 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Equal([acl], (await client.Znode("/private").GetAclAsync(ticket)).Acl);
         var rejection = await Assert.ThrowsAsync<ZnodeException>(() => client.Znode("/private").GetAsync());
         Assert.Equal((ErrorCode.NoAuth, "/private"), (rejection.Code, rejection.Path));
-        await using var other = await RawZooKeeperClient.ConnectAsync(_cluster.EndPoints[1]);
+        await using var other = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[^1]);
+        await other.SyncAsync("/private");
         Assert.Equal(RawErrorCode.NoAuth, (await other.GetDataAsync("/private")).Error);
 
         Assert.Equal(1, (await client.Znode("/private").SetAsync(null, 0, ticket)).Version);
@@ -50,11 +50,13 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Null(await client.Znode("/private").ExistsAsync());
     }
 
-    [Fact]
-    public async Task Session_reads_its_own_writes_through_all_grains()
+    [Theory]
+    [AllModes]
+    public async Task Session_reads_its_own_writes_through_all_grains(ClusterMode mode)
     {
         const int Jobs = 300;
-        await using var client = await OrleansClient.ConnectAsync(_cluster);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
         var session = await GrainSession.OpenAsync(client.Grains, 4, new SessionOpening(5 * SessionTimeout));
         await session.Znode("/jobs").CreateAsync(new ZnodeCreation(null));
         var last = (await session.Znode("/last").CreateAsync(new ZnodeCreation(null))).Stat;
@@ -72,12 +74,14 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await session.CloseAsync();
     }
 
-    [Fact]
-    public async Task Znode_can_be_read_once_its_event_arrives()
+    [Theory]
+    [AllModes]
+    public async Task Znode_can_be_read_once_its_event_arrives(ClusterMode mode)
     {
         const int Jobs = 200;
-        await using var client = await OrleansClient.ConnectAsync(_cluster);
-        await using var other = await RawZooKeeperClient.ConnectAsync(_cluster.EndPoints[0]);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
+        await using var other = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         other.KeepAlive(TimeSpan.FromSeconds(1));
         var session = await GrainSession.OpenAsync(client.Grains, 6, new SessionOpening(SessionTimeout));
         await session.Znode("/told").CreateAsync(new ZnodeCreation(null));
@@ -92,11 +96,13 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await session.CloseAsync();
     }
 
-    [Fact]
-    public async Task Observer_receives_events_and_ephemerals_end_with_their_session()
+    [Theory]
+    [AllModes]
+    public async Task Observer_receives_events_and_ephemerals_end_with_their_session(ClusterMode mode)
     {
-        await using var client = await OrleansClient.ConnectAsync(_cluster);
-        await using var other = await RawZooKeeperClient.ConnectAsync(_cluster.EndPoints[0]);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
+        await using var other = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         other.KeepAlive(TimeSpan.FromSeconds(1));
         var recorder = new EventRecorder();
         var observer = client.Grains.CreateObjectReference<IZnodeObserver>(recorder);
@@ -118,10 +124,12 @@ public sealed class OrleansClientTests(SharedCluster shared)
         GC.KeepAlive(recorder);
     }
 
-    [Fact]
-    public async Task Sequencer_returns_each_number_once()
+    [Theory]
+    [AllModes]
+    public async Task Sequencer_returns_each_number_once(ClusterMode mode)
     {
-        await using var client = await OrleansClient.ConnectAsync(_cluster);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
         var blocks = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => client.Sequencer.TakeAsync("jobs", 10)));
         Assert.Equal(
             Enumerable.Range(0, 200).Select(number => (long)number),
@@ -130,14 +138,12 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.True(await client.Sequencer.GetLastZxidAsync() >= blocks.Max(block => block.Zxid));
     }
 
-    [Fact]
-    public async Task Orleans_session_survives_the_death_of_its_silo()
+    [Theory]
+    [ClusteredModes]
+    public async Task Orleans_session_survives_the_death_of_its_silo(ClusterMode mode)
     {
-        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
-        {
-            Arguments = number => ["--silo-port", ports[number].ToString(CultureInfo.InvariantCulture)],
-        });
+        await using var membership = await Membership.StartAsync(mode);
+        var cluster = membership.Cluster;
         await using var client = await OrleansClient.ConnectAsync(cluster);
         var session = client.Session(3);
         var ticket = await session.OpenAsync(new SessionOpening(SessionTimeout));
@@ -147,7 +153,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await client.Znode("/mine").SubscribeAsync(observer, ticket);
 
         var host = await client.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(session);
-        int victim = Array.IndexOf(ports, host!.Endpoint.Port);
+        int victim = membership.IndexOf(host!);
         await cluster.Silos[victim].KillAsync();
 
         var survivor = cluster.EndPoints[(victim + 1) % 3];

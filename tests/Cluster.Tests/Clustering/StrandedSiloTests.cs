@@ -17,11 +17,11 @@ public sealed class StrandedSiloTests(ITestOutputHelper output)
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Grains_and_sessions_of_an_isolated_silo_move() => FaultRounds.RunAsync(async () =>
+    public Task Grains_and_sessions_of_an_isolated_silo_move() => Timing.RepeatOnceAsync(async () =>
     {
         await using var networks = await SiloNetworks.MakeAsync(3);
         networks.JoinTestToSilos();
-        await using var cluster = await NetworkTests.StartAsync(networks, s_lease);
+        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Networks = networks, Lease = s_lease });
         await using var client = await OrleansClient.ConnectAsync(cluster);
         Assert.Equal(0, (await client.Sequencer.TakeAsync("jobs", 1)).First);
         var place = await client.HostOfAsync(client.Sequencer);
@@ -91,7 +91,7 @@ public sealed class StrandedSiloTests(ITestOutputHelper output)
     private async Task<SessionTicket> KeepAliveAsync(
         ISessionGrain session, SessionTicket ticket, RawZooKeeperClient other, CancellationToken stop)
     {
-        long heard = Stopwatch.GetTimestamp();
+        long heard = MachineWatch.Begin();
         var longest = TimeSpan.Zero;
         while (!stop.IsCancellationRequested)
         {
@@ -104,8 +104,10 @@ public sealed class StrandedSiloTests(ITestOutputHelper output)
             await other.SyncAsync("/mine");
             bool isThere = (await other.ExistsAsync("/mine")).IsOk;
             var silence = Stopwatch.GetElapsedTime(heard);
-            BrokenPromiseException.ThrowUnless(
+            Assert.True(
                 isThere || silence > s_timeout, $"a session of {s_timeout} ended {silence} after a ping that was answered");
+            if (!isThere)
+                Timing.ThrowIfStalled(s_timeout, heard);
             Assert.True(isThere, $"no ping was answered for {silence}");
             await Task.Delay(200, CancellationToken.None);
         }

@@ -16,16 +16,18 @@ public sealed class TicketTests(SharedCluster shared)
     private static readonly SessionOpening s_opening =
         new(20_000, Credentials: [new Credential("digest", "alice:secret"u8.ToArray())]);
 
-    [Fact]
-    public async Task Every_silo_accepts_a_ticket_and_rejects_a_forged_one()
+    [Theory]
+    [ClusteredModes]
+    public async Task Every_silo_accepts_a_ticket_and_rejects_a_forged_one(ClusterMode mode)
     {
-        await using var client = await OrleansClient.ConnectAsync(shared.Silos);
+        var cluster = await shared.OfAsync(mode);
+        await using var client = await OrleansClient.ConnectAsync(cluster);
         var ticket = await client.Session(1).OpenAsync(s_opening);
         await CreateAllAsync(client, ticket);
         await ReadAllAsync(client, ticket);
         await ExpectForgedIsRejectedAsync(client, ticket);
 
-        await using var other = await OrleansClient.ConnectAsync(shared.Silos);
+        await using var other = await OrleansClient.ConnectAsync(cluster);
         Assert.False(await other.Session(1).PingAsync(ticket.AttachZxid));
         await ExpectRejectedAsync(() => other.Session(1).CloseAsync(ticket.AttachZxid));
         Assert.True(await client.Session(1).PingAsync(ticket.AttachZxid));

@@ -7,7 +7,6 @@ using static Coordination.Cluster.Tests.Ensembles.EnsembleChecks;
 namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>Who may join an ensemble, and who may change it.</summary>
-[Collection(Collection)]
 [Trait("Length", "long")]
 public sealed class AccessTests : IDisposable
 {
@@ -63,7 +62,7 @@ public sealed class AccessTests : IDisposable
     public async Task Changes_need_the_superuser_if_there_is_one()
     {
         await using var ensemble = await EnsembleCluster.StartAsync(
-            Patient("--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=") with { Silos = 1 });
+            ClusterOptions.LongTimeouts with { Silos = 1, Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="] });
         string[] super = ["--digest", "super:test"];
         Assert.Contains("leader", await ensemble.OperateAsync(0, 0, "status"));
         Assert.Contains("as the superuser", await ensemble.OperateAsync(0, 5, "add", "2=127.0.0.1:1"));

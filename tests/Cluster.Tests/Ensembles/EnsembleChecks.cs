@@ -1,42 +1,18 @@
-using System.Diagnostics;
 using System.Text.Json;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
-/// <summary>What the tests with processes share.</summary>
+/// <summary>What the tests of ensembles share.</summary>
 internal static class EnsembleChecks
 {
-    /// <summary>The collection of these tests, which run one after the other.</summary>
-    public const string Collection = "processes";
-
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
-
-    /// <summary>Options with which a busy machine causes no elections and ends no leases.</summary>
-    public static ClusterOptions Patient(params string[] arguments) => new()
-    {
-        TickTime = TimeSpan.FromSeconds(2),
-        Lease = TimeSpan.FromSeconds(20),
-        Arguments = _ => ["--election-timeout", "1000", .. arguments],
-    };
-
-    public static async Task EventuallyAsync(Func<Task<bool>> condition, Func<string> otherwise)
-    {
-        for (var waited = Stopwatch.StartNew(); !await condition(); await Task.Delay(100))
-            Assert.True(waited.Elapsed < Timeout, otherwise());
-    }
+    /// <summary>Silos with the minimum log retention. The founder keeps its log for the verification of a load.</summary>
+    public static ClusterOptions TrimmingExceptFounder { get; } =
+        ClusterOptions.LongTimeouts with { Arguments = static silo => silo == 0 ? [] : ["--log-retention", "1"] };
 
     public static async Task<(int ExitCode, string Output)> RunToolAsync(params string[] arguments)
     {
-        var startInfo = BuiltProgram.StartInfo("src/Tool", "coordination");
-        foreach (string argument in arguments)
-            startInfo.ArgumentList.Add(argument);
-        startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
-        using var tool = Process.Start(startInfo)!;
-        using var timeout = new CancellationTokenSource(Timeout);
-        string[] output = await Task.WhenAll(
-            tool.StandardOutput.ReadToEndAsync(timeout.Token), tool.StandardError.ReadToEndAsync(timeout.Token));
-        await tool.WaitForExitAsync(timeout.Token);
-        return (tool.ExitCode, string.Concat(output));
+        var run = await ToolRun.RunAsync(servers: "", arguments);
+        return (run.ExitCode, run.Text + run.Error);
     }
 
     /// <summary>Runs <c>coordination ensemble</c> with a silo, and checks its exit code.</summary>
@@ -52,7 +28,7 @@ internal static class EnsembleChecks
     {
         (int ExitCode, string Output) status = (0, "");
         string[] command = ["ensemble", "status", "-o", "json", "--servers", ensemble.Silos[silo].HostAndPort];
-        await EventuallyAsync(
+        await Wait.UntilAsync(
             async () => (status = await RunToolAsync(command)).ExitCode == 0, () => status.Output + ensemble.Output);
         using var json = JsonDocument.Parse(status.Output);
         return json.RootElement.GetProperty("servers").EnumerateArray()

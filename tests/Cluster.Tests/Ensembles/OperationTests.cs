@@ -1,42 +1,17 @@
 using System.Net;
+using Coordination.Cluster.Tests.Load;
 using static Coordination.Cluster.Tests.Ensembles.EnsembleChecks;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>The procedures of docs/ensemble.md, with real processes.</summary>
-[Collection(Collection)]
 [Trait("Length", "long")]
-public sealed class OperationTests
+public sealed class OperationTests(ITestOutputHelper output)
 {
     [Fact]
-    public Task Sessions_and_writes_survive_a_rolling_restart_and_kills() => Rounds.RetryAsync(async _ =>
+    public async Task Empty_folder_does_not_vote_until_it_is_replaced()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(Patient() with { NeedsNewProcesses = true });
-        await using var writers = new Writers(ensemble);
-        foreach (var silo in ensemble.Silos)
-        {
-            Assert.Equal(0, await silo.TerminateAsync(EnsembleChecks.Timeout));
-            await writers.WaitForMoreAsync();
-            await silo.StartAgainAsync();
-        }
-        int leader = await ensemble.FindLeaderAsync();
-        await using var owner = await ensemble.ConnectAsync(leader);
-        Assert.True((await owner.CreateAsync("/owned", [], CreateMode.Ephemeral)).IsOk);
-        await ensemble.Silos[leader].KillAsync();
-        await using var moved = await RawZooKeeperClient.ConnectAsync(
-            ensemble.EndPoints[(leader + 1) % 3],
-            new() { SessionId = owner.SessionId, Password = owner.Password, LastZxidSeen = owner.LastZxidSeen });
-        moved.KeepAlive(TimeSpan.FromSeconds(1));
-        Assert.Equal(owner.SessionId, (await moved.ExistsAsync("/owned")).Value.EphemeralOwner);
-        await writers.WaitForMoreAsync();
-        ensemble.Silos[leader].LaunchAgain();
-        await writers.VerifyAsync(ensemble.Silos);
-    });
-
-    [Fact]
-    public Task Empty_folder_does_not_vote_until_it_is_replaced() => Rounds.RetryAsync(async _ =>
-    {
-        await using var ensemble = await EnsembleCluster.StartAsync(Patient());
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
         var (first, second, third) = (ensemble.Silos[0], ensemble.Silos[1], ensemble.Silos[2]);
         Assert.Contains("nothing to replace", await ensemble.OperateAsync(0, 4, "replace", "2"));
         await third.KillAsync();
@@ -57,12 +32,12 @@ public sealed class OperationTests
         Assert.Equal("follower", (await ensemble.HealthyRolesAsync(0))[2]);
         await first.KillAsync();
         Assert.Contains("only-on-1-and-2", await second.ListAsync());
-    });
+    }
 
     [Fact]
-    public Task Server_exits_if_its_leader_knows_that_its_folder_is_old() => Rounds.RetryAsync(async _ =>
+    public async Task Server_exits_if_its_leader_knows_that_its_folder_is_old()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(Patient());
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
         await ensemble.OperateAsync(0, 0, "transfer", "1");
         var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
         await copied.KillAsync();
@@ -76,18 +51,17 @@ public sealed class OperationTests
         Directory.Move(copy.Path, copied.DataDirectory);
 
         copied.LaunchAgain();
-        Assert.Equal(1, await copied.WaitForExitAsync(EnsembleChecks.Timeout));
+        Assert.Equal(1, await copied.WaitForExitAsync(Wait.Timeout));
         Assert.Contains("If it is an earlier copy, empty it", copied.StandardError);
         Assert.Contains("after-the-copy", await other.ListAsync());
-    });
+    }
 
     [Fact]
-    public Task Waiting_server_answers_health_checks() => Rounds.RetryAsync(async _ =>
+    public async Task Waiting_server_answers_health_checks()
     {
         int port = FreePort.Take();
-        var options = Patient();
         await using var ensemble = new EnsembleCluster(
-            options with { Arguments = silo => [.. options.Arguments(silo), "--http-port", silo == 0 ? $"{port}" : "0"] });
+            ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", silo == 0 ? $"{port}" : "0"] });
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var first = ensemble.Launch();
         await first.ExpectOutputAsync("Answering only health checks");
@@ -104,18 +78,18 @@ public sealed class OperationTests
         await ensemble.StartAllAsync();
         Assert.Equal("ready\n", await http.GetStringAsync("/healthz/ready"));
 
-        Task<string> AskAsync(string word) => FourLetterWord.AskAsync(first.ClientEndPoint, word, EnsembleChecks.Timeout);
-    });
+        Task<string> AskAsync(string word) => FourLetterWord.AskAsync(first.ClientEndPoint, word, Wait.Timeout);
+    }
 
     [Fact]
-    public Task Servers_are_added_and_removed_under_load() => Rounds.RetryAsync(async _ =>
+    public async Task Servers_are_added_and_removed_under_load()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(Patient() with { Silos = 2 });
-        await using var writers = new Writers(ensemble);
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 2 });
+        await using var load = await WriteLoad.StartAsync(ensemble);
         await ensemble.Launch(":observer").ExpectOutputAsync("Add it with 'coordination ensemble add'");
         await ensemble.OperateAsync(0, 0, "add", $"{ensemble.LineOf(2)}:observer");
         Assert.Equal("observer", (await ensemble.HealthyRolesAsync(1))[3]);
-        Assert.Contains("Mode: observer", await FourLetterWord.AskAsync(ensemble.EndPoints[2], "srvr", EnsembleChecks.Timeout));
+        Assert.Contains("Mode: observer", await FourLetterWord.AskAsync(ensemble.EndPoints[2], "srvr", Wait.Timeout));
         await ensemble.CreateAsync(2, "/by-the-observer");
         Assert.Contains("it does not vote", await ensemble.OperateAsync(0, 4, "transfer", "3"));
 
@@ -123,7 +97,7 @@ public sealed class OperationTests
         await ensemble.HealthyRolesAsync(0);
         await ensemble.OperateAsync(0, 0, "transfer", "3");
         Assert.Equal(2, await ensemble.FindLeaderAsync());
-        string figures = await FourLetterWord.AskAsync(ensemble.EndPoints[2], "mntr", EnsembleChecks.Timeout);
+        string figures = await FourLetterWord.AskAsync(ensemble.EndPoints[2], "mntr", Wait.Timeout);
         Assert.Contains("zk_quorum_size\t3\n", figures);
         Assert.Contains("zk_synced_followers\t2\n", figures);
 
@@ -134,16 +108,15 @@ public sealed class OperationTests
         Assert.Matches(
             $@"^server\.{ensemble.LineOf(0)}:3888:participant;{ensemble.EndPoints[0]}\nserver\.2=.*\nversion=[0-9a-f]+$",
             System.Text.Encoding.UTF8.GetString((await client.GetDataAsync("/zookeeper/config")).Value.Data!));
-        await writers.WaitForMoreAsync();
-        await writers.VerifyAsync(ensemble.Silos.Take(2));
-    });
+        output.WriteLine(await load.VerifyAsync(ensemble.Silos.Take(2)));
+    }
 
     [Fact]
-    public Task Server_behind_the_retained_log_receives_the_checkpoint() => Rounds.RetryAsync(async _ =>
+    public async Task Server_behind_the_retained_log_receives_the_checkpoint()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(Patient("--log-retention", "1"));
-        await ensemble.OperateAsync(0, 0, "transfer", "1");
-        await using var writers = new Writers(ensemble);
+        await using var ensemble = await EnsembleCluster.StartAsync(TrimmingExceptFounder);
+        await ensemble.OperateAsync(0, 0, "transfer", "2");
+        await using var load = await WriteLoad.StartAsync(ensemble);
         var lagging = ensemble.Silos[2];
         lagging.Pause();
         await using var client = await ensemble.ConnectAsync(0);
@@ -151,26 +124,26 @@ public sealed class OperationTests
         // More than the socket buffers and the leader's window hold, and enough for checkpoints under load.
         for (int i = 0; i < 150; i++)
             Assert.True((await client.SetDataAsync("/large", new byte[500_000])).IsOk);
-        await EventuallyAsync(
-            () => Task.FromResult(FirstPosition(ensemble.FolderOf(0)) > 150), () => "the leader does not trim its log");
+        await Wait.UntilAsync(
+            () => FirstPosition(ensemble.FolderOf(1)) > 150, () => "the leader does not trim its log");
         lagging.Continue();
 
         await lagging.ExpectOutputAsync("Starting the silo again");
-        await EventuallyAsync(
+        await Wait.UntilAsync(
             () => Task.FromResult(lagging.Output.Split("Started version").Length > 2),
             () => $"the silo does not start again:\n{lagging.Output}");
         Assert.Contains("up to zxid", lagging.Output[lagging.Output.IndexOf("Started version", StringComparison.Ordinal)..]);
-        await writers.WaitForMoreAsync();
+        await load.WaitUntilAllWriteAsync();
         await lagging.KillAsync();
         lagging.LaunchAgain();
-        await writers.VerifyAsync(ensemble.Silos);
+        output.WriteLine(await load.VerifyAsync());
         Assert.Empty(ensemble.Silos.SelectMany(static silo => Directory.GetDirectories(silo.DataDirectory)));
-    });
+    }
 
     [Fact]
-    public Task Standalone_folder_founds_an_ensemble_and_is_recovered() => Rounds.RetryAsync(async _ =>
+    public async Task Standalone_folder_founds_an_ensemble_and_is_recovered()
     {
-        await using var ensemble = new EnsembleCluster(Patient());
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         string folder = ensemble.FolderOf(1);
         var standalone = new SiloOptions { DataDirectory = folder };
         await using (var silo = await SiloProcess.StartAsync(standalone))
@@ -193,7 +166,7 @@ public sealed class OperationTests
         {
             Assert.Equal(["ensemble", "standalone", "zookeeper"], (await silo.ListAsync()).Order());
             await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-            await EventuallyAsync(
+            await Wait.UntilAsync(
                 async () => (await client.ExistsAsync("/zookeeper/config")).Value.DataLength == 0,
                 () => "the old servers are listed");
         }
@@ -206,7 +179,7 @@ public sealed class OperationTests
         Directory.Delete(ensemble.FolderOf(2), recursive: true);
         ensemble.Silos[2].LaunchAgain();
         Assert.Equal(["ensemble", "standalone", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
-    });
+    }
 
     private static long FirstPosition(string folder)
     {

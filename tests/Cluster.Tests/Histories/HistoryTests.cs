@@ -1,27 +1,64 @@
+using System.Diagnostics;
 using Coordination.Cluster.Tests.Histories.Faults;
+using Coordination.Cluster.Tests.Load;
 
 namespace Coordination.Cluster.Tests.Histories;
 
-/// <summary>Clients record their requests and responses while servers fail. The record has to match the log.</summary>
-/// <remarks>COORDINATION_HISTORY_SECONDS is the duration of each test, COORDINATION_HISTORY_SEED the first seed, and
-/// COORDINATION_HISTORY_FAULT_SECONDS the maximum duration of a fault in a cluster. A seed repeats the requests and the faults, but
-/// not their timing.</remarks>
+/// <summary>Clients record their requests and responses while silos and clients fail at random. The record has to match the
+/// log.</summary>
 [Trait("Length", "long")]
 public sealed class HistoryTests(ITestOutputHelper output)
 {
-    [Fact]
-    public Task Single_silo_keeps_all_promises() => HistoryRounds.RunAsync(
-        output, async _ => await SingleServer.StartAsync(HistoryRounds.Tick), clients: 6, _ => TimeSpan.FromSeconds(12));
+    // Four faults of the maximum duration.
+    private static readonly TimeSpan s_length = 4 * ClusterSettings.MaxFault;
+
+    [Theory]
+    [AllModes]
+    public Task Silos_keep_all_promises(ClusterMode mode) => mode switch
+    {
+        ClusterMode.Standalone => RunAsync(StandaloneFaults.StartAsync, s_length),
+        ClusterMode.Postgres => RunAsync(() => PostgresFaults.StartAsync(IFaults.Options), s_length),
+        _ => RunAsync(EnsembleFaults.StartAsync, 2 * s_length),
+    };
 
     [Fact]
-    public Task Cluster_keeps_all_promises() => HistoryRounds.RunClustersAsync(
-        output, maxFault => ClusterServers.StartAsync(HistoryRounds.Tick, maxFault));
+    public Task Ensemble_keeps_all_promises_for_two_minutes() => RunAsync(EnsembleFaults.StartAsync, TimeSpan.FromMinutes(2));
 
     [Fact]
-    public Task Cluster_keeps_all_promises_when_its_database_is_replaced() => HistoryRounds.RunClustersAsync(
-        output, maxFault => ClusterServers.StartForReplacementAsync(HistoryRounds.Tick, maxFault));
+    public Task Cluster_keeps_all_promises_when_its_database_is_replaced() =>
+        RunAsync(PostgresFaults.StartForReplacementAsync, s_length);
 
     [Fact]
-    public Task Cluster_keeps_all_promises_during_an_upgrade() => HistoryRounds.RunClustersAsync(
-        output, maxFault => ClusterServers.StartOlderAsync(HistoryRounds.Tick, maxFault));
+    public Task Cluster_keeps_all_promises_during_an_upgrade() =>
+        RunAsync(static () => PostgresFaults.StartAsync(IFaults.Options with { Version = SiloVersion.Older }), s_length);
+
+    [Fact]
+    public Task Cluster_keeps_all_promises_when_silos_lose_each_other() =>
+        RunAsync(PostgresFaults.StartWithSiloNetworksAsync, s_length);
+
+    private async Task RunAsync(Func<Task<IFaults>> startAsync, TimeSpan length)
+    {
+        var started = Stopwatch.StartNew();
+        int seed = ClusterSettings.Seed;
+        do
+        {
+            output.WriteLine($"COORDINATION_CLUSTER_SEED={seed}");
+            await using var faults = await startAsync();
+            await using var load = await WriteLoad.StartAsync(faults.Cluster, new LoadOptions
+            {
+                ClientsPerSilo = faults.Cluster.Mode == ClusterMode.Standalone ? 6 : 3,
+                SessionTimeout = 8 * faults.Cluster.Options.TickTime,
+                Servers = faults.EndPoints,
+                HasFailingClients = true,
+                ReportsEvents = faults.MayLoseWrites,
+                Seed = seed,
+            });
+            using (var stopping = new CancellationTokenSource(length))
+                await faults.InjectAsync(load.Faults, new Random(seed), stopping.Token);
+            load.Faults.Note("all silos have recovered");
+            output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss));
+            seed++;
+        }
+        while (started.Elapsed < ClusterSettings.HistoryDuration);
+    }
 }

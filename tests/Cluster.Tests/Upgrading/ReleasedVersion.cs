@@ -7,24 +7,22 @@ using System.Security.Cryptography;
 
 namespace Coordination.Cluster.Tests.Upgrading;
 
-/// <summary>The released version, built from the repository's history and kept in a temporary folder.</summary>
+/// <summary>A released version, built from the repository's history and kept in a temporary folder.</summary>
 internal sealed class ReleasedVersion
 {
-    private const string Commit = "a621908b58e1fee9bb1c55563b838a6e8db406fc";
+    private const string LastCommit = "d91c693bffebe813f030023f66e717216a14f874";
+    private const string FirstCommit = "a621908b58e1fee9bb1c55563b838a6e8db406fc";
     private const string SiloProject = "src/Silo";
     private const string ClientProject = "tests/Cluster.OrleansClient";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
     private static readonly TimeSpan s_maxBuild = TimeSpan.FromMinutes(10);
-    private static readonly Lazy<string?> s_whyNot = new(FindOutWhyNot);
-    private static readonly Lazy<Task<string>> s_folder = new(() => Task.Run(BuildAsync));
+    private static readonly Lazy<Task<string>> s_first = new(() => Task.Run(() => BuildAsync(FirstCommit, SiloProject, ClientProject)));
+    private static readonly Lazy<Task<string>> s_last = new(() => Task.Run(() => BuildAsync(LastCommit, SiloProject)));
 
     private readonly string _folder;
 
     private ReleasedVersion(string folder) => _folder = folder;
-
-    /// <summary>The reason why the version cannot be built; null if it can.</summary>
-    internal static string? WhyNot => s_whyNot.Value;
 
     /// <summary>Its silo, or the one that COORDINATION_OLDER_SILO names.</summary>
     internal SiloVersion Silo => SiloVersion.Older.Assembly is not null
@@ -42,16 +40,21 @@ internal sealed class ReleasedVersion
     internal ProcessStartInfo Client =>
         BuiltProgram.StartInfo(Path.Combine(_folder, Output(ClientProject), $"{ClientAssembly}.dll"));
 
-    /// <summary>Builds the version, unless an earlier run has done so.</summary>
-    internal static async Task<ReleasedVersion> GetAsync() => new(await s_folder.Value);
+    /// <summary>Builds the first release, unless an earlier run has done so. It has no ensembles.</summary>
+    internal static async Task<ReleasedVersion> FirstAsync() => new(await s_first.Value);
+
+    /// <summary>Builds the silo of the last release, unless an earlier run has done so.</summary>
+    internal static async Task<ReleasedVersion> LastAsync() => new(await s_last.Value);
 
     private static string Output(string project) => Path.Combine(project, "bin", "packages", "Release", "net10.0");
 
-    private static async Task<string> BuildAsync()
+    private static async Task<string> BuildAsync(string commit, params string[] projects)
     {
+        if (FindOutWhyNot(commit) is { } reason)
+            throw new SkipException(reason);
         string[] program = Directory.GetFiles(Path.Combine(RepositoryRoot.Path, ClientProject));
         Array.Sort(program, StringComparer.Ordinal);
-        string final = Path.Combine(Path.GetTempPath(), $"coordination-released-{Commit[..7]}-{await HashAsync(program)}");
+        string final = Path.Combine(Path.GetTempPath(), $"coordination-released-{commit[..7]}-{await HashAsync(program)}");
         if (Directory.Exists(final))
             return final;
         // Only a complete build gets the final name, whatever interrupts it and however many test runs build at once.
@@ -59,13 +62,13 @@ internal sealed class ReleasedVersion
         try
         {
             string archive = Path.Combine(folder, "source.tar");
-            await RunAsync(new ProcessStartInfo("git", ["archive", "--output", archive, Commit]) { WorkingDirectory = RepositoryRoot.Path });
+            await RunAsync(new ProcessStartInfo("git", ["archive", "--output", archive, commit]) { WorkingDirectory = RepositoryRoot.Path });
             await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
             File.Delete(archive);
             Directory.CreateDirectory(Path.Combine(folder, ClientProject));
             foreach (string file in program)
                 File.Copy(file, Path.Combine(folder, ClientProject, Path.GetFileName(file)));
-            foreach (string project in (string[])[SiloProject, ClientProject])
+            foreach (string project in projects)
             {
                 await RunAsync(BuildInfo(folder, project));
                 UseCompiledLibraries(Path.Combine(folder, Output(project)));
@@ -92,7 +95,8 @@ internal sealed class ReleasedVersion
         var build = BuiltProgram.StartInfo("build");
         build.WorkingDirectory = folder;
         foreach (string argument in (string[])[
-            project, "-c", "Release", "-p:OrleansRuntime=packages", "-m:1", "-p:RunAnalyzers=false"])
+            project, "-c", "Release", "-p:OrleansRuntime=packages", "-m:1", "-p:RunAnalyzers=false",
+            "-p:CompileReadyToRun=false", "-p:NuGetAudit=false"])
         {
             build.ArgumentList.Add(argument);
         }
@@ -130,18 +134,18 @@ internal sealed class ReleasedVersion
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..8];
     }
 
-    private static string? FindOutWhyNot()
+    private static string? FindOutWhyNot(string commit)
     {
         try
         {
-            using var git = Process.Start(new ProcessStartInfo("git", ["cat-file", "-e", $"{Commit}^{{commit}}"])
+            using var git = Process.Start(new ProcessStartInfo("git", ["cat-file", "-e", $"{commit}^{{commit}}"])
             {
                 WorkingDirectory = RepositoryRoot.Path,
                 RedirectStandardError = true,
             })!;
             string error = git.StandardError.ReadToEnd();
             git.WaitForExit();
-            return git.ExitCode == 0 ? null : $"the history has no commit {Commit[..7]} to build the released version from: {error.Trim()}";
+            return git.ExitCode == 0 ? null : $"the history has no commit {commit[..7]} to build the released version from: {error.Trim()}";
         }
         catch (Win32Exception e)
         {

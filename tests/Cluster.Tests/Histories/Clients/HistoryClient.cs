@@ -1,52 +1,74 @@
+using System.Diagnostics;
 using System.Net;
 using Coordination.Cluster.Tests.Histories.Recording;
 using Coordination.Cluster.Tests.Histories.Requests;
+using Coordination.Cluster.Tests.Load;
 using ProtocolViolationException = Coordination.Testing.RawProtocol.ProtocolViolationException;
 
 namespace Coordination.Cluster.Tests.Histories.Clients;
 
 /// <summary>A client that sends requests continuously and records everything. It reconnects to another silo when its connection is
-/// lost, keeps its session as long as it can, and sometimes disconnects, moves or abandons its session on purpose.</summary>
+/// lost, and keeps its session as long as it can. A failing client sometimes disconnects, moves or abandons its session on
+/// purpose.</summary>
 internal sealed class HistoryClient
 {
     private const int MaxInFlight = 6;
 
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(3);
     // After the database has been replaced, all silos may reject a client that has seen a later zxid. It then opens a new session.
     private static readonly TimeSpan s_rejectionTimeout = TimeSpan.FromSeconds(15);
 
+    private readonly int _number;
+    private readonly LoadOptions _options;
+    private readonly ClientProgress _progress = new();
     private readonly Random _random;
     private readonly RequestSource _requests;
     private readonly IReadOnlyList<IPEndPoint> _servers;
     private readonly RunHistory _run;
     private readonly ConnectParameters _fresh;
-    private readonly bool _reportsEvents;
     private ConnectParameters _parameters;
     private SessionHistory? _session;
     private WatchSet _watches = new();
     private NumberedWrites _numbered;
     private bool _supportsNumbers;
     private long _lastEventSeen;
+    private volatile int _silo;
+    private volatile RecordedConnection? _current;
 
-    /// <param name="name">The beginning of the data that it writes.</param>
-    /// <param name="seed">The seed of its random choices.</param>
-    /// <param name="servers">The servers.</param>
+    /// <param name="number">Determines its name, its first silo and its seed.</param>
+    /// <param name="options">The options of the load.</param>
     /// <param name="run">Receives everything that the client sends and receives.</param>
-    /// <param name="sessionTimeout">The requested session timeout.</param>
-    /// <param name="reportsEvents">Whether the last zxid that it reports when it reconnects can be that of an event, as with
-    /// ZooKeeper's C client. The Java client and kazoo report only zxids of responses.</param>
-    public HistoryClient(
-        string name, int seed, IReadOnlyList<IPEndPoint> servers, RunHistory run, TimeSpan sessionTimeout, bool reportsEvents)
+    public HistoryClient(int number, LoadOptions options, RunHistory run)
     {
-        _reportsEvents = reportsEvents;
-        _random = new Random(seed);
-        _requests = new RequestSource(name, _random);
+        (_number, _options, _run) = (number, options, run);
+        _servers = options.Servers!;
+        _silo = number % _servers.Count;
+        _random = new Random(unchecked((options.Seed * 31) + number));
+        _requests = new RequestSource($"c{number}", _random);
         _numbered = new NumberedWrites(_random);
-        _servers = servers;
-        _run = run;
-        _fresh = new ConnectParameters { SessionTimeout = sessionTimeout, ConnectTimeout = s_connectTimeout };
-        _parameters = _fresh;
+        _parameters = _fresh = new() { SessionTimeout = options.SessionTimeout, ConnectTimeout = options.SessionTimeout / 3 };
+        MachineWatch.Begin();
     }
+
+    /// <summary>The index of the server that it is connected or connecting to.</summary>
+    public int Silo => _silo;
+
+    /// <summary>The number of lost connections and failed attempts to connect.</summary>
+    public int Losses { get; private set; }
+
+    public bool IsConnected => _current is { HasEnded: false };
+
+    /// <summary>Whether a write that was sent after a timestamp is acknowledged.</summary>
+    public bool HasWrittenSince(long timestamp) => _progress.LastWritten > _run.OfTimestamp(timestamp);
+
+    /// <summary>Whether a silo has served a handshake, a ping or a request that was sent some time after a timestamp.</summary>
+    public bool WasServedAfter(long timestamp, TimeSpan time) =>
+        _progress.LastServed > _run.OfTimestamp(timestamp) + time.TotalMilliseconds;
+
+    /// <summary>Returns the longest time without a response to a write in a window that begins at a timestamp.</summary>
+    public TimeSpan MaxGapAround(long timestamp, TimeSpan window) => TimeSpan.FromMilliseconds(
+        _progress.MaxGap(_run.OfTimestamp(timestamp), _run.OfTimestamp(timestamp) + window.TotalMilliseconds));
+
+    public override string ToString() => $"c{_number} ({(IsConnected ? "connected" : "connecting")} to silo {Silo})";
 
     /// <summary>Sends requests until cancellation, and then closes or abandons the session.</summary>
     public async Task RunAsync(CancellationToken stopping)
@@ -59,6 +81,8 @@ internal sealed class HistoryClient
             connection = reason == DisconnectReason.Moving ? await ConnectAsync(stopping, current) : null;
             await current.DisposeAsync();
             Remember(current);
+            if (reason == DisconnectReason.Lost && !stopping.IsCancellationRequested)
+                ChooseNextSilo();
             if (reason is DisconnectReason.Closed or DisconnectReason.Abandoned)
                 Forget(reason);
         }
@@ -92,25 +116,30 @@ internal sealed class HistoryClient
         double since = _run.Now;
         while (!stopping.IsCancellationRequested)
         {
-            if (_session is not null && _run.Now - since > s_rejectionTimeout.TotalMilliseconds)
+            if (_options.HasFailingClients && _session is not null && _run.Now - since > s_rejectionTimeout.TotalMilliseconds)
                 Forget(DisconnectReason.Abandoned);
             if (old is not null && old.History.Session == _session)
                 See(old);
-            var server = _servers[_random.Next(_servers.Count)];
+            if (_options.HasFailingClients)
+                _silo = _random.Next(_servers.Count);
+            var server = _servers[_silo];
             try
             {
-                var connection = await RecordedConnection.OpenAsync(server, ParametersToReport(), _run, _session);
+                var connection = await RecordedConnection.OpenAsync(server, ParametersToReport(), _run, _session, _progress);
                 _session = connection.History.Session;
                 _parameters = _parameters with { SessionId = _session.Id, Password = connection.Password };
-                return connection;
+                return _current = connection;
             }
             catch (SessionExpiredException)
             {
                 _session!.ExpirationReportedAt = _run.Now;
+                if (!_options.HasFailingClients)
+                    FailAsExpired();
                 Forget(DisconnectReason.Expired);
             }
             catch (Exception e) when (e is ConnectionLostException or TimeoutException)
             {
+                ChooseNextSilo();
                 await Task.Delay(_random.Next(20, 150), CancellationToken.None);
             }
             catch (ProtocolViolationException violation)
@@ -136,17 +165,16 @@ internal sealed class HistoryClient
             if (stopping.IsCancellationRequested)
             {
                 await Task.WhenAll(inFlight);
-                return await DisconnectAsync(connection, _random.Next(2) == 0 ? 0 : 1);
+                return await DisconnectAsync(connection, _options.HasFailingClients ? _random.Next(2) : 0);
             }
             inFlight.Enqueue(SendNextAsync(connection));
             if (_random.Next(20) == 0)
                 _numbered.SendOneAgain(connection);
             if (inFlight.Count >= maxInFlight)
                 Learn(await inFlight.Dequeue());
-            // Leaves CPU time to the silos.
-            if (_random.Next(2) == 0)
+            if (_options.IsPaced && _random.Next(2) == 0)
                 await Task.Delay(_random.Next(30), CancellationToken.None);
-            if (_random.Next(400) == 0)
+            if (_options.HasFailingClients && _random.Next(400) == 0)
                 return await DisconnectAsync(connection, _random.Next(12));
         }
         return DisconnectReason.Lost;
@@ -160,10 +188,30 @@ internal sealed class HistoryClient
         _requests.Learn(operation);
     }
 
-    private Task<Operation> SendNextAsync(RecordedConnection connection) =>
-        _requests.Next() is var request && request is WriteRequest write && _random.Next(3) > 0 && _supportsNumbers
+    private async Task<Operation> SendNextAsync(RecordedConnection connection)
+    {
+        var request = _requests.Next();
+        var operation = await (request is WriteRequest write && _random.Next(3) > 0 && _supportsNumbers
             ? _numbered.SendAsync(connection, write)
-            : connection.SendAsync(request);
+            : connection.SendAsync(request));
+        if (operation.IsWrite)
+            _progress.Completed(operation);
+        return operation;
+    }
+
+    // The clients of one silo move to different ones.
+    private void ChooseNextSilo()
+    {
+        Losses++;
+        _silo = (_silo + ((_number / _servers.Count % 2 == 0) ? 1 : _servers.Count - 1)) % _servers.Count;
+    }
+
+    private void FailAsExpired()
+    {
+        var silence = TimeSpan.FromMilliseconds(_run.Now - _progress.LastServed);
+        Timing.ThrowIfStalled(_session!.Timeout, Stopwatch.GetTimestamp() - (long)(silence.TotalSeconds * Stopwatch.Frequency));
+        Assert.Fail($"the session 0x{_session.Id:x} of {this} has expired, {silence.TotalSeconds:0.0} s after it was last served");
+    }
 
     private async Task<DisconnectReason> DisconnectAsync(RecordedConnection connection, int way)
     {
@@ -219,7 +267,7 @@ internal sealed class HistoryClient
         };
     }
 
-    private ConnectParameters ParametersToReport() => _reportsEvents
+    private ConnectParameters ParametersToReport() => _options.ReportsEvents
         ? _parameters with { LastZxidSeen = Math.Max(_parameters.LastZxidSeen, _lastEventSeen) }
         : _parameters;
 

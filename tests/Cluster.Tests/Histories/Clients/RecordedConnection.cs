@@ -11,19 +11,22 @@ namespace Coordination.Cluster.Tests.Histories.Clients;
 internal sealed class RecordedConnection : IAsyncDisposable
 {
     private const int SetWatchesXid = -8;
-    private const int PingsInTimeout = 4;
+    private const int ChecksInTimeout = 24;
+    private const int ChecksPerPing = 6;
     private const int MaxRetained = 64;
 
     private readonly RawZooKeeperClient _client;
     private readonly RunHistory _run;
+    private readonly ClientProgress? _progress;
     private readonly List<Task<Operation>> _sent = [];
     private readonly CancellationTokenSource _pinging = new();
     private readonly Task _pings;
     private readonly Task _events;
     private double _lastReceived;
 
-    private RecordedConnection(RawZooKeeperClient client, RunHistory run, ConnectionHistory history)
+    private RecordedConnection(RawZooKeeperClient client, RunHistory run, ConnectionHistory history, ClientProgress? progress)
     {
+        _progress = progress;
         _client = client;
         _run = run;
         History = history;
@@ -50,7 +53,7 @@ internal sealed class RecordedConnection : IAsyncDisposable
     /// <exception cref="SessionExpiredException">The session has expired.</exception>
     /// <exception cref="TimeoutException">The server does not respond.</exception>
     public static async Task<RecordedConnection> OpenAsync(
-        IPEndPoint server, ConnectParameters parameters, RunHistory run, SessionHistory? session)
+        IPEndPoint server, ConnectParameters parameters, RunHistory run, SessionHistory? session, ClientProgress? progress = null)
     {
         double sentAt = run.Now;
         var client = await RawZooKeeperClient.ConnectAsync(server, parameters);
@@ -63,7 +66,8 @@ internal sealed class RecordedConnection : IAsyncDisposable
         var history = new ConnectionHistory(session, session.Connections.Count, server.ToString());
         session.Connections.Add(history);
         history.Pings.Enqueue(new ContactTime(sentAt, receivedAt));
-        return new RecordedConnection(client, run, history);
+        progress?.Served(sentAt);
+        return new RecordedConnection(client, run, history, progress);
     }
 
     /// <summary>Sends a request. The task completes without an exception when the response arrives or the connection
@@ -116,6 +120,8 @@ internal sealed class RecordedConnection : IAsyncDisposable
         {
             var response = await pending;
             operation.Complete(response, _run.Now);
+            if (!response.IsServiceError)
+                _progress?.Served(operation.SentAt);
             Volatile.Write(ref _lastReceived, _run.Now);
         }
         catch (Exception e) when (e is ConnectionLostException or ProtocolViolationException or TimeoutException)
@@ -128,14 +134,14 @@ internal sealed class RecordedConnection : IAsyncDisposable
     private async Task PingAsync()
     {
         var timeout = History.Session.Timeout;
-        using var timer = new PeriodicTimer(timeout / PingsInTimeout);
+        using var timer = new PeriodicTimer(timeout / ChecksInTimeout);
         try
         {
-            while (!HasEnded && await timer.WaitForNextTickAsync(_pinging.Token))
+            for (int check = 1; !HasEnded && await timer.WaitForNextTickAsync(_pinging.Token); check++)
             {
                 if (_run.Now - Volatile.Read(ref _lastReceived) > timeout.TotalMilliseconds * 2 / 3)
                     Cut();
-                else
+                else if (check % ChecksPerPing == 0)
                     _ = PingOnceAsync();
             }
         }
@@ -152,6 +158,7 @@ internal sealed class RecordedConnection : IAsyncDisposable
         {
             await _client.PingAsync();
             History.Pings.Enqueue(new ContactTime(sent, _run.Now));
+            _progress?.Served(sent);
             Volatile.Write(ref _lastReceived, _run.Now);
         }
         catch (Exception e) when (e is ConnectionLostException or ProtocolViolationException)

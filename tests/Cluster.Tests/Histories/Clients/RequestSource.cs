@@ -8,9 +8,12 @@ namespace Coordination.Cluster.Tests.Histories.Clients;
 /// <summary>Generates requests to few znodes, so that clients conflict.</summary>
 internal sealed class RequestSource(string client, Random random)
 {
+    public const string Root = "/h";
+
     private const int Registers = 4;
     private const int Branches = 3;
     private const int MaxOwn = 20;
+    private const int LargeData = 40_000;
 
     private readonly Dictionary<string, int> _versions = [];
     private readonly Dictionary<string, int> _aclVersions = [];
@@ -21,7 +24,7 @@ internal sealed class RequestSource(string client, Random random)
     /// <summary>The znodes that must exist before the run.</summary>
     public static IEnumerable<string> Roots =>
     [
-        "/h", "/h/queue", "/h/locks", "/h/ephemerals", "/h/tree", LockRecipe.Root,
+        Root, "/h/queue", "/h/locks", "/h/ephemerals", "/h/tree", LockRecipe.Root,
         .. Enumerable.Range(0, Registers).Select(Register),
     ];
 
@@ -47,7 +50,7 @@ internal sealed class RequestSource(string client, Random random)
         < 80 => new ReadRequest(ReadKind.Data, AnyPath(), Watches()),
         < 87 => new ReadRequest(ReadKind.Exists, AnyPath(), Watches()),
         < 94 => new ReadRequest(ReadKind.Children, AnyParent(), Watches()),
-        < 98 => new SyncRequest("/h"),
+        < 98 => new SyncRequest(Root),
         98 => new AddWatchRequest("/h/tree", AddWatchMode.PersistentRecursive),
         99 => new AddWatchRequest(AnyRegister(), AddWatchMode.Persistent),
         _ => _lock.Next(),
@@ -143,5 +146,10 @@ internal sealed class RequestSource(string client, Random random)
 
     private bool Watches() => random.Next(3) == 0;
 
-    private string Text() => string.Create(CultureInfo.InvariantCulture, $"{client} {++_number}");
+    // Some data fills several pages of a disk.
+    private string Text()
+    {
+        string text = string.Create(CultureInfo.InvariantCulture, $"{client} {++_number} ");
+        return _number % 50 == 0 ? string.Concat(Enumerable.Repeat(text, LargeData / text.Length)) : text;
+    }
 }

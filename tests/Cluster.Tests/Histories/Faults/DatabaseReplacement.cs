@@ -1,8 +1,6 @@
 using System.Net;
 using Coordination.Cluster.Tests.Histories.Logs;
 using Coordination.Cluster.Tests.Histories.Recording;
-using Coordination.Engine.Checkpoint;
-using Coordination.Storage.Postgres;
 using Npgsql;
 
 namespace Coordination.Cluster.Tests.Histories.Faults;
@@ -35,9 +33,6 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
         1 => PromoteAsync(faultLog, random),
         _ => PromoteSynchronousAsync(faultLog, random),
     };
-
-    /// <summary>Reads the log of the current database.</summary>
-    public Task<CommittedLog> ReadLogAsync(CancellationToken cancellationToken) => ReadLogAsync(Current, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -99,9 +94,9 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
             network.Refuse();
         var servingEnds = Task.Delay(lease + s_slack, limit.Token);
         await WaitUntilUnusedAsync(cluster.Database, limit.Token);
-        var lost = await ReadLogAsync(cluster.Database, limit.Token);
+        var lost = await ClusterLog.ReadAsync(cluster);
         await replaceAsync();
-        var kept = await ReadLogAsync(limit.Token);
+        var kept = await ClusterLog.ReadAsync(cluster, Current);
         Assert.True(
             lost.Entries.Take(kept.Entries.Count).Select(static entry => entry.Header)
                 .SequenceEqual(kept.Entries.Select(static entry => entry.Header)),
@@ -119,14 +114,6 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
         await using var source = NpgsqlDataSource.Create(server.ConnectionString);
         await using var others = source.CreateCommand(
             "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()");
-        while (await others.ExecuteScalarAsync(cancellationToken) is not 0L)
-            await Task.Delay(10, cancellationToken);
-    }
-
-    private async Task<CommittedLog> ReadLogAsync(PostgresServer server, CancellationToken cancellationToken)
-    {
-        await using var database = await PostgresDatabase.OpenAsync(
-            server.ConnectionString, cluster.Name, Genesis.State, Genesis.Znodes(), cancellationToken);
-        return await CommittedLog.ReadAsync(database.Log, cancellationToken);
+        await Wait.UntilAsync(async () => await others.ExecuteScalarAsync(cancellationToken) is 0L, "no connections");
     }
 }

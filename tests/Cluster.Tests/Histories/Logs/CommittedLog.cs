@@ -43,6 +43,9 @@ internal sealed class CommittedLog
         return new CommittedLog(entries);
     }
 
+    /// <summary>The sessions that are open at the end of the log.</summary>
+    public HashSet<long> OpenSessions() => [.. SessionsOf(EntryKind.OpenSession).Except(SessionsOf(EntryKind.CloseSession))];
+
     /// <summary>The entries of a request: at most one, unless a promise is violated.</summary>
     public IReadOnlyList<LogEntry> Of(long session, int xid) =>
         _byRequest.TryGetValue((session, xid), out var entries) ? entries : [];
@@ -55,4 +58,7 @@ internal sealed class CommittedLog
     }
 
     public bool TryGet(long zxid, out LogEntry entry) => _byZxid.TryGetValue(zxid, out entry);
+
+    private IEnumerable<long> SessionsOf(EntryKind kind) =>
+        Entries.Where(entry => entry.Change.Kind == kind).Select(static entry => entry.Change.SessionId);
 }

@@ -1,4 +1,6 @@
+using System.Text;
 using Coordination.Cluster.Tests.Histories.Checking;
+using Coordination.Cluster.Tests.Histories.Clients;
 using Coordination.Cluster.Tests.Histories.Logs;
 using Coordination.Cluster.Tests.Histories.Recording;
 using Coordination.Engine;
@@ -16,10 +18,13 @@ internal sealed class EntriesMatchRequests : IPromise
     {
         var requests = history.Operations.Where(operation => operation.IsWrite)
             .ToLookup(operation => (operation.Session.Id, operation.Xid));
+        var sessions = history.Sessions.Select(static session => session.Id).ToHashSet();
         var replay = new LogReplay(history.Log);
         for (; replay.TryPeek(out var entry); replay.TryApply(out _))
         {
             var header = entry.Header;
+            if (history.HasOtherClients && !sessions.Contains(header.SessionId) && !IsInRecordedTree(entry.Change))
+                continue;
             if (header.SessionId == 0)
             {
                 if (!IsForTheServiceToDo(entry, replay.State))
@@ -45,6 +50,10 @@ internal sealed class EntriesMatchRequests : IPromise
         EntryKind.Create or EntryKind.SetAcl or EntryKind.Multi => false,
         _ => true,
     };
+
+    private static bool IsInRecordedTree(Change change) => change.Kind == EntryKind.Multi
+        ? change.Items.Any(IsInRecordedTree)
+        : Paths.IsAtOrBelow(Encoding.UTF8.GetString(change.Path.Span), RequestSource.Root);
 
     private static bool IsForOrleans(Change change) => change.Kind == EntryKind.Multi
         ? change.Items.Count > 0 && change.Items.All(IsForOrleans)

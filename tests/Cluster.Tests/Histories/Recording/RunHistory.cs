@@ -30,7 +30,7 @@ internal sealed class RunHistory
         (_started, _startedAt) = (whole._started, whole._startedAt);
         _sessions.AddRange(sessions);
         Log = log;
-        MaxStaleness = whole.MaxStaleness;
+        (MaxStaleness, HasOtherClients) = (whole.MaxStaleness, whole.HasOtherClients);
     }
 
     public IReadOnlyList<SessionHistory> Sessions => _sessions;
@@ -47,10 +47,16 @@ internal sealed class RunHistory
     /// <summary>The maximum age of a response compared with what other clients have received.</summary>
     public TimeSpan MaxStaleness { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>Whether clients that are not recorded may write, outside the znodes of the recorded ones.</summary>
+    public bool HasOtherClients { get; init; }
+
     /// <summary>The current time, in milliseconds of the run.</summary>
     public double Now => Stopwatch.GetElapsedTime(_started).TotalMilliseconds;
 
     public IEnumerable<Operation> Operations => _sessions.SelectMany(session => session.Operations);
+
+    /// <summary>Converts a timestamp of the stopwatch to milliseconds of the run.</summary>
+    public double OfTimestamp(long timestamp) => Stopwatch.GetElapsedTime(_started, timestamp).TotalMilliseconds;
 
     /// <summary>Converts a time in the log to milliseconds of the run. Silos and clients share the clock of this machine.</summary>
     public double OfUnixTime(long milliseconds) => milliseconds - _startedAt.ToUnixTimeMilliseconds();

@@ -6,9 +6,9 @@ using System.Text.Json;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>The description of the ensemble while silos join, leave and die.</summary>
+/// <summary>The leader and the configuration that silos report while they join, leave and die.</summary>
 [Trait("Length", "long")]
-public sealed class EnsembleTests
+public sealed class ConfigurationTests
 {
     private const string ConfigPath = "/zookeeper/config";
 
@@ -16,10 +16,11 @@ public sealed class EnsembleTests
 
     private static readonly TimeSpan s_longLease = TimeSpan.FromSeconds(40);
 
-    [Fact]
-    public async Task Another_silo_becomes_leader_when_the_leader_dies()
+    [Theory]
+    [ClusteredModes]
+    public async Task Another_silo_becomes_leader_when_the_leader_dies(ClusterMode mode)
     {
-        await using var cluster = await PostgresCluster.StartAsync();
+        await using var cluster = await TestCluster.StartAsync(mode, new ClusterOptions { ElectionTimeout = TimeSpan.FromSeconds(1) });
         string[] modes = await ModesAsync(cluster.EndPoints);
         Assert.Equal(["follower", "follower", "leader"], modes.Order());
         int leader = Array.IndexOf(modes, "leader");

@@ -3,22 +3,20 @@ using System.Net;
 using Coordination.Cluster.Tests.Histories.Logs;
 using Coordination.Cluster.Tests.Histories.Recording;
 using Coordination.Engine.Log;
-using Npgsql;
 
 namespace Coordination.Cluster.Tests.Histories.Faults;
 
 /// <summary>Three silos on one PostgreSQL. Each silo has a proxy to the database and a proxy for its clients.</summary>
-internal sealed class ClusterServers : IServers
+internal sealed class PostgresFaults : IFaults
 {
     private const int MaxFaultsAtOnce = 2;
     private const int ShortFault = 1500;
     private const int MaxRejectionMilliseconds = 500;
 
-    private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_lease = IFaults.Options.Lease;
     private static readonly TimeSpan s_isolation = 2.5 * s_lease;
     private static readonly TimeSpan s_hold = 8 * s_lease;
     private static readonly TimeSpan s_isolationFromSilos = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_recoveryTimeout = TimeSpan.FromSeconds(180);
 
     private readonly PostgresCluster _cluster;
@@ -27,52 +25,54 @@ internal sealed class ClusterServers : IServers
     private readonly SiloNetworks? _siloNetworks;
     private readonly DatabaseReplacement _replacement;
     private readonly bool _isOlder;
-    private readonly int _maxFault;
+    private readonly int _maxFault = (int)ClusterSettings.MaxFault.TotalMilliseconds;
     private readonly ConcurrentDictionary<int, bool> _failing = [];
     private volatile bool _databaseFails;
 
-    private ClusterServers(
-        PostgresCluster cluster, ClusterOptions options, List<TcpProxy> networks, SiloNetworks? siloNetworks, TimeSpan maxFault)
+    private PostgresFaults(PostgresCluster cluster, List<TcpProxy> networks)
     {
         _cluster = cluster;
         _replacement = new DatabaseReplacement(cluster, networks, s_lease);
-        _siloNetworks = siloNetworks;
-        _isOlder = options.Version != SiloVersion.Current;
+        _siloNetworks = cluster.Options.Networks;
+        _isOlder = cluster.Options.Version != SiloVersion.Current;
         _networks = networks;
         _clientNetworks = [.. cluster.EndPoints.Select(silo => new TcpProxy(silo))];
-        _maxFault = (int)maxFault.TotalMilliseconds;
     }
+
+    public ITestCluster Cluster => _cluster;
 
     public IReadOnlyList<IPEndPoint> EndPoints => [.. _clientNetworks.Select(network => network.EndPoint)];
 
-    public TimeSpan MaxStaleness => s_lease;
-
     public bool MayLoseWrites { get; private set; }
+
+    public PostgresServer Database => _replacement.Current;
 
     public Loss? Loss => _replacement.Loss;
 
-    public static Task<ClusterServers> StartAsync(TimeSpan tick, TimeSpan maxFault) =>
-        StartAsync(new ClusterOptions { TickTime = tick }, null, maxFault);
-
-    /// <summary>Starts silos of an older version, which are upgraded one by one while others fail.</summary>
-    public static Task<ClusterServers> StartOlderAsync(TimeSpan tick, TimeSpan maxFault) =>
-        StartAsync(new ClusterOptions { TickTime = tick, Version = SiloVersion.Older }, null, maxFault);
+    /// <remarks>Silos of an older version are upgraded one by one while others fail.</remarks>
+    public static async Task<IFaults> StartAsync(ClusterOptions options)
+    {
+        var networks = new List<TcpProxy>();
+        var cluster = await PostgresCluster.StartAsync(
+            options with { ConnectionString = (_, direct) => DatabaseProxy.Through(direct, networks.Add) });
+        return new PostgresFaults(cluster, networks);
+    }
 
     /// <summary>Starts silos whose database is replaced by a backup or by a standby.</summary>
-    public static async Task<ClusterServers> StartForReplacementAsync(TimeSpan tick, TimeSpan maxFault)
+    public static async Task<IFaults> StartForReplacementAsync()
     {
-        var servers = await StartAsync(tick, maxFault);
-        servers.MayLoseWrites = true;
-        return servers;
+        var faults = (PostgresFaults)await StartAsync(IFaults.Options);
+        faults.MayLoseWrites = true;
+        return faults;
     }
 
     /// <summary>Starts silos whose connections to each other can be cut, too.</summary>
-    public static async Task<ClusterServers> StartWithSiloNetworksAsync(TimeSpan tick, TimeSpan maxFault)
+    public static async Task<IFaults> StartWithSiloNetworksAsync()
     {
-        var siloNetworks = await SiloNetworks.MakeAsync(new ClusterOptions().Silos);
+        var siloNetworks = await SiloNetworks.MakeAsync(IFaults.Options.Silos);
         try
         {
-            return await StartAsync(new ClusterOptions { TickTime = tick }, siloNetworks, maxFault);
+            return await StartAsync(IFaults.Options with { Networks = siloNetworks });
         }
         catch
         {
@@ -81,7 +81,7 @@ internal sealed class ClusterServers : IServers
         }
     }
 
-    public async Task InjectFaultsAsync(FaultLog faultLog, Random random, CancellationToken stopping)
+    public async Task InjectAsync(FaultLog faultLog, Random random, CancellationToken stopping)
     {
         var holding = Task.CompletedTask;
         if (MayLoseWrites)
@@ -99,21 +99,6 @@ internal sealed class ClusterServers : IServers
         if (_isOlder)
             await WaitUntilRaisedAsync();
     }
-
-    public async Task<bool> AnyIsOpenAsync(IReadOnlyCollection<long> sessions, CancellationToken cancellationToken)
-    {
-        var open = new HashSet<long>();
-        foreach (var entry in (await ReadLogAsync(cancellationToken)).Entries)
-        {
-            if (entry.Change.Kind == EntryKind.OpenSession)
-                open.Add(entry.Change.SessionId);
-            else if (entry.Change.Kind == EntryKind.CloseSession)
-                open.Remove(entry.Change.SessionId);
-        }
-        return open.Overlaps(sessions);
-    }
-
-    public Task<CommittedLog> ReadLogAsync(CancellationToken cancellationToken) => _replacement.ReadLogAsync(cancellationToken);
 
     public async ValueTask DisposeAsync()
     {
@@ -158,38 +143,6 @@ internal sealed class ClusterServers : IServers
     }
 
     private static string Name(int silo) => $"silo {silo}";
-
-    private static async Task<ClusterServers> StartAsync(ClusterOptions options, SiloNetworks? siloNetworks, TimeSpan maxFault)
-    {
-        var networks = new List<TcpProxy>();
-        options = options with
-        {
-            Lease = s_lease,
-            Arguments = _ => SingleServer.Arguments,
-            ConnectionString = (silo, direct) => Through(
-                networks, direct,
-                siloNetworks is null ? IPAddress.Loopback : IPAddress.Parse(siloNetworks.DatabaseAddressOf(silo))),
-        };
-        if (siloNetworks is not null)
-        {
-            options = options with
-            {
-                Networks = siloNetworks,
-            };
-        }
-        var cluster = await PostgresCluster.StartAsync(options);
-        return new ClusterServers(cluster, options, networks, siloNetworks, maxFault);
-    }
-
-    private static string Through(List<TcpProxy> networks, string direct, IPAddress address)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(direct);
-        var network = new TcpProxy(new IPEndPoint(IPAddress.Parse(settings.Host!), settings.Port), address);
-        networks.Add(network);
-        settings.Host = network.EndPoint.Address.ToString();
-        settings.Port = network.EndPoint.Port;
-        return settings.ConnectionString;
-    }
 
     private static async Task CutAsync(
         Link link, string name, Action fail, TimeSpan length, FaultLog faultLog, Random random)
@@ -255,20 +208,16 @@ internal sealed class ClusterServers : IServers
         for (int number = 0; number < _cluster.Silos.Count; number++)
         {
             await Task.Delay(random.Next(1000, _maxFault));
-            while (!_failing.TryAdd(number, true))
-                await Task.Delay(s_pollInterval);
+            await Wait.UntilAsync(() => _failing.TryAdd(number, true));
             await SiloFaults.UpgradeAsync(_cluster.Silos[number], Name(number), faultLog, random);
             _failing.TryRemove(number, out _);
         }
     }
 
     // When all silos have this version, the format level is raised.
-    private async Task WaitUntilRaisedAsync()
-    {
-        using var timeout = new CancellationTokenSource(s_recoveryTimeout);
-        while (!(await ReadLogAsync(timeout.Token)).Raises.Any(raise => raise.Change.Number == LogFormat.CurrentLevel))
-            await Task.Delay(s_pollInterval, timeout.Token);
-    }
+    private Task WaitUntilRaisedAsync() => Wait.UntilAsync(
+        async () => (await ClusterLog.ReadAsync(_cluster)).Raises.Any(raise => raise.Change.Number == LogFormat.CurrentLevel),
+        "the format level is raised");
 
     // Each run isolates a silo once, for longer than its lease. The reading clients detect whether it serves stale data.
     private async Task IsolateAsync(FaultLog faultLog, Random random)

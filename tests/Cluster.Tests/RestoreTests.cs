@@ -4,13 +4,13 @@ namespace Coordination.Cluster.Tests;
 
 /// <summary>The database is restored without some acknowledged writes, which the silos have already applied.</summary>
 [Trait("Length", "long")]
-public sealed class HistoryTests(ITestOutputHelper output)
+public sealed class RestoreTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Silos_detect_a_restored_database() => FaultRounds.RunAsync(async () =>
+    public async Task Silos_detect_a_restored_database()
     {
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = s_lease });
         await CreateAsync(cluster, "/kept");
@@ -33,13 +33,13 @@ public sealed class HistoryTests(ITestOutputHelper output)
         foreach (var reader in readers)
         {
             long late = await reader.LastSeen.WaitAsync(s_maxWait) - restored;
-            BrokenPromiseException.ThrowUnless(late <= 0, $"what was lost was shown to who asked {late} ms after the restore");
+            Assert.True(late <= 0, $"what was lost was shown to who asked {late} ms after the restore");
         }
         await VerifyAsync(cluster);
-    });
+    }
 
     [Fact]
-    public Task Paused_silo_detects_a_restored_database() => FaultRounds.RunAsync(async () =>
+    public async Task Paused_silo_detects_a_restored_database()
     {
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, Lease = s_lease });
         await CreateAsync(cluster, "/kept");
@@ -64,10 +64,10 @@ public sealed class HistoryTests(ITestOutputHelper output)
         Assert.Equal(1, await cluster.Silos[0].WaitForExitAsync(s_maxWait));
         await cluster.Silos[0].StartAgainAsync();
         await VerifyAsync(cluster);
-    });
+    }
 
     [Fact]
-    public Task Silos_detect_a_standby_without_the_last_rows() => FaultRounds.RunAsync(async () =>
+    public async Task Silos_detect_a_standby_without_the_last_rows()
     {
         PostgresServer? standby = null;
         try
@@ -100,7 +100,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
             if (standby is not null)
                 await standby.DisposeAsync();
         }
-    });
+    }
 
     private static async Task CreateAsync(PostgresCluster cluster, string path)
     {
@@ -139,9 +139,9 @@ public sealed class HistoryTests(ITestOutputHelper output)
         {
             await using var client = await RawZooKeeperClient.ConnectAsync(endPoint);
             var kept = await client.GetDataAsync("/kept");
-            BrokenPromiseException.ThrowUnless(
+            Assert.True(
                 kept.IsOk && kept.Value.Data.AsSpan().SequenceEqual("/kept"u8), $"{endPoint} has not got what was kept");
-            BrokenPromiseException.ThrowUnless(
+            Assert.True(
                 (await client.ExistsAsync("/lost")).Error == ErrorCode.NoNode, $"{endPoint} shows what was lost");
             Assert.True((await client.CreateAsync("/after-", null, CreateMode.PersistentSequential)).IsOk);
         }

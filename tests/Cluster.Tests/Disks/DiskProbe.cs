@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>Tries to write while the disk fails, in new sessions if necessary, and remembers what the server
 /// acknowledged.</summary>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>A server with a damaged row in its log reports the damage, stops and does not change the log.</summary>
 [Trait("Length", "long")]

@@ -1,4 +1,4 @@
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>The disk of an ensemble's leader fails.</summary>
 [Trait("Length", "long")]
@@ -9,18 +9,12 @@ public sealed class EnsembleDiskTests
     [SiloFact(Timeout = 240_000)]
     public async Task Leader_exits_and_the_others_continue()
     {
-        using var first = await FaultInjection.CompileAsync();
-        using var second = await FaultInjection.CompileAsync();
-        using var third = await FaultInjection.CompileAsync();
+        using var first = new FaultInjection();
+        using var second = new FaultInjection();
+        using var third = new FaultInjection();
         FaultInjection[] disks = [first, second, third];
-        await using var ensemble = new EnsembleCluster(new ClusterOptions
-        {
-            TickTime = TimeSpan.FromSeconds(2),
-            Lease = TimeSpan.FromSeconds(20),
-            Arguments = _ => ["--election-timeout", "1000"],
-        });
-        ensemble.Environment = silo => disks[silo].Environment;
-        await ensemble.StartAllAsync();
+        await using var ensemble = await EnsembleCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment });
         await FailLeaderAsync(ensemble, disks, static disk => disk.FillDisk(), "/full", "disk is full");
         await FailLeaderAsync(ensemble, disks, static disk => disk.FailFlushes(), "/flush", "disk I/O error");
     }

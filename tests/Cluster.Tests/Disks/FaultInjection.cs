@@ -1,7 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
-
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>Injects disk errors into the log of a server that runs with <see cref="Environment"/>.</summary>
 internal sealed class FaultInjection : IDisposable
@@ -11,19 +8,15 @@ internal sealed class FaultInjection : IDisposable
     private const int QuotaExceeded = 122;
     private const int All = -1;
 
-    // Matches the silo's log.db with its companion files, and the log of ZooKeeper.
+    // Matches log.db with its companion files.
     private const string LogFilePrefix = "log.";
 
     private readonly TemporaryDirectory _directory = new();
 
-    private FaultInjection()
-    {
-    }
-
     /// <summary>The environment variables that a server needs.</summary>
     internal IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
     {
-        ["LD_PRELOAD"] = Library,
+        ["LD_PRELOAD"] = PreloadLibrary.Of("tests/Cluster.Tests/Disks/faults.c"),
         ["FAULTS_CONTROL"] = ControlFile,
         ["FAULTS_PREFIX"] = LogFilePrefix,
     };
@@ -34,32 +27,7 @@ internal sealed class FaultInjection : IDisposable
     /// <summary>Whether a process has loaded the library.</summary>
     internal bool IsLoaded => File.Exists(ControlFile + ".loaded");
 
-    private string Library => _directory.Combine("faults.so");
-
     private string ControlFile => _directory.Combine("control");
-
-    internal static async Task<FaultInjection> CompileAsync()
-    {
-        var faults = new FaultInjection();
-        try
-        {
-            string source = Path.Combine(RepositoryRoot.Path, "tests", "Cluster.Tests", "Crashes", "faults.c");
-            using var compiler = Process.Start(new ProcessStartInfo(
-                "gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", faults.Library, source, "-ldl"])
-            {
-                RedirectStandardError = true,
-            })!;
-            string messages = await compiler.StandardError.ReadToEndAsync();
-            await compiler.WaitForExitAsync();
-            Assert.True(compiler.ExitCode == 0, $"gcc does not compile {source}:\n{messages}");
-            return faults;
-        }
-        catch (Win32Exception exception)
-        {
-            faults.Dispose();
-            throw new MissingProgramException("gcc", "gcc libc6-dev", exception);
-        }
-    }
 
     /// <summary>Makes writes to the log fail, because no space is left.</summary>
     internal void FillDisk() => Control($"write {NoSpaceLeft} {All}");

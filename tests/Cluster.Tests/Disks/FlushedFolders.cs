@@ -1,26 +1,15 @@
 using System.Diagnostics;
 
-namespace Coordination.Cluster.Tests.Ensembles;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>Records the flushes of an ensemble's silos with flushes.c, and resets their folders to what they have
 /// flushed.</summary>
-internal sealed class FlushedFolders(EnsembleCluster ensemble)
+internal sealed class FlushedFolders
 {
+    private readonly EnsembleCluster _ensemble;
+
     /// <summary>Has the silos that are started afterwards record their flushes.</summary>
-    public async Task InstallAsync()
-    {
-        string source = Path.Combine(RepositoryRoot.Path, "tests", "Cluster.Tests", "Ensembles", "flushes.c");
-        string library = ensemble.PathOf("flushes.so");
-        await ClientProgram.RunAsync(
-            new ProcessStartInfo("gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", library, source]), "gcc",
-            EnsembleChecks.Timeout);
-        ensemble.Environment = silo => new Dictionary<string, string>
-        {
-            ["LD_PRELOAD"] = library,
-            ["FLUSHES_FOLDER"] = ensemble.FolderOf(silo),
-            ["FLUSHES_RECORD"] = Directory.CreateDirectory(RecordsOf(silo)).FullName,
-        };
-    }
+    public FlushedFolders(EnsembleCluster ensemble) => (_ensemble, ensemble.Environment) = (ensemble, EnvironmentOf);
 
     public void Stall(int silo) => File.Create(Path.Combine(RecordsOf(silo), "stall")).Dispose();
 
@@ -32,14 +21,14 @@ internal sealed class FlushedFolders(EnsembleCluster ensemble)
     /// <summary>Replaces the folder of a killed silo by its flushed entries with their flushed content.</summary>
     public void LosePower(int silo)
     {
-        var (folder, records) = (ensemble.FolderOf(silo), RecordsOf(silo));
+        var (folder, records) = (_ensemble.FolderOf(silo), RecordsOf(silo));
         if (Directory.Exists(folder))
             Directory.Delete(folder, recursive: true);
         Restore(folder, records, "root");
         File.Delete(Path.Combine(records, "ignore"));
         // The restored files are on the disk. The records of the next run need them under their new identities.
         var sync = new ProcessStartInfo("find", [folder, "-exec", "sync", "{}", "+"]);
-        foreach (var (name, value) in ensemble.Environment!(silo))
+        foreach (var (name, value) in EnvironmentOf(silo))
             sync.Environment[name] = value;
         using var process = Process.Start(sync)!;
         process.WaitForExit();
@@ -61,5 +50,12 @@ internal sealed class FlushedFolders(EnsembleCluster ensemble)
         }
     }
 
-    private string RecordsOf(int silo) => ensemble.PathOf($"records{silo}");
+    private Dictionary<string, string> EnvironmentOf(int silo) => new()
+    {
+        ["LD_PRELOAD"] = PreloadLibrary.Of("tests/Cluster.Tests/Disks/flushes.c"),
+        ["FLUSHES_FOLDER"] = _ensemble.FolderOf(silo),
+        ["FLUSHES_RECORD"] = Directory.CreateDirectory(RecordsOf(silo)).FullName,
+    };
+
+    private string RecordsOf(int silo) => _ensemble.PathOf($"records{silo}");
 }

@@ -1,13 +1,13 @@
 using System.Diagnostics;
-using Coordination.Cluster.Tests.Crashes.Load;
+using Coordination.Cluster.Tests.Load;
 
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>A full disk and failing flushes: the server may stop, but must not acknowledge a write that it can lose.</summary>
 [Trait("Length", "long")]
 public sealed class FailingDiskTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan s_tick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     [Fact(Timeout = 240_000)]
     public Task Full_disk_acknowledges_and_loses_no_write() => FailAsync(faults => faults.FillDisk());
@@ -23,51 +23,36 @@ public sealed class FailingDiskTests(ITestOutputHelper output)
 
     private async Task FailAsync(Action<FaultInjection> begin, bool acknowledgesAgain = false)
     {
-        int seed = CrashSettings.Seed;
-        output.WriteLine($"COORDINATION_CRASH_SEED={seed}");
-        using var faults = await FaultInjection.CompileAsync();
-        await using var server = await SiloProcess.StartAsync(
-            new SiloOptions { TickTime = s_tick, Environment = faults.Environment });
+        using var faults = new FaultInjection();
+        await using var cluster = await StandaloneCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Environment = _ => faults.Environment });
+        var server = cluster.Silos[0];
         Assert.True(faults.IsLoaded, "the server runs without the faults between it and its log");
-        var load = new WriteLoad(seed, 20 * s_tick);
-        await load.SetUpAsync(server.ClientEndPoint);
-        load.Start(server.ClientEndPoint);
-        await Task.Delay(300);
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 6, SessionTimeout = s_timeout });
 
-        var probe = new DiskProbe(server.ClientEndPoint, 20 * s_tick);
+        var probe = new DiskProbe(server.ClientEndPoint, s_timeout);
         await probe.OpenSessionAsync();
         begin(faults);
         long failing = Stopwatch.GetTimestamp();
         await probe.TryAsync(TimeSpan.FromSeconds(1), () => faults.Hits > 0);
-        await load.StopAsync(timeout: TimeSpan.FromSeconds(2));
-        var promised = load.AcknowledgedOfSentSince(failing);
         Assert.True(faults.Hits > 0, "the log was not touched while its disk failed");
-        output.WriteLine(
-            $"{faults.Hits} calls failed; {load.Acknowledged} of {load.Sent} writes were acknowledged; "
-            + $"{probe.Acknowledged.Count} of {probe.Tried} that were tried meanwhile; errors: "
-            + string.Join(", ", load.Errors.Take(3)));
+        output.WriteLine($"{faults.Hits} calls failed; {probe.Acknowledged.Count} of {probe.Tried} new writes were acknowledged");
         if (!acknowledgesAgain)
         {
-            Assert.True(
-                promised.Count == 0,
-                $"{promised.Count} acknowledgements of what cannot be in the log: {promised.FirstOrDefault()}, ...");
+            Assert.DoesNotContain(load.Clients, client => client.HasWrittenSince(failing));
             Assert.Empty(probe.Acknowledged);
         }
 
         faults.Heal();
-        var away = Stopwatch.StartNew();
         await RestoreServiceAsync(server);
-        output.WriteLine($"it serves again {away.Elapsed.TotalSeconds:0.0} s after the end of the faults");
         // The probe first, because its sessions are not kept alive.
         await probe.VerifyAsync();
-        await load.Verification.VerifyAsync(server.ClientEndPoint);
-        await load.RunWithoutFaultsAsync(server.ClientEndPoint, TimeSpan.FromMilliseconds(300));
+        await load.WaitUntilAllWriteAsync();
 
         // After a restart, the server reads its state from the log, which must match what it served before.
         await server.KillAsync();
         await server.StartAgainAsync();
-        await load.Verification.VerifyAsync(server.ClientEndPoint, again: true);
-        await load.RunWithoutFaultsAsync(server.ClientEndPoint, TimeSpan.FromMilliseconds(100));
+        output.WriteLine(await load.VerifyAsync());
     }
 
     /// <summary>Starts the server again if it has stopped, or waits until it is ready.</summary>
@@ -90,9 +75,8 @@ public sealed class FailingDiskTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"the server stopped with {server.ExitCode}:\n{server.StandardError}");
-        // The server has to stop in an orderly way. ZooKeeper stops with 0 when its log fails.
-        if (SiloExecutable.StandIn is null)
-            Assert.True(server.ExitCode is > 0 and < 128, $"it exited with {server.ExitCode}:\n{server.Output}");
+        // The server has to stop in an orderly way.
+        Assert.True(server.ExitCode is > 0 and < 128, $"it exited with {server.ExitCode}:\n{server.Output}");
         await server.StartAgainAsync();
     }
 }

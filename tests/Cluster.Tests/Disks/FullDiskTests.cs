@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Coordination.Cluster.Tests.Crashes;
+namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>The service that clients have while the disk of the log is full.</summary>
 [Trait("Length", "long")]
@@ -11,7 +11,7 @@ public sealed class FullDiskTests
     [SiloFact(Timeout = 240_000)]
     public async Task Full_disk_stops_writes_and_nothing_else()
     {
-        using var faults = await FaultInjection.CompileAsync();
+        using var faults = new FaultInjection();
         int httpPort = FreePort.Take();
         await using var server = await SiloProcess.StartAsync(new SiloOptions
         {

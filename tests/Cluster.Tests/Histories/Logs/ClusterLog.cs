@@ -1,0 +1,40 @@
+using Coordination.Storage.Backups;
+
+namespace Coordination.Cluster.Tests.Histories.Logs;
+
+/// <summary>Reads the log of running silos from their database or their folders.</summary>
+/// <remarks>Only the founder of an ensemble, its first silo, has the log from the first row. That of the others begins with the
+/// checkpoint that they received. So a test must not trim the founder's log, or replace its folder.</remarks>
+internal static class ClusterLog
+{
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="database">The database that has replaced that of the cluster, if any.</param>
+    public static async Task<CommittedLog> ReadAsync(ITestCluster cluster, PostgresServer? database = null)
+    {
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        // A member stores its commit index with later rows, such as those of the session that this opens.
+        if (cluster.Mode == ClusterMode.Ensemble)
+            await cluster.Silos[0].WaitUntilReadyAsync();
+        await using var store = cluster is PostgresCluster shared
+            ? await StoreReader.OpenDatabaseAsync((database ?? shared.Database).ConnectionString, shared.Name, timeout.Token)
+            : StoreReader.OpenFolder(cluster.Silos[0].DataDirectory);
+        return await CommittedLog.ReadAsync(store.Log, timeout.Token);
+    }
+
+    /// <summary>Checks that the members of an ensemble have committed the same rows.</summary>
+    public static async Task AssertCopiesAgreeAsync(ITestCluster cluster, IEnumerable<SiloProcess> silos)
+    {
+        if (cluster.Mode != ClusterMode.Ensemble)
+            return;
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        await using var founder = StoreReader.OpenFolder(cluster.Silos[0].DataDirectory);
+        foreach (var silo in silos)
+        {
+            await using var other = StoreReader.OpenFolder(silo.DataDirectory);
+            var (first, second) = (await founder.Log.ReadTailAsync(timeout.Token), await other.Log.ReadTailAsync(timeout.Token));
+            // The read throws unless the last committed row of one log, whose checksum covers all rows, is in the other.
+            var (longer, shorter) = second.Position >= first.Position ? (other.Log, first) : (founder.Log, second);
+            await longer.ReadAsync(shorter, timeout.Token).CountAsync(timeout.Token);
+        }
+    }
+}
