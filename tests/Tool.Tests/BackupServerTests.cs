@@ -94,18 +94,22 @@ public sealed class BackupServerTests : IDisposable
         await using var silo = await BackupSilo.StartAsync(
             "--backup-dir", folder, "--backup-interval", "1000", "--backup-keep", "2", "--http-port", port.ToString(CultureInfo.InvariantCulture));
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        string first = await WaitAsync(static files => files.Length == 2 ? files[0] : null);
-        string[] kept = await WaitAsync(files => files.Contains(first) ? null : files);
+        string[] kept = [];
+        await Wait.UntilAsync(() => (kept = List()).Length == 2);
+        string first = kept[0];
+        await Wait.UntilAsync(() => !(kept = List()).Contains(first));
         Assert.InRange(kept.Length, 1, 3);
         // The silo deletes each file after two seconds, so the tool gets a copy.
-        await File.WriteAllBytesAsync(_files.Combine("copy"), await WaitAsync(static files => ReadIfKept(files[^1])));
+        byte[]? latest = null;
+        await Wait.UntilAsync(() => (latest = ReadIfKept(List()[^1])) is not null);
+        await File.WriteAllBytesAsync(_files.Combine("copy"), latest!);
         Expect(0, await ToolRun.RunAsync("", "verify", _files.Combine("copy")));
         Assert.Contains("background_task_failures{task=\"backup\"} 0\n", await http.GetStringAsync("/metrics"));
 
         // A file in place of the folder. The link changes atomically, since the silo would create a missing folder.
         Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}' && ln -s copy link && mv -T link backups"));
-        await EventuallyAsync(async () =>
-            (await http.GetStringAsync("/metrics")).Contains("background_task_failure_info{task=\"backup\"", StringComparison.Ordinal) ? "" : null);
+        await Wait.UntilAsync(async () =>
+            (await http.GetStringAsync("/metrics")).Contains("background_task_failure_info{task=\"backup\""));
 
         static byte[]? ReadIfKept(string file)
         {
@@ -119,20 +123,6 @@ public sealed class BackupServerTests : IDisposable
             }
         }
 
-        Task<T> WaitAsync<T>(Func<string[], T?> find)
-            where T : class => EventuallyAsync(() => Task.FromResult(
-                Directory.Exists(folder) ? find([.. Directory.GetFiles(folder, "*.backup").Order()]) : null));
-    }
-
-    private static async Task<T> EventuallyAsync<T>(Func<Task<T?>> find)
-        where T : class
-    {
-        for (int i = 0; i < 600; i++)
-        {
-            if (await find() is { } found)
-                return found;
-            await Task.Delay(100);
-        }
-        throw new TimeoutException("it does not happen within a minute");
+        string[] List() => Directory.Exists(folder) ? [.. Directory.GetFiles(folder, "*.backup").Order()] : [];
     }
 }

@@ -6,7 +6,6 @@ using static Coordination.Tool.Tests.DataTesting;
 namespace Coordination.Tool.Tests;
 
 /// <summary>Backups of a running silo.</summary>
-[Trait("Length", "long")]
 public sealed partial class BackupTests(BackupTests.Source source) : IClassFixture<BackupTests.Source>, IDisposable
 {
     private readonly TemporaryDirectory _files = new();
@@ -14,19 +13,34 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
     public void Dispose() => _files.Dispose();
 
     [Fact]
+    [Trait("Length", "long")]
     public Task Backup_examples_print_what_the_documentation_shows() => CoordinatingShell.CheckExamplesAsync(
         "docs/backup.md", source.Silo.ConnectionString, static output => Number().Replace(output, "N").Trim('\n'));
 
     [Fact]
+    public async Task Restored_backup_has_the_same_znodes()
+    {
+        string server = source.Silo.ConnectionString;
+        await CreateAsync(server, "/saved", "/saved/a");
+        await BackupSilo.RunAsync(server, "backup", _files.Combine("file"));
+        await BackupSilo.RunAsync("", "verify", _files.Combine("file"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"));
+        await using var restored = await BackupSilo.StartInAsync(_files.Combine("data"));
+        Assert.Equal("/saved saved\n/saved/a a\n", await ReadAsync(restored.ConnectionString, "/saved"));
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
     public async Task Backup_contains_all_acknowledged_writes_under_load()
     {
         var acknowledged = new ConcurrentDictionary<string, int>();
         string server = source.Silo.ConnectionString;
         for (int backup = 0; backup < 3; backup++)
         {
+            int earlier = acknowledged.Count;
             using var stopping = new CancellationTokenSource();
             var writing = Enumerable.Range(8 * backup, 8).Select(writer => WriteAsync(writer, acknowledged, stopping.Token)).ToArray();
-            await Task.Delay(500);
+            await Wait.UntilAsync(() => acknowledged.Count > earlier + 500 || writing.Any(static writer => writer.IsCompleted));
             var before = acknowledged.ToArray();
             string file = _files.Combine($"{backup}.backup");
             await BackupSilo.RunAsync(server, "backup", file);
@@ -55,7 +69,7 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
         await File.WriteAllTextAsync(file, "");
         var run = await ToolRun.RunAsync("", "verify", file, "--in", _files.Path);
         Expect(2, run);
-        Assert.Equal($"coordination: {_files.Path} is not empty\n", run.Error);
+        Assert.Equal($"coordination: {_files.Path} is not empty\n", run.Error.ReplaceLineEndings("\n"));
         Assert.True(File.Exists(file));
     }
 
@@ -69,7 +83,8 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
         Assert.Contains("\norigin", "\n" + text);
         Assert.Matches(@"\n +10 +2  /a\n", text);
         Assert.Matches(@"\n +3 +1  /a-b\n", text);
-        Assert.Equal(text, (await ToolRun.RunShellAsync("", $"cat '{file}' | coordination inspect - --top 100000")).Text);
+        var piped = await ToolRun.RunWithInputAsync("", await File.ReadAllBytesAsync(file), "inspect", "-", "--top", "100000");
+        Assert.Equal(text, piped.Text);
     }
 
     [Fact]

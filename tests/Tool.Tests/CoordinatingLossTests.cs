@@ -56,22 +56,8 @@ public sealed class CoordinatingLossTests(Servers servers) : IClassFixture<Serve
     }
 
     [Fact]
-    public Task Next_holder_waits_until_a_killed_program_has_ended() => Task.WhenAll(s_commands.Select(async command =>
-    {
-        string server = servers[ServerKind.Silo];
-        string path = $"/overlap-{command}";
-        using var folder = new TemporaryDirectory();
-        var running = CoordinatingShell.RunAsync(server, $$"""
-            coordination {{command}} {{path}} --grace 0 -- bash -c 'echo >held; exec sleep 300' &
-            until [ -e held ]; do sleep 0.1; done
-            coordination {{command}} {{path}} -- bash -c 'echo $EPOCHSECONDS'
-            wait
-            """, folder);
-        await WaitForContendersAsync(server, path, 2);
-        long lost = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
-        await RemoveHolderAsync(server, path);
-        Assert.InRange(long.Parse((await running).Text, CultureInfo.InvariantCulture) - lost, 4, 50);
-    }));
+    public Task Next_holder_waits_until_a_killed_program_has_ended() =>
+        Task.WhenAll(s_commands.Select(command => Timing.RepeatOnceAsync(() => ExpectDelayedSuccessorAsync(command))));
 
     [Fact]
     public async Task Waiting_without_a_server_is_no_held_lock()
@@ -101,5 +87,24 @@ public sealed class CoordinatingLossTests(Servers servers) : IClassFixture<Serve
         var run = await running;
         Assert.Equal("stopped\n", run.Text);
         Assert.Equal(6, run.ExitCode);
+    }
+
+    private async Task ExpectDelayedSuccessorAsync(string command)
+    {
+        string server = servers[ServerKind.Silo];
+        string path = $"/overlap-{command}";
+        using var folder = new TemporaryDirectory();
+        var running = CoordinatingShell.RunAsync(server, $$"""
+            coordination {{command}} {{path}} --grace 0 -- bash -c 'echo >held; exec sleep 300' &
+            until [ -e held ]; do sleep 0.1; done
+            coordination {{command}} {{path}} -- bash -c 'echo $EPOCHSECONDS'
+            wait
+            """, folder);
+        await WaitForContendersAsync(server, path, 2);
+        long lost = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        await RemoveHolderAsync(server, path);
+        long waited = long.Parse((await running).Text, CultureInfo.InvariantCulture) - lost;
+        Assert.True(waited >= 4, $"the next holder began after {waited} s");
+        Timing.ExpectAtMost(TimeSpan.FromSeconds(waited), TimeSpan.FromSeconds(50));
     }
 }

@@ -29,12 +29,8 @@ internal static class CoordinatingShell
     /// <summary>Waits until a script has written a line to a file.</summary>
     public static async Task<string> ReadLineAsync(TemporaryDirectory folder, string file)
     {
-        using var timeout = new CancellationTokenSource(ToolRun.DefaultTimeout);
-        while (true)
-        {
-            if (File.Exists(folder.Combine(file)) && await File.ReadAllTextAsync(folder.Combine(file), timeout.Token) is [.. var line, '\n'])
-                return line;
-            await Task.Delay(20, timeout.Token);
-        }
+        string path = folder.Combine(file), text = "";
+        await Wait.UntilAsync(() => File.Exists(path) && (text = File.ReadAllText(path)).EndsWith('\n'), $"a line in {file}");
+        return text[..^1];
     }
 }

@@ -30,7 +30,8 @@ public sealed class CoordinatingStatusTests
             var problems = JsonDocument.Parse(run.Text).RootElement.GetProperty("problems").EnumerateArray().ToList();
             Assert.Equal(exitCode == 0 ? 0 : 1, problems.Count);
             Assert.All(problems, problem => Assert.Contains(message, problem.GetString()));
-            Assert.All(problems, problem => Assert.Contains($"coordination: {problem.GetString()}\n", run.Error));
+            string error = run.Error.ReplaceLineEndings("\n");
+            Assert.All(problems, problem => Assert.Contains($"coordination: {problem.GetString()}\n", error));
         }
         finally
         {

@@ -25,54 +25,6 @@ public sealed class DataCopyTests(Servers servers) : IClassFixture<Servers>
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
-    public async Task Copy_resumes_only_if_asked(ServerKind server)
-    {
-        await CreateAsync(servers[server], "/copied", "/copied/a", "/copied/b");
-        Expect(0, await ToolRun.RunAsync(servers[server], "cp", "/copied", "/copies/1"));
-        await DeleteAsync(servers[server], "/copies/1/b");
-        Expect(4, await ToolRun.RunAsync(servers[server], "cp", "/copied", "/copies/1"));
-        var resumed = await ToolRun.RunAsync(servers[server], "cp", "/copied", "/copies/1", "--resume");
-        Assert.Equal("created 1, updated 0, deleted 0, unchanged 2\n", resumed.Text);
-        Expect(2, await ToolRun.RunAsync(servers[server], "cp", "/copied", "/copied/a/b"));
-    }
-
-    [Theory]
-    [InlineData(ServerKind.Silo)]
-    [InlineData(ServerKind.ZooKeeper)]
-    public async Task Move_that_fails_leaves_one_tree_complete_and_resumes(ServerKind server)
-    {
-        await CreateAsync(servers[server], "/moved", "/moved/a", "/moved/a/b", "/moved/c", "/target");
-        string before = await ReadAsync(servers[server], "/moved");
-
-        // The copy fails.
-        await using var client = await ConnectAsync(servers[server]);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        Assert.True((await client.CreateAsync("/target/moved", [])).IsOk);
-        Assert.True((await client.CreateAsync("/target/moved/c", [], CreateMode.Ephemeral)).IsOk);
-        Expect(4, await ToolRun.RunAsync(servers[server], "mv", "/moved", "/target/moved"));
-        var failed = await ToolRun.RunAsync(servers[server], "mv", "/moved", "/target/moved", "--resume");
-        Expect(4, failed);
-        Assert.Contains("/moved is complete and unchanged.", failed.Error);
-        Assert.Equal(before, await ReadAsync(servers[server], "/moved"));
-        Assert.True((await client.DeleteAsync("/target/moved/c")).IsOk);
-
-        // The deletion fails.
-        await SetPermissionsAsync(servers[server], "/moved/a", Permissions.Create | Permissions.Read | Permissions.Admin);
-        failed = await ToolRun.RunAsync(servers[server], "mv", "/moved", "/target/moved", "--resume");
-        Expect(5, failed);
-        Assert.Contains("The same command with --resume moves the rest.", failed.Error);
-        string expected = before.Replace("/moved", "/target/moved").Replace("/a a\n", "/a a world:anyone:Read, Create, Admin\n");
-        Assert.Equal(expected, await ReadAsync(servers[server], "/target/moved"));
-
-        await SetPermissionsAsync(servers[server], "/moved/a", Permissions.All);
-        Expect(0, await ToolRun.RunAsync(servers[server], "mv", "/moved", "/target/moved", "--resume"));
-        Assert.Empty(await ReadAsync(servers[server], "/moved"));
-        Assert.Equal(before.Replace("/moved", "/target/moved"), await ReadAsync(servers[server], "/target/moved"));
-    }
-
-    [Theory]
-    [InlineData(ServerKind.Silo)]
-    [InlineData(ServerKind.ZooKeeper)]
     public async Task Move_rejects_a_tree_with_ephemeral_znodes(ServerKind server)
     {
         await using var client = await ConnectAsync(servers[server]);

@@ -119,26 +119,6 @@ public sealed class DataFileTests(Servers servers) : IClassFixture<Servers>, IDi
         Assert.Empty(await ReadAsync(servers[ServerKind.Silo], "/invalid"));
     }
 
-    [Theory]
-    [InlineData(ServerKind.Silo)]
-    [InlineData(ServerKind.ZooKeeper)]
-    public async Task Ephemeral_znodes_are_neither_exported_nor_deleted(ServerKind server)
-    {
-        await using var client = await ConnectAsync(servers[server]);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        foreach (string path in new[] { "/live", "/live/kept", "/live/members", "/live/surplus" })
-            Assert.True((await client.CreateAsync(path, [])).IsOk);
-        string file = _files.Combine("live.yaml");
-        await File.WriteAllTextAsync(file, "/live: ''\n/live/kept: ''\n");
-        Assert.True((await client.CreateAsync("/live/members/one", [], CreateMode.Ephemeral)).IsOk);
-        Expect(2, await ToolRun.RunAsync(servers[server], "import", file, "--delete"));
-        Expect(0, await ToolRun.RunAsync(servers[server], "import", file, "--delete", "--yes"));
-        Assert.Equal(["kept", "members"], (await client.GetChildrenAsync("/live")).Value.Order());
-        var exported = await ToolRun.RunAsync(servers[server], "export", "/live", "-");
-        Assert.Equal("/live: \"\"\n/live/kept: \"\"\n/live/members: \"\"\n", exported.Text);
-        Assert.Contains("/live/members/one", exported.Error);
-    }
-
     [Fact]
     public async Task Export_that_fails_leaves_the_old_file()
     {

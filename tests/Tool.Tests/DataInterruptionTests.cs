@@ -53,7 +53,6 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
     private async Task<ToolRun> InterruptAsync(string command, Func<RequestRelay.Request, bool> isHeld, int signals = 1)
     {
         using var folder = new TemporaryDirectory();
-        using var timeout = new CancellationTokenSource(ToolRun.DefaultTimeout);
         string errors = folder.Combine("errors");
         await using var relay = new RequestRelay(Server, async request =>
         {
@@ -62,8 +61,7 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
                 long length = new FileInfo(errors).Length;
                 string process = await File.ReadAllTextAsync(folder.Combine("pid"));
                 UnixSignal.Send(int.Parse(process, CultureInfo.InvariantCulture), UnixSignal.Interrupt);
-                while (new FileInfo(errors).Length == length)
-                    await Task.Delay(20, timeout.Token);
+                await Wait.UntilAsync(() => new FileInfo(errors).Length > length);
             }
         });
         var run = await ToolRun.RunShellAsync(

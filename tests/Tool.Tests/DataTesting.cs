@@ -8,7 +8,6 @@ namespace Coordination.Tool.Tests;
 /// second of CPU time.</summary>
 internal static class DataTesting
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
     private static readonly AclEntry[] s_open = [.. AclEntry.OpenUnsafe];
 
     public static Task<RawZooKeeperClient> ConnectAsync(string server) => RawZooKeeperClient.ConnectAsync(IPEndPoint.Parse(server));
@@ -84,9 +83,10 @@ internal static class DataTesting
     public static async Task WaitForContendersAsync(string server, string path, int count)
     {
         await using var client = await ConnectAsync(server);
-        using var timeout = new CancellationTokenSource(s_timeout);
-        while ((await client.GetChildrenAsync(path)) is not { IsOk: true, Value: var children } || children.Count(IsContender) != count)
-            await Task.Delay(20, timeout.Token);
+        await Wait.UntilAsync(
+            async () =>
+                await client.GetChildrenAsync(path) is { IsOk: true, Value: var names } && names.Count(IsContender) == count,
+            $"{count} contenders for {path}");
     }
 
     /// <summary>Deletes the znode of the client that holds a lock.</summary>

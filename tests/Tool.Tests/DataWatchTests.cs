@@ -10,28 +10,29 @@ public sealed class DataWatchTests(Servers servers) : IClassFixture<Servers>
 {
     private volatile bool _hasRejected;
 
-    [Theory]
-    [InlineData(ServerKind.Silo, false)]
-    [InlineData(ServerKind.ZooKeeper, false)]
-    [InlineData(ServerKind.ZooKeeper, true)]
-    public async Task Watch_prints_changes_with_data(ServerKind server, bool isOld)
+    [Fact]
+    public async Task Watch_prints_changes_with_data_without_persistent_watches()
     {
-        string root = isOld ? "/watched-old" : "/watched";
-        await using var oldServer = new RequestRelay(servers[server], RejectPersistentWatches);
-        string address = isOld ? oldServer.Address : servers[server];
-        await using var client = await RawZooKeeperClient.ConnectAsync(IPEndPoint.Parse(servers[server]));
+        await using var oldServer = new RequestRelay(servers[ServerKind.ZooKeeper], RejectPersistentWatches);
+        await ExpectChangesWithDataAsync(servers[ServerKind.ZooKeeper], oldServer.Address, "/watched-old");
+        Assert.True(_hasRejected);
+    }
+
+    /// <summary>Creates znodes on a server, which the tool watches through another address or the same.</summary>
+    internal static async Task ExpectChangesWithDataAsync(string server, string watched, string root)
+    {
+        await using var client = await DataTesting.ConnectAsync(server);
         Assert.True((await client.CreateAsync(root, [])).IsOk);
         Assert.True((await client.CreateAsync($"{root}/deep", [])).IsOk);
 
-        var json = ToolRun.RunAsync(address, "watch", root, "--count", "2", "--output", "json");
-        var text = ToolRun.RunAsync(address, "watch", root, "--count", "1");
+        var json = ToolRun.RunAsync(watched, "watch", root, "--count", "2", "--output", "json");
+        var text = ToolRun.RunAsync(watched, "watch", root, "--count", "1");
         // The watches are set at some time after the start.
         for (int i = 0; !json.IsCompleted || !text.IsCompleted; i++)
         {
             Assert.True((await client.CreateAsync($"{root}/deep/{i}", "ne\u202ew"u8.ToArray())).IsOk);
             await Task.Delay(100);
         }
-        Assert.Equal(isOld, _hasRejected);
         Assert.Equal(0, (await json).ExitCode);
         string[] lines = (await json).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(2, lines.Length);

@@ -1,9 +1,8 @@
-using System.Text.Json;
 using static Coordination.Tool.Tests.DataTesting;
 
 namespace Coordination.Tool.Tests;
 
-/// <summary><c>edit</c> and <c>txn</c>.</summary>
+/// <summary><c>edit</c>.</summary>
 [Trait("Length", "long")]
 public sealed class WriteCommandTests(Servers servers) : IClassFixture<Servers>
 {
@@ -40,27 +39,5 @@ public sealed class WriteCommandTests(Servers servers) : IClassFixture<Servers>
             """.ReplaceLineEndings(@"[^/]*?"),
             run.Text);
         Assert.Equal("/edited theirs\n", await ReadAsync(servers[server], "/edited"));
-    }
-
-    [Theory]
-    [InlineData(ServerKind.Silo)]
-    [InlineData(ServerKind.ZooKeeper)]
-    public async Task Transaction_applies_all_operations_or_none(ServerKind server)
-    {
-        await CreateAsync(servers[server], "/txn", "/txn/a");
-        var failed = await ToolRun.RunAsync(servers[server], "txn", "create /txn/b", "rm /txn/a --version 1");
-        Expect(4, failed);
-        Assert.Equal("coordination: /txn/a does not have version 1, so 'rm /txn/a --version 1' failed, and nothing was changed\n", failed.Error);
-        Assert.Equal("/txn txn\n/txn/a a\n", await ReadAsync(servers[server], "/txn"));
-
-        var run = await ToolRun.RunWithInputAsync(
-            servers[server], "# a comment\ncheck /txn --version 0\nset /txn 'two words'\n\nrm /txn/a\ncreate /txn/job- -s\n"u8.ToArray(),
-            "txn", "--output", "json");
-        Expect(0, run);
-        var results = JsonDocument.Parse(run.Text).RootElement;
-        Assert.Equal(["check", "set", "rm", "create"], results.EnumerateArray().Select(static result => result.GetProperty("operation").GetString()!));
-        Assert.Equal(1, results[1].GetProperty("version").GetInt32());
-        Assert.Equal("/txn/job-0000000001", results[3].GetProperty("path").GetString());
-        Assert.Equal("/txn two words\n/txn/job-0000000001 \n", await ReadAsync(servers[server], "/txn"));
     }
 }

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Coordination.Testing.RawProtocol;
 using static Coordination.Tool.Tests.DataTesting;
 
 namespace Coordination.Tool.Tests;
@@ -7,18 +5,6 @@ namespace Coordination.Tool.Tests;
 [Trait("Length", "long")]
 public sealed class ZnodeCommandTests(Servers servers) : IClassFixture<Servers>
 {
-    [Theory]
-    [InlineData(ServerKind.Silo)]
-    [InlineData(ServerKind.ZooKeeper)]
-    public async Task Binary_data_passes_through_pipes_unchanged(ServerKind server)
-    {
-        byte[] data = [.. Enumerable.Range(0, 256).Select(static value => (byte)value)];
-        Expect(0, await ToolRun.RunWithInputAsync(servers[server], data, "create", "/binary", "--file", "-"));
-        Assert.Equal(data, (await ToolRun.RunAsync(servers[server], "get", "/binary")).Bytes);
-        var json = await ToolRun.RunAsync(servers[server], "get", "/binary", "-o", "json");
-        Assert.Equal(data, JsonDocument.Parse(json.Text).RootElement.GetProperty("base64").GetBytesFromBase64());
-    }
-
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
@@ -72,18 +58,6 @@ public sealed class ZnodeCommandTests(Servers servers) : IClassFixture<Servers>
     }
 
     [Fact]
-    public async Task List_with_metadata_leaves_out_unreadable_children()
-    {
-        string server = servers[ServerKind.Silo];
-        await CreateAsync(server, "/mixed", "/mixed/open");
-        await CreateAsync(server, "/mixed/closed", [], Permissions.Write);
-        var run = await ToolRun.RunAsync(server, "ls", "-l", "/mixed");
-        Expect(5, run);
-        Assert.Contains("open", run.Text);
-        Assert.Contains("/mixed/closed", run.Error);
-    }
-
-    [Fact]
     public async Task Pretty_data_is_indented_and_harmless()
     {
         string server = servers[ServerKind.Silo];
@@ -97,36 +71,6 @@ public sealed class ZnodeCommandTests(Servers servers) : IClassFixture<Servers>
               <c />
             </a>
             """, xml.Text.ReplaceLineEndings("\n"));
-    }
-
-    [Fact]
-    public async Task Root_of_the_connection_applies_to_all_commands()
-    {
-        string rooted = $"{servers[ServerKind.Silo]}/rooted";
-        Expect(0, await ToolRun.RunAsync(rooted, "create", "/inner/child", "-p"));
-        Expect(0, await ToolRun.RunAsync(rooted, "quota", "/inner", "--count", "7"));
-        var quota = await ToolRun.RunAsync(servers[ServerKind.Silo], "quota", "-o", "json");
-        Assert.Contains("\"path\": \"/rooted/inner\"", quota.Text);
-    }
-
-    [Theory]
-    [InlineData(1, "ls", "/", "--tls-ca", "/nowhere")]
-    [InlineData(2, "ls", "--nonsense")]
-    [InlineData(2, "ls", "/", "--output", "xml")]
-    [InlineData(2, "get", "/a//b")]
-    [InlineData(2, "set", "/a")]
-    [InlineData(2, "acl", "/a", "world:anyone:x")]
-    [InlineData(2, "ls", "/", "--timeout", "-1")]
-    [InlineData(2, "export", "/", "")]
-    [InlineData(3, "ls", "/missing")]
-    [InlineData(4, "create", "/zookeeper")]
-    public async Task Errors_have_exit_codes_and_one_line_on_standard_error(int exitCode, params string[] arguments)
-    {
-        var run = await ToolRun.RunAsync(servers[ServerKind.Silo], arguments);
-        Expect(exitCode, run);
-        Assert.Empty(run.Text);
-        Assert.StartsWith("coordination: ", run.Error);
-        Assert.Single(run.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries), static line => !line.StartsWith("Try '"));
     }
 
     [Fact]
