@@ -52,18 +52,15 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public Task Ensemble_shares_logins_and_reports_a_missing_server() => Rounds.RetryAsync(async _ =>
+    public async Task Ensemble_shares_logins_and_reports_a_missing_server()
     {
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-        await using var ensemble = await EnsembleCluster.StartAsync(new ClusterOptions
+        await using var ensemble = await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.LongTimeouts with
         {
-            TickTime = TimeSpan.FromSeconds(3),
-            Lease = TimeSpan.FromSeconds(20),
             NeedsNewProcesses = true,
-            Arguments = silo =>
-                ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), "--election-timeout", "1000"],
+            Arguments = silo => ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users")],
         });
         using ApiClient first = new(new Uri($"http://localhost:{ports[0]}")), second = new(new Uri($"http://localhost:{ports[1]}"));
 
@@ -74,7 +71,7 @@ public sealed class ClusterTests
 
         await ensemble.Silos[2].TerminateAsync(TimeSpan.FromMinutes(1));
         await WaitAsync(first, "cluster", static json => json["problems"]!.ToJsonString().Contains("Server 3 at"));
-    });
+    }
 
     private static JsonArray Servers(JsonNode report) => report["servers"]!.AsArray();
 
