@@ -26,7 +26,7 @@ public sealed partial class CommandTests : IDisposable
         _files.Dispose();
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task Examples_in_the_documentation_are_correct()
     {
         _server.Create("/c");

@@ -31,7 +31,8 @@ public sealed class DatabaseTests
         var folders = new EnsembleFolders([ServerFolder.Open(files.Path, null)]);
         using (var state = ServerState.Load(folders.Latest, default))
             await DatabaseRestore.RunAsync(database.ConnectionString, Cluster, new ServerImport(folders, state, DateTimeOffset.UtcNow).Content, default);
-        await using var silos = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Name = Cluster }, database);
+        await using var silos = await PostgresCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Silos = 1, Name = Cluster }, database);
         await using var client = await RawZooKeeperClient.ConnectAsync(silos.EndPoints[0], new ConnectParameters
         {
             SessionId = Returning,
@@ -40,8 +41,7 @@ public sealed class DatabaseTests
         });
         client.KeepAlive(TimeSpan.FromSeconds(1));
         Assert.Equal("data"u8.ToArray(), (await client.GetDataAsync("/a")).Value.Data);
-        while ((await client.ExistsAsync("/a/silent")).IsOk)
-            await Task.Delay(100);
+        await Wait.UntilAsync(async () => !(await client.ExistsAsync("/a/silent")).IsOk);
         Assert.Equal(["returning"], (await client.GetChildrenAsync("/a")).Value);
     }
 }

@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-
 namespace Coordination.Compatibility.Tests.Released;
 
 /// <summary>The data folder of a silo of the released version.</summary>
@@ -11,11 +9,7 @@ public sealed class DataFolderTests() : ReleasedDataTests("folder.json.gz")
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path, ReadyWithin = MaxStart };
 
-    public override async Task InitializeAsync()
-    {
-        await using var archive = ReleasedContents.OpenFile("folder.tgz");
-        await TarFile.ExtractToDirectoryAsync(archive, _folder.Path, overwriteFiles: false);
-    }
+    public override Task InitializeAsync() => ReleasedContents.ExtractAsync("folder.tgz", _folder);
 
     public override Task DisposeAsync()
     {

@@ -4,7 +4,7 @@ namespace Coordination.Compatibility.Tests.Released;
 
 /// <summary>The PostgreSQL schema of a cluster of the released version, restored from a dump.</summary>
 [Trait("Length", "long")]
-public sealed class DatabaseTests() : ReleasedDataTests("database.json.gz")
+public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.json.gz")
 {
     private PostgresServer? _database;
 
@@ -24,7 +24,7 @@ public sealed class DatabaseTests() : ReleasedDataTests("database.json.gz")
     public override async Task InitializeAsync()
     {
         _database = await PostgresServer.StartAsync();
-        await using var dump = ReleasedContents.OpenFile("database.sql.gz");
+        await using var dump = ReleasedContents.OpenFile($"{name}.sql.gz");
         await _database.RunScriptAsync(dump);
     }
 
@@ -33,4 +33,8 @@ public sealed class DatabaseTests() : ReleasedDataTests("database.json.gz")
         if (_database is not null)
             await _database.DisposeAsync();
     }
+
+    public sealed class FirstRelease() : DatabaseTests("database");
+
+    public sealed class FormatLevel5() : DatabaseTests("d91c693/database");
 }

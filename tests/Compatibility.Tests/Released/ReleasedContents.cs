@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
 
@@ -39,6 +40,44 @@ internal sealed class ReleasedContents
     /// <summary>Opens a compressed file of <see cref="Folder"/>.</summary>
     internal static Stream OpenFile(string name) =>
         new GZipStream(File.OpenRead(Path.Combine(Folder, name)), CompressionMode.Decompress);
+
+    internal static async Task ExtractAsync(string name, TemporaryDirectory folder)
+    {
+        await using var archive = OpenFile(name);
+        await TarFile.ExtractToDirectoryAsync(archive, folder.Path, overwriteFiles: false);
+    }
+
+    /// <summary>Checks that a silo has these znodes. A restore from a backup ends the session, which deletes its znodes.</summary>
+    internal async Task ExpectAsync(SiloProcess silo, bool isRestored = false)
+    {
+        var ended = isRestored ? Ephemerals : [];
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        await client.AuthenticateAsync("digest", "ops:secret");
+
+        Assert.Equal(
+            Znodes.Keys.Select(path => path.Split('/')[1]).Append("zookeeper").Distinct().Order(StringComparer.Ordinal),
+            (await client.GetChildrenAsync("/")).Value.Order(StringComparer.Ordinal));
+        foreach (var (path, expected) in Znodes)
+        {
+            if (ended.Contains(path))
+            {
+                Assert.Equal(ErrorCode.NoNode, (await client.ExistsAsync(path)).Error);
+                continue;
+            }
+            var (data, stat) = (await client.GetDataAsync(path)).Value;
+            var acl = (await client.GetAclAsync(path)).Value.Entries;
+            Assert.True(
+                expected.Data is null ? data is null : data is not null && expected.Data.AsSpan().SequenceEqual(data),
+                $"the data of {path} has changed");
+            int lost = ended.Count(ephemeral => ephemeral[..ephemeral.LastIndexOf('/')] == path);
+            int children = expected.Stat.NumChildren - lost;
+            var expectedStat = lost == 0 ? expected.Stat
+                : expected.Stat with { NumChildren = children, Cversion = stat.Cversion, Pzxid = stat.Pzxid };
+            Assert.Equal((path, expectedStat), (path, stat));
+            Assert.Equal(expected.Acl, acl.OrderBy(entry => entry.Permissions));
+        }
+    }
 
     private static ReleasedZnode ReadZnode(JsonElement znode) => new(
         znode[0].ValueKind == JsonValueKind.Null ? null : Convert.FromHexString(znode[0].GetString()!),

@@ -30,31 +30,15 @@ public abstract class ReleasedDataTests : IAsyncLifetime
     [Fact]
     public async Task Every_znode_is_unchanged()
     {
-        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var silo = await StartAsync();
         await using var session = await ReattachAsync(silo);
-        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        client.KeepAlive(TimeSpan.FromSeconds(1));
-        await client.AuthenticateAsync("digest", "ops:secret");
-
-        Assert.Equal(
-            _contents.Znodes.Keys.Select(path => path.Split('/')[1]).Append("zookeeper").Distinct().Order(StringComparer.Ordinal),
-            (await client.GetChildrenAsync("/")).Value.Order(StringComparer.Ordinal));
-        foreach (var (path, expected) in _contents.Znodes)
-        {
-            var (data, stat) = (await client.GetDataAsync(path)).Value;
-            var acl = (await client.GetAclAsync(path)).Value.Entries;
-            Assert.True(
-                expected.Data is null ? data is null : data is not null && expected.Data.AsSpan().SequenceEqual(data),
-                $"the data of {path} has changed");
-            Assert.Equal((path, expected.Stat), (path, stat));
-            Assert.Equal(expected.Acl, acl.OrderBy(entry => entry.Permissions));
-        }
+        await _contents.ExpectAsync(silo);
     }
 
     [Fact]
     public async Task Session_reattaches_with_its_password_and_keeps_its_ephemerals()
     {
-        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var silo = await StartAsync();
         await Assert.ThrowsAsync<SessionExpiredException>(
             () => RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, Session with { Password = new byte[16] }));
         await using (var session = await ReattachAsync(silo))
@@ -75,7 +59,7 @@ public abstract class ReleasedDataTests : IAsyncLifetime
     [Fact]
     public async Task Zxids_and_sequence_numbers_continue()
     {
-        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var silo = await StartAsync();
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         var created = (await client.Create2Async("/taier/queue/item-", null, CreateMode.PersistentSequential)).Value;
         // Five were created, and the last of them was deleted.
@@ -88,7 +72,7 @@ public abstract class ReleasedDataTests : IAsyncLifetime
     public async Task Unclaimed_session_expires_after_its_full_timeout()
     {
         long started = Stopwatch.GetTimestamp();
-        await using var silo = await SiloProcess.StartAsync(Options);
+        await using var silo = await StartAsync();
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         client.KeepAlive(TimeSpan.FromSeconds(1));
         foreach (string path in _contents.Ephemerals)
@@ -102,6 +86,8 @@ public abstract class ReleasedDataTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<SessionExpiredException>(() => ReattachAsync(silo));
     }
+
+    protected virtual Task<SiloProcess> StartAsync() => SiloProcess.StartAsync(Options);
 
     private protected async Task<RawZooKeeperClient> ReattachAsync(SiloProcess silo)
     {

@@ -27,8 +27,9 @@ internal sealed class ServerPair : IAsyncDisposable
 
     public static async Task<ServerPair> StartAsync()
     {
+        var options = ZooKeeperOptions();
         var starting = SiloProcess.StartAsync();
-        var theirs = await SiloProcess.StartAsync(ZooKeeperOptions());
+        var theirs = await SiloProcess.StartAsync(options);
         var ours = await starting;
         return new ServerPair(ours, theirs, await ConnectAsync(ours), await ConnectAsync(theirs));
     }
@@ -54,7 +55,7 @@ internal sealed class ServerPair : IAsyncDisposable
     // Durability does not matter here, and only requests of the test may delete containers.
     private static SiloOptions ZooKeeperOptions() => new()
     {
-        Command = Path.Combine(RepositoryRoot.Path, "tests", "Testing", "zookeeper.sh"),
+        Command = ApacheZooKeeper.Command,
         Environment = new Dictionary<string, string>
         {
             ["JAVA_TOOL_OPTIONS"] = "-Dzookeeper.forceSync=no -Dznode.container.checkIntervalMs=100000000",
