@@ -1,0 +1,62 @@
+name: CI
+
+on:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  DOTNET_CLI_TELEMETRY_OPTOUT: 1
+  DOTNET_NOLOGO: 1
+
+jobs:
+  linux:
+    runs-on: ubuntu-latest
+    container:
+      # .ci/run installs Debian's packages as root. Ubuntu lacks some of them, such as chromium-headless-shell.
+      image: debian:12
+      # Tests create network namespaces (--privileged), and check that orphaned processes have ended (--init reaps them).
+      # Chromium and PostgreSQL use /dev/shm, which has 64 MB by default.
+      options: --privileged --init --shm-size 2g
+    steps:
+      # Without git, the checkout would be an archive without history.
+      - name: Install git and the libraries of the .NET SDK
+        run: |
+          apt-get -qq update
+          apt-get -qq install -y --no-install-recommends ca-certificates curl git libicu72 procps
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade tests build an earlier commit, and the format check compares with one.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - if: github.event_name == 'pull_request'
+        run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: .ci/run full
+
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      # The test command of the README.
+      - run: dotnet test -c Release -m:1
