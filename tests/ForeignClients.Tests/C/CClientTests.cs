@@ -9,7 +9,7 @@ public sealed class CClientTests(ITestOutputHelper output)
     private const string Packages = "gcc libc6-dev libzookeeper-mt-dev";
 
     private static readonly TimeSpan s_longestCompilation = TimeSpan.FromSeconds(180);
-    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(150);
 
     [Fact(Timeout = 900_000)]
     public async Task Scenario_holds()
@@ -21,15 +21,10 @@ public sealed class CClientTests(ITestOutputHelper output)
             new ProcessStartInfo(
                 "gcc", ["-Wall", "-Wextra", "-Werror", "-O1", "-DTHREADED", "-o", program, source, "-lzookeeper_mt", "-lpthread"]),
             Packages, s_longestCompilation);
-        await Rounds.RetryAsync(
-            async _ =>
-            {
-                await using var server = await SiloProcess.StartAsync(new SiloOptions { TickTime = TimeSpan.FromSeconds(1) });
-                string written = await ClientProgram.RunAsync(
-                    new ProcessStartInfo(program, [server.HostAndPort]), Packages, s_longest, server);
-                output.WriteLine(written);
-                Assert.Contains("holds\n", written);
-            },
-            maxRounds: 3);
+        await using var server = await SiloProcess.StartAsync();
+        string written = await ClientProgram.RunAsync(
+            new ProcessStartInfo(program, [server.HostAndPort]), Packages, s_longest, server);
+        output.WriteLine(written);
+        Assert.Contains("holds\n", written);
     }
 }

@@ -12,9 +12,9 @@
 #include <unistd.h>
 #include <zookeeper/zookeeper.h>
 
-#define SESSION_TIMEOUT_MS 10000
-#define LONGEST_WAIT_S 15
-#define LONGEST_PLAY_S 50
+#define SESSION_TIMEOUT_MS 40000
+#define LONGEST_WAIT_S 60
+#define LONGEST_PLAY_S 140
 
 #define CHECK(condition) check((condition), #condition, __LINE__)
 #define CHECK_OK(call) check_code(ZOK, (call), #call, __LINE__)

@@ -7,9 +7,7 @@ public sealed class CuratorServer : IAsyncLifetime
 
     public SiloProcess Process => _process ?? throw new InvalidOperationException("the server was never started");
 
-    // Session timeouts of 10 s have to be allowed.
-    public async Task InitializeAsync() =>
-        _process = await SiloProcess.StartAsync(new SiloOptions { TickTime = TimeSpan.FromSeconds(1) });
+    public async Task InitializeAsync() => _process = await SiloProcess.StartAsync();
 
     public async Task DisposeAsync()
     {

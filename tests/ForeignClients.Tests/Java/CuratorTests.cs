@@ -14,12 +14,10 @@ public sealed class CuratorTests(CuratorServer server, ITestOutputHelper output)
 
     [Theory(Timeout = 600_000)]
     [MemberData(nameof(Scenarios))]
-    public Task Scenario_holds(string scenario) => Rounds.RetryAsync(
-        async _ =>
-        {
-            string written = await JavaPrograms.RunAsync(scenario, [server.Process.HostAndPort], s_longest, server.Process);
-            output.WriteLine(written);
-            Assert.Contains("holds\n", written);
-        },
-        maxRounds: 3);
+    public async Task Scenario_holds(string scenario)
+    {
+        string written = await JavaPrograms.RunAsync(scenario, [server.Process.HostAndPort], s_longest, server.Process);
+        output.WriteLine(written);
+        Assert.Contains("holds\n", written);
+    }
 }

@@ -15,7 +15,7 @@ public sealed class ShellServers : IAsyncLifetime
         _underTest = await SiloProcess.StartAsync();
         _zooKeeper = await SiloProcess.StartAsync(new SiloOptions
         {
-            Command = Path.Combine(RepositoryRoot.Path, "tests", "Testing", "zookeeper.sh"),
+            Command = ApacheZooKeeper.Command,
             TickTime = TimeSpan.FromSeconds(2),
         });
     }

@@ -18,16 +18,13 @@ public sealed partial class ShellTests(ShellServers servers, ITestOutputHelper o
 
     [Theory(Timeout = 900_000)]
     [MemberData(nameof(Commands))]
-    public Task Shell_prints_the_same(string commands) => Rounds.RetryAsync(
-        async _ =>
-        {
-            // On a machine that is busy an event may be printed behind the answer to the next command, by either.
-            var expected = await PlayAsync(commands, servers.ZooKeeper);
-            var actual = await PlayAsync(commands, servers.UnderTest);
-            output.WriteLine(string.Concat(actual));
-            Assert.Equal(expected, actual);
-        },
-        maxRounds: 3);
+    public async Task Shell_prints_the_same(string commands)
+    {
+        var expected = await PlayAsync(commands, servers.ZooKeeper);
+        var actual = await PlayAsync(commands, servers.UnderTest);
+        output.WriteLine(string.Concat(actual));
+        Assert.Equal(expected, actual);
+    }
 
     /// <summary>What the shell prints, command by command, and then the events, which another thread prints: behind whichever
     /// command it comes to, be it the last.</summary>

@@ -7,7 +7,7 @@ public sealed class ClusterTests(ITestOutputHelper output)
     [Fact(Timeout = 300_000)]
     public async Task Reads_continue_without_the_database()
     {
-        var options = new ClusterOptions { Silos = 1 };
+        var options = ClusterOptions.LongTimeouts with { Silos = 1 };
         await using var cluster = await PostgresCluster.StartAsync(options);
         await using var scenario = await Scenario.StartAsync(
             "cluster", "reads_go_on", cluster.Silos[0].HostAndPort, options.TickTime);

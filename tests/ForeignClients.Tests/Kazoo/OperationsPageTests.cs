@@ -6,7 +6,6 @@ namespace Coordination.ForeignClients.Tests.Kazoo;
 public sealed class OperationsPageTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_longestRun = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan s_longestCheckpoint = TimeSpan.FromMinutes(1);
 
     [Trait("Length", "long")]
     [Fact(Timeout = 420_000)]
@@ -27,12 +26,10 @@ public sealed class OperationsPageTests(ITestOutputHelper output)
         await silo.StartAgainAsync();
 
         string showData = code["python"].Single().Replace("file:data/", $"file:{silo.DataDirectory}/", StringComparison.Ordinal);
-        string data = await RunPythonAsync(showData);
-        for (var waited = Stopwatch.StartNew(); !data.Contains("/report b'running'\n", StringComparison.Ordinal);)
-        {
-            Assert.True(waited.Elapsed < s_longestCheckpoint, $"The checkpoint does not contain the write:\n{data}");
-            data = await RunPythonAsync(showData);
-        }
+        string data = "";
+        await Wait.UntilAsync(
+            async () => (data = await RunPythonAsync(showData)).Contains("/report b'running'\n", StringComparison.Ordinal),
+            () => $"The checkpoint does not contain the write:\n{data}");
         // A row of the log: a position, two zxids, a length.
         Assert.Matches(@"(?m)^\d+ [1-9a-f]0000[0-9a-f]{4} [1-9a-f]0000[0-9a-f]{4} \d+$", data);
 

@@ -11,11 +11,9 @@ public sealed class RestartTests(ITestOutputHelper output)
     public Task Locks_survive_a_restart() => RunAsync("locks_survive_restart");
 
     [OwnServerFact(Timeout = 420_000)]
-    public Task Downtime_expires_no_session() => RunAsync("downtime_expires_no_session");
+    public Task Downtime_expires_no_session() => Timing.RepeatOnceAsync(() => RunAsync("downtime_expires_no_session"));
 
-    private Task RunAsync(string name) => Rounds.RetryAsync(_ => RunOnceAsync(name), maxRounds: 3);
-
-    private async Task RunOnceAsync(string name)
+    private async Task RunAsync(string name)
     {
         await using var server = await SiloProcess.StartAsync(ServerUnderTest.OwnServer);
         var tickTime = ServerUnderTest.OwnServer.TickTime!.Value;

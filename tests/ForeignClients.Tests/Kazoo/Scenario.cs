@@ -7,6 +7,9 @@ namespace Coordination.ForeignClients.Tests.Kazoo;
 /// <summary>A run of one of the scripts in the folder scenarios.</summary>
 internal sealed class Scenario : IAsyncDisposable
 {
+    // LATE in acceptance.py: all checks have passed, except an upper limit of a time.
+    private const int LateExitCode = 75;
+
     // The scripts end themselves before this, and then say where they hung.
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(135);
 
@@ -51,18 +54,17 @@ internal sealed class Scenario : IAsyncDisposable
     }
 
     /// <summary>Runs a scenario that needs nothing but the server, to its end.</summary>
-    /// <remarks>Scenarios have sessions of two ticks, and hold what is done to within half a second of what is promised.</remarks>
     /// <returns>What it had to say.</returns>
     internal static async Task<string> RunAsync(string folder, string name, string server, TimeSpan tickTime)
     {
         string said = "";
-        await Rounds.RetryAsync(
-            async _ =>
+        await Timing.RepeatOnceAsync(
+            async () =>
             {
                 await using var scenario = await StartAsync(folder, name, server, tickTime);
                 said = await scenario.FinishAsync();
             },
-            maxRounds: 3);
+            name);
         return said;
     }
 
@@ -106,6 +108,8 @@ internal sealed class Scenario : IAsyncDisposable
             Assert.Fail($"{_name}.py still runs after {s_longest.TotalSeconds} s:\n{_output.All}");
         }
 
+        if (_process.ExitCode == LateExitCode)
+            throw new TimingException(_output.StandardError);
         Assert.True(_process.ExitCode == 0, $"{_name}.py exited with {_process.ExitCode}:\n{_output.All}");
         return _output.All;
     }

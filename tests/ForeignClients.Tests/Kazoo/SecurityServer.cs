@@ -8,7 +8,7 @@ public sealed class SecurityServer : IAsyncLifetime
 
     public string HostAndPort => _silo!.HostAndPort;
 
-    public TimeSpan TickTime { get; } = TimeSpan.FromSeconds(1);
+    public TimeSpan TickTime { get; } = TimeSpan.FromSeconds(2);
 
     public async Task InitializeAsync()
     {

@@ -13,7 +13,7 @@ public sealed class ServerUnderTest : IAsyncLifetime
 
     // Short enough that the scenarios which wait for a session's end do not take long, long enough that a machine with
     // other things to do does not end sessions which are alive.
-    private static readonly TimeSpan s_ownTick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_ownTick = TimeSpan.FromSeconds(2);
 
     private SiloProcess? _own;
 

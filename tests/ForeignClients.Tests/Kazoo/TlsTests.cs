@@ -18,7 +18,7 @@ public sealed class TlsTests(ITestOutputHelper output)
         int port = FreePort.Take();
         await using var silo = await SiloProcess.StartAsync(new SiloOptions
         {
-            TickTime = TimeSpan.FromSeconds(1),
+            TickTime = TimeSpan.FromSeconds(2),
             Arguments =
             [
                 "--secure-client-port", port.ToString(CultureInfo.InvariantCulture), "--tls-certificate",
@@ -27,7 +27,7 @@ public sealed class TlsTests(ITestOutputHelper output)
             ],
         });
         await using var scenario = await Scenario.StartAsync(
-            "tls", "certificates", $"127.0.0.1:{port}", TimeSpan.FromSeconds(1), "clients", directory.Path);
+            "tls", "certificates", $"127.0.0.1:{port}", TimeSpan.FromSeconds(2), "clients", directory.Path);
         output.WriteLine(await scenario.FinishAsync());
     }
 

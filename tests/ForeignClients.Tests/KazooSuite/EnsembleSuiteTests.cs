@@ -3,7 +3,9 @@ namespace Coordination.ForeignClients.Tests.KazooSuite;
 /// <summary>kazoo's own tests on three silos without a database, including those that stop or reconfigure servers.</summary>
 /// <remarks>With COORDINATION_ENSEMBLE_SUITES=all, all modules run.</remarks>
 [Trait("Length", "long")]
-public sealed class EnsembleSuiteTests(SuiteEnsemble servers, ITestOutputHelper output) : IClassFixture<SuiteEnsemble>
+[Collection(SuiteCollection.Name)]
+public sealed class EnsembleSuiteTests(SuiteCluster.Ensemble servers, ITestOutputHelper output)
+    : IClassFixture<SuiteCluster.Ensemble>
 {
     public static TheoryData<string> Modules =>
         Environment.GetEnvironmentVariable("COORDINATION_ENSEMBLE_SUITES") == "all"

@@ -6,23 +6,24 @@ namespace Coordination.ForeignClients.Tests.KazooSuite;
 /// <summary>kazoo's own tests, as Debian's python3-kazoo brings them, module by module.</summary>
 /// <remarks>
 /// They pass against Apache ZooKeeper 3.8 (COORDINATION_TEST_COMMAND), but for those that left-out.txt lists, which are not
-/// run. A test that is listed and does not exist fails its module, and so does one that skips itself. Many of them wait for so
-/// many seconds and no more, on whatever machine: hence the rounds.
+/// run. A test that is listed and does not exist fails its module, and so does one that skips itself. A module that runs no
+/// test fails, too.
 /// </remarks>
 [Trait("Length", "long")]
-public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output) : IClassFixture<SuiteServer>
+[Collection(SuiteCollection.Name)]
+public sealed class KazooSuiteTests(SuiteCluster.Standalone server, ITestOutputHelper output)
+    : IClassFixture<SuiteCluster.Standalone>
 {
     // Whichever Python comes first on the path, this is the one that Debian's packages are for.
     private const string Python = "/usr/bin/python3";
     private const string Packages = "python3-kazoo python3-pytest python3-mock python3-objgraph";
 
-    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(150);
+    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(400);
 
     private static readonly string s_folder = Path.Combine(RepositoryRoot.Path, "tests", "ForeignClients.Tests", "KazooSuite");
 
     [Theory(Timeout = 600_000)]
     [InlineData("barrier")]
-    [InlineData("build")]
     [InlineData("cache")]
     [InlineData("client")]
     [InlineData("connection")]
@@ -47,7 +48,7 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
     [InlineData("watchers")]
     public Task Module_passes(string module) => RunAsync(module, server, output);
 
-    internal static async Task RunAsync(string module, SuiteServer server, ITestOutputHelper output)
+    internal static async Task RunAsync(string module, SuiteCluster server, ITestOutputHelper output)
     {
         var startInfo = new ProcessStartInfo(
             Python,
@@ -59,8 +60,7 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
             WorkingDirectory = s_folder,
         };
         Configure(startInfo, server);
-        await Rounds.RetryAsync(
-            async _ => output.WriteLine(await ClientProgram.RunAsync(startInfo, Packages, s_longest)), maxRounds: 3);
+        output.WriteLine(await ClientProgram.RunAsync(startInfo, Packages, s_longest));
     }
 
     [Fact(Timeout = 180_000)]
@@ -71,7 +71,8 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
             + "names = [module.name for module in pkgutil.iter_modules(tests.__path__)]; "
             + "print(' '.join(sorted(name[5:] for name in names if name.startswith('test_'))))";
         string modules = await ClientProgram.RunAsync(new ProcessStartInfo(Python, ["-c", List]), Packages, s_longest);
-        Assert.Equal(modules.Trim(), string.Join(' ', ListModules()));
+        // The only test of "build" checks kazoo's own build server.
+        Assert.Equal(modules.Trim().Split(' ').Except(["build"]), ListModules());
     }
 
     internal static IEnumerable<string> ListModules()
@@ -80,11 +81,13 @@ public sealed class KazooSuiteTests(SuiteServer server, ITestOutputHelper output
         return method.GetCustomAttributes<InlineDataAttribute>().Select(data => (string)data.GetData(method).Single()[0]);
     }
 
-    private static void Configure(ProcessStartInfo startInfo, SuiteServer server)
+    private static void Configure(ProcessStartInfo startInfo, SuiteCluster server)
     {
         startInfo.Environment["COORDINATION_SERVER"] = server.Addresses;
         startInfo.Environment["COORDINATION_CONTROL"] = server.ControlPort;
         startInfo.Environment["COORDINATION_LEFT_OUT"] = Path.Combine(s_folder, server.LeftOut);
+        // An installed plugin could repeat failed tests.
+        startInfo.Environment["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1";
         startInfo.Environment["PYTHONPATH"] = Path.Combine(s_folder, "adapter");
         startInfo.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
         startInfo.Environment["PYTHONIOENCODING"] = "utf-8";

@@ -21,10 +21,12 @@ final class Scenario {
         void play(Scenario scenario) throws Exception;
     }
 
-    private static final long LONGEST_WAIT_MS = 20_000;
-    private static final long LONGEST_PLAY_MS = 70_000;
-    private static final int SESSION_TIMEOUT_MS = 10_000;
-    private static final int CONNECTION_TIMEOUT_MS = 10_000;
+    /** The limit of a wait that must succeed. A busy machine reaches neither it nor the session timeout. */
+    static final int WAIT_S = 60;
+    static final int SESSION_TIMEOUT_MS = 40_000;
+
+    private static final long LONGEST_WAIT_MS = WAIT_S * 1000;
+    private static final long LONGEST_PLAY_MS = 140_000;
 
     private final String server;
     private final BufferedReader answers =
@@ -62,12 +64,12 @@ final class Scenario {
         CuratorFramework client = CuratorFrameworkFactory.builder()
             .connectString(server)
             .sessionTimeoutMs(SESSION_TIMEOUT_MS)
-            .connectionTimeoutMs(CONNECTION_TIMEOUT_MS)
+            .connectionTimeoutMs(SESSION_TIMEOUT_MS)
             .retryPolicy(new RetryNTimes(100, 100))
             .build();
         clients.add(client);
         client.start();
-        check(client.blockUntilConnected(20, TimeUnit.SECONDS), "a client connects");
+        check(client.blockUntilConnected(WAIT_S, TimeUnit.SECONDS), "a client connects");
         return client;
     }
 
@@ -90,7 +92,7 @@ final class Scenario {
     void awaitConnections() throws Exception {
         for (CuratorFramework client : clients) {
             client.checkExists().forPath("/");
-            check(client.blockUntilConnected(20, TimeUnit.SECONDS), "a client connects again");
+            check(client.blockUntilConnected(WAIT_S, TimeUnit.SECONDS), "a client connects again");
         }
     }
 
@@ -105,10 +107,16 @@ final class Scenario {
     /** Ends a client's session behind its back, as the server does when it expires. */
     void expire(CuratorFramework client) throws Exception {
         ZooKeeper victim = client.getZookeeperClient().getZooKeeper();
-        ZooKeeper twin = new ZooKeeper(
-            server, SESSION_TIMEOUT_MS, event -> { }, victim.getSessionId(), victim.getSessionPasswd());
-        await("the twin of a session connects", () -> twin.getState() == ZooKeeper.States.CONNECTED);
-        twin.close();
+        long id = victim.getSessionId();
+        byte[] password = victim.getSessionPasswd().clone();
+        // The victim can take its session back before the twin closes it.
+        await("the session has ended", () -> {
+            ZooKeeper twin = new ZooKeeper(server, SESSION_TIMEOUT_MS, event -> { }, id, password);
+            await("the twin gets a response", () -> twin.getState().isConnected() || !twin.getState().isAlive());
+            boolean hasEnded = !twin.getState().isAlive();
+            twin.close();
+            return hasEnded;
+        });
     }
 
     /** Does something on a thread of its own. */

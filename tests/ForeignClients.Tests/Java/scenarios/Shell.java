@@ -33,7 +33,7 @@ final class Shell {
     /** The shell with one session at a time. */
     private static final class Session extends ZooKeeperMain {
         Session(String server) throws IOException, InterruptedException {
-            super(new String[] {"-server", server, "-timeout", "20000", "-waitforconnection"});
+            super(new String[] {"-server", server, "-timeout", "40000", "-waitforconnection"});
         }
 
         void execute(String line) throws InterruptedException {
@@ -49,12 +49,17 @@ final class Shell {
 
         /** Waits until all events that came before the answer to one more request have been printed. */
         void awaitEvents() throws InterruptedException {
-            if (zk == null || !zk.getState().isAlive()) {
+            if (zk == null) {
+                return;
+            }
+            if (!zk.getState().isAlive()) {
+                // Waits for the end of the thread that prints the last events.
+                zk.close(Scenario.WAIT_S * 1000);
                 return;
             }
             CountDownLatch answered = new CountDownLatch(1);
             zk.exists("/", false, (result, path, context, stat) -> answered.countDown(), null);
-            if (!answered.await(15, TimeUnit.SECONDS)) {
+            if (!answered.await(Scenario.WAIT_S, TimeUnit.SECONDS)) {
                 System.out.println("no answer");
             }
         }

@@ -4,9 +4,9 @@ A scenario is a script of one function main(); it runs as
 
     PYTHONPATH=<the folder of this file> python3 SCENARIO HOST:PORT TICK_MILLISECONDS [ROLE ARGUMENTS...]
 
-and exits 0, or with 1 and what was wrong. With a ROLE it is one of the other processes of its own scenario, which
-main() starts with Player(ROLE, ...). It must be able to run on a server that other scenarios use, and on one that it
-has run on before.
+and exits 0, or with 1 and what was wrong, or with LATE if only expect_at_most() has failed. With a ROLE it is one of
+the other processes of its own scenario, which main() starts with Player(ROLE, ...). It must be able to run on a server
+that other scenarios use, and on one that it has run on before.
 """
 import atexit
 import faulthandler
@@ -30,19 +30,24 @@ SHORTEST_TIMEOUT = 2 * TICK
 # What the server, this machine and its scheduler may add to a time that is promised.
 SLACK = 0.5
 LONGEST_SCENARIO = 120
+# The limit of a wait that must succeed. A busy machine does not reach it.
+WAIT = 60.0
+# The only exit code after which a scenario is repeated, once.
+LATE = 75
 
 _clients = []
 _players = []
+_late = []
 
 
-def connect(timeout=20.0, **options):
+def connect(timeout=40.0, **options):
     """A started client, which is stopped when the scenario ends."""
     options.setdefault("connection_retry", {"max_tries": -1, "delay": 0.05, "backoff": 1.5, "max_delay": 0.5})
     # kazoo waits for the answer to a connect as long as the session lives, divided by the number of addresses: with one
     # address, a single connect that falls into the server's start and is not answered costs the session.
     client = KazooClient(",".join([HOSTS] * 3), timeout=timeout, **options)
     _clients.append(client)
-    client.start(timeout=60)
+    client.start(timeout=WAIT)
     return client
 
 
@@ -69,6 +74,12 @@ def expect_equal(actual, expected, what):
         raise AssertionError("%s: expected %r, got %r" % (what, expected, actual))
 
 
+def expect_at_most(seconds, limit, what):
+    """Checks an upper limit of a time. The scenario continues, so that a late run has to pass all other checks, too."""
+    if seconds > limit:
+        _late.append("%s: %.3f s instead of at most %.3f s" % (what, seconds, limit))
+
+
 def expect_raises(error, action, *args, **options):
     try:
         result = action(*args, **options)
@@ -77,7 +88,7 @@ def expect_raises(error, action, *args, **options):
     raise AssertionError("expected %s, got the result %r" % (error.__name__, result))
 
 
-def eventually(condition, what, within=60.0):
+def eventually(condition, what, within=WAIT):
     """Waits until the condition holds and returns the value that it held with."""
     deadline = time.monotonic() + within
     while True:
@@ -119,7 +130,7 @@ class _Running:
     def is_over(self):
         return not self._thread.is_alive()
 
-    def result(self, within=60.0):
+    def result(self, within=WAIT):
         self._thread.join(within)
         if not self.is_over:
             raise AssertionError("a thread of the scenario still runs after %.1f s" % within)
@@ -144,7 +155,7 @@ class Player:
             self._lines.put(line.rstrip("\n"))
         self._lines.put(None)
 
-    def says(self, within=60.0):
+    def says(self, within=WAIT):
         """The next line that it says."""
         try:
             line = self._lines.get(timeout=within)
@@ -201,6 +212,9 @@ def play(main, **roles):
     for client in _clients:
         client.stop()
         client.close()
+    if _late:
+        print("\n".join(_late), file=sys.stderr)
+        sys.exit(LATE)
 
 
 def _end_players():

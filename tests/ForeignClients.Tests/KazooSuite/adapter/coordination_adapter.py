@@ -6,7 +6,7 @@ kazoo's harness starts ZooKeeper servers itself, from their jars. Here it gets r
     COORDINATION_CONTROL   the port that answers the lines "stop ADDRESS" and "run ADDRESS" with "done"
     COORDINATION_LEFT_OUT  a file with the tests that are not run, one a line, each with its reason
 
-A test that skips itself fails: what is missing must be heard of.
+A test that skips itself fails. If a whole module skips itself or has no test left, pytest exits with 5.
 """
 import os
 import socket
@@ -94,11 +94,6 @@ class Suite:
         if report.skipped:
             report.outcome = "failed"
             report.longrepr = "it skips itself: %s" % (report.longrepr,)
-
-    def pytest_sessionfinish(self, session, exitstatus):
-        # A module of which nothing is left to run is as it should be.
-        if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._left_out:
-            session.exitstatus = pytest.ExitCode.OK
 
 
 def pytest_configure(config):

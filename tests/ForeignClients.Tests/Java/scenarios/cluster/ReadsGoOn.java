@@ -51,7 +51,7 @@ final class ReadsGoOn {
 
     private static ZooKeeper connect(String server, BlockingQueue<KeeperState> states, boolean canBeReadOnly) throws Exception {
         return new ZooKeeper(
-            server, 10_000,
+            server, Scenario.SESSION_TIMEOUT_MS,
             event -> {
                 if (event.getType() == EventType.None) {
                     states.add(event.getState());

@@ -14,17 +14,18 @@ final class BarrierHolds {
             CuratorFramework other = scenario.client();
             DistributedBarrier barrier = new DistributedBarrier(owner, PATH);
             barrier.setBarrier();
+            scenario.sync();
             Future<Boolean> first =
-                scenario.start(() -> new DistributedBarrier(one, PATH).waitOnBarrier(20, TimeUnit.SECONDS));
+                scenario.start(() -> new DistributedBarrier(one, PATH).waitOnBarrier(Scenario.WAIT_S, TimeUnit.SECONDS));
             Future<Boolean> second =
-                scenario.start(() -> new DistributedBarrier(other, PATH).waitOnBarrier(20, TimeUnit.SECONDS));
+                scenario.start(() -> new DistributedBarrier(other, PATH).waitOnBarrier(Scenario.WAIT_S, TimeUnit.SECONDS));
             Thread.sleep(300);
             scenario.restartServer();
             Scenario.check(!first.isDone() && !second.isDone(), "the barrier holds");
             barrier.removeBarrier();
             Scenario.check(Scenario.finish(first) && Scenario.finish(second), "both go on");
             Scenario.check(
-                new DistributedBarrier(one, PATH).waitOnBarrier(5, TimeUnit.SECONDS), "no barrier holds nobody");
+                new DistributedBarrier(one, PATH).waitOnBarrier(Scenario.WAIT_S, TimeUnit.SECONDS), "no barrier holds nobody");
         });
     }
 }

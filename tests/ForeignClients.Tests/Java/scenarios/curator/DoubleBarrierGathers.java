@@ -17,10 +17,10 @@ final class DoubleBarrierGathers {
                 CuratorFramework client = scenario.client();
                 barriers.add(new DistributedDoubleBarrier(client, PATH, MEMBERS));
             }
-            gather(scenario, barriers, barrier -> barrier.enter(20, TimeUnit.SECONDS));
+            gather(scenario, barriers, barrier -> barrier.enter(Scenario.WAIT_S, TimeUnit.SECONDS));
             // Not while somebody waits: to those Curator reports the loss of the connection.
             scenario.restartServer();
-            gather(scenario, barriers, barrier -> barrier.leave(20, TimeUnit.SECONDS));
+            gather(scenario, barriers, barrier -> barrier.leave(Scenario.WAIT_S, TimeUnit.SECONDS));
         });
     }
 

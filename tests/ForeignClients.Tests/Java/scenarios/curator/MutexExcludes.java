@@ -26,7 +26,7 @@ final class MutexExcludes {
         held.acquire();
         Scenario.check(!wanted.acquire(300, TimeUnit.MILLISECONDS), "a held mutex is not given away");
         Future<Boolean> waiter = scenario.start(() -> {
-            boolean acquired = wanted.acquire(20, TimeUnit.SECONDS);
+            boolean acquired = wanted.acquire(Scenario.WAIT_S, TimeUnit.SECONDS);
             wanted.release();
             return acquired;
         });
@@ -63,6 +63,7 @@ final class MutexExcludes {
         for (Future<Void> adder : adders) {
             Scenario.finish(adder);
         }
+        scenario.sync();
         Scenario.checkEqual(
             Integer.toString(3 * INCREMENTS), Scenario.text(one.getData().forPath("/mutex/sum")), "the sum");
     }

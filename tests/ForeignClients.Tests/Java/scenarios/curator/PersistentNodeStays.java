@@ -14,7 +14,8 @@ final class PersistentNodeStays {
             PersistentNode node =
                 new PersistentNode(owner, CreateMode.EPHEMERAL, false, PATH, Scenario.bytes("address"));
             node.start();
-            Scenario.check(node.waitForInitialCreate(10, TimeUnit.SECONDS), "it is created");
+            Scenario.check(node.waitForInitialCreate(Scenario.WAIT_S, TimeUnit.SECONDS), "it is created");
+            scenario.sync();
             long session = owner.getZookeeperClient().getZooKeeper().getSessionId();
             Scenario.checkEqual(session, other.checkExists().forPath(PATH).getEphemeralOwner(), "its owner");
 

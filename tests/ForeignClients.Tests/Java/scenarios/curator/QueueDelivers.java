@@ -63,7 +63,7 @@ final class QueueDelivers {
             queue.put(item);
             items.add(item);
         }
-        Scenario.check(queue.flushPuts(20, TimeUnit.SECONDS), "the puts are done");
+        Scenario.check(queue.flushPuts(Scenario.WAIT_S, TimeUnit.SECONDS), "the puts are done");
         return items;
     }
 

@@ -16,10 +16,10 @@ final class ReadersShareWritersDoNot {
             InterProcessReadWriteLock second = new InterProcessReadWriteLock(other, PATH);
             InterProcessReadWriteLock writer = new InterProcessReadWriteLock(third, PATH);
             first.readLock().acquire();
-            Scenario.check(second.readLock().acquire(5, TimeUnit.SECONDS), "two readers share the lock");
+            Scenario.check(second.readLock().acquire(Scenario.WAIT_S, TimeUnit.SECONDS), "two readers share the lock");
             Scenario.check(!writer.writeLock().acquire(300, TimeUnit.MILLISECONDS), "readers keep a writer out");
             Future<Boolean> writing = scenario.start(() -> {
-                boolean acquired = writer.writeLock().acquire(20, TimeUnit.SECONDS);
+                boolean acquired = writer.writeLock().acquire(Scenario.WAIT_S, TimeUnit.SECONDS);
                 // Whoever writes may read too, and may go on reading.
                 writer.readLock().acquire();
                 writer.writeLock().release();
@@ -32,7 +32,7 @@ final class ReadersShareWritersDoNot {
             Scenario.check(!first.readLock().acquire(300, TimeUnit.MILLISECONDS), "no reader overtakes a writer");
             second.readLock().release();
             Scenario.check(Scenario.finish(writing), "the writer gets it when the readers are gone");
-            Scenario.check(first.readLock().acquire(5, TimeUnit.SECONDS), "a writer that now reads lets readers in");
+            Scenario.check(first.readLock().acquire(Scenario.WAIT_S, TimeUnit.SECONDS), "a writer that now reads lets readers in");
             Scenario.check(!second.writeLock().acquire(300, TimeUnit.MILLISECONDS), "and writers not");
             first.readLock().release();
         });

@@ -18,7 +18,7 @@ final class SemaphoreLimits {
             Lease first = new InterProcessSemaphoreV2(one, PATH, LEASES).acquire();
             new InterProcessSemaphoreV2(other, PATH, LEASES).acquire();
             Scenario.check(wanted.acquire(300, TimeUnit.MILLISECONDS) == null, "there is no third lease");
-            Future<Lease> waiter = scenario.start(() -> wanted.acquire(20, TimeUnit.SECONDS));
+            Future<Lease> waiter = scenario.start(() -> wanted.acquire(Scenario.WAIT_S, TimeUnit.SECONDS));
             Thread.sleep(200);
             scenario.restartServer();
             Scenario.check(!waiter.isDone(), "leases are kept through a restart");
@@ -28,7 +28,7 @@ final class SemaphoreLimits {
             Scenario.checkEqual(LEASES, wanted.getParticipantNodes().size(), "leases");
             // The other client closes its session and never gives its lease back.
             other.close();
-            Lease fourth = wanted.acquire(15, TimeUnit.SECONDS);
+            Lease fourth = wanted.acquire(Scenario.WAIT_S, TimeUnit.SECONDS);
             Scenario.check(fourth != null, "the lease of a closed session is free");
             wanted.returnLease(handedOn);
             wanted.returnLease(fourth);

@@ -1,3 +1,4 @@
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.nodes.PersistentTtlNode;
@@ -5,15 +6,19 @@ import org.apache.curator.framework.recipes.nodes.PersistentTtlNode;
 /** PersistentTtlNode: its owner refreshes it through a restart, and others find it there. */
 final class TtlNodeIsKept {
     private static final String PATH = "/ttl-node";
-    private static final long TTL_MS = 3_000;
+    private static final long TTL_MS = 60_000;
+    private static final int REFRESHES_PER_TTL = 120;
 
     public static void main(String[] arguments) {
         Scenario.run(arguments, scenario -> {
             CuratorFramework owner = scenario.client();
             CuratorFramework other = scenario.client();
-            PersistentTtlNode node = new PersistentTtlNode(owner, PATH, TTL_MS, Scenario.bytes("address"));
+            PersistentTtlNode node = new PersistentTtlNode(
+                owner, Executors.newSingleThreadScheduledExecutor(), PATH, TTL_MS, Scenario.bytes("address"),
+                PersistentTtlNode.DEFAULT_CHILD_NODE_NAME, REFRESHES_PER_TTL);
             node.start();
-            Scenario.check(node.waitForInitialCreate(10, TimeUnit.SECONDS), "it is created");
+            Scenario.check(node.waitForInitialCreate(Scenario.WAIT_S, TimeUnit.SECONDS), "it is created");
+            scenario.sync();
             Scenario.checkEqual("address", Scenario.text(other.getData().forPath(PATH)), "its data");
             awaitRefresh(other);
             scenario.restartServer();

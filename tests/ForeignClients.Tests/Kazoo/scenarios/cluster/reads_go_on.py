@@ -15,7 +15,7 @@ def main():
 
     say("take the database away")
     expect_equal(listen(), "done", "what the one with the database says")
-    eventually(lambda: client.client_state == KeeperState.CONNECTED_RO, "the client is read-only", 30)
+    eventually(lambda: client.client_state == KeeperState.CONNECTED_RO, "the client is read-only")
     expect_equal(client.client_id[0], session, "the session")
     expect_equal(client.get(PATH)[0], b"before", "what is read")
     expect_raises(NotReadOnlyCallError, client.set, PATH, b"never")
@@ -24,7 +24,7 @@ def main():
     say("bring the database back")
     expect_equal(listen(), "done", "what the one with the database says")
     for each in (client, plain):
-        eventually(lambda: each.client_state == KeeperState.CONNECTED, "a client writes again", 30)
+        eventually(lambda: each.client_state == KeeperState.CONNECTED, "a client writes again")
         each.retry(each.set, PATH, b"after")
     expect_equal(client.client_id[0], session, "the session")
     expect_equal(client.get(PATH)[1].ephemeralOwner, session, "the owner of what it made")

@@ -1,5 +1,5 @@
 """Barriers: one that is lifted for all, and a double one that all enter and leave together."""
-from acceptance import connect, eventually, expect, expect_equal, fresh, in_thread, play
+from acceptance import WAIT, connect, eventually, expect, expect_equal, fresh, in_thread, play
 
 PATH = "/taier/recipes/barrier"
 
@@ -18,7 +18,7 @@ def single(client):
     barrier.create()
     barrier.create()
     expect(not barrier.wait(0.2), "a barrier does not hold")
-    waiting = [in_thread(connect().Barrier(PATH + "/single").wait, 20) for _ in range(4)]
+    waiting = [in_thread(connect().Barrier(PATH + "/single").wait, WAIT) for _ in range(4)]
     expect(not any(each.is_over for each in waiting), "someone passed the barrier")
     expect(barrier.remove(), "the barrier was not there to remove")
     expect(all(each.result() for each in waiting), "someone was not told that the barrier is gone")

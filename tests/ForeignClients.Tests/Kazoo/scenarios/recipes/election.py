@@ -1,7 +1,7 @@
 """An election: contenders lead one after the other, in the order of their coming; one that cancels never does."""
 import threading
 
-from acceptance import connect, eventually, expect, expect_equal, fresh, in_thread, play
+from acceptance import WAIT, connect, eventually, expect, expect_equal, fresh, in_thread, play
 
 PATH = "/taier/recipes/election"
 
@@ -14,7 +14,7 @@ def main():
 
     def lead(name):
         led.append(name)
-        expect(step_down[name].wait(20), "%s was never told to step down" % name)
+        expect(step_down[name].wait(WAIT), "%s was never told to step down" % name)
 
     for count, name in enumerate("abcd", start=1):
         elections[name] = connect().Election(PATH, name)

@@ -1,13 +1,13 @@
 """Queues: in order, by priority, each entry to one; the locking kind gives back what a dead consumer took."""
 import threading
 
-from acceptance import SHORTEST_TIMEOUT, TICK, Player, connect, expect, expect_equal, fresh, in_thread, play, say
+from acceptance import Player, SHORTEST_TIMEOUT, WAIT, connect, expect, expect_equal, fresh, in_thread, play, say
 
 PATH = "/taier/recipes/queue"
 
 
 def greedy():
-    entry = connect(timeout=SHORTEST_TIMEOUT).LockingQueue(PATH + "/locking").get(10)
+    entry = connect(timeout=SHORTEST_TIMEOUT).LockingQueue(PATH + "/locking").get(WAIT)
     say(entry.decode())
     threading.Event().wait()
 
@@ -56,16 +56,16 @@ def locking(client):
     expect_equal(queue.get(0.1), None, "an empty queue")
     queue.put_all([b"a", b"b"])
     queue.put(b"urgent", priority=1)
-    expect_equal(queue.get(10), b"urgent", "the entry that is locked")
-    expect_equal(queue.get(10), b"urgent", "the entry that is locked, asked for again")
+    expect_equal(queue.get(WAIT), b"urgent", "the entry that is locked")
+    expect_equal(queue.get(WAIT), b"urgent", "the entry that is locked, asked for again")
     expect(queue.holds_lock(), "the lock is not held")
-    expect_equal(other.get(10), b"a", "what is left for another")
+    expect_equal(other.get(WAIT), b"a", "what is left for another")
     expect(other.release(), "a lock was not released")
     expect(queue.consume(), "an entry was not consumed")
-    expect_equal([queue.get(10), queue.consume()], [b"a", True], "what another gave back")
-    expect_equal([queue.get(10), queue.consume()], [b"b", True], "the last")
+    expect_equal([queue.get(WAIT), queue.consume()], [b"a", True], "what another gave back")
+    expect_equal([queue.get(WAIT), queue.consume()], [b"b", True], "the last")
     expect_equal((len(queue), queue.get(0.1)), (0, None), "a queue that is empty again")
-    waiting = in_thread(other.get, 20)
+    waiting = in_thread(other.get, WAIT)
     queue.put(b"at last")
     expect_equal(waiting.result(), b"at last", "what someone waited for")
     expect(other.consume(), "it was not consumed")
@@ -78,7 +78,7 @@ def what_a_dead_consumer_took_comes_back(client):
     expect_equal(consumer.says(), "precious", "what the consumer took")
     consumer.kill()
     expect_equal(queue.get(0.2), None, "what is free while the dead consumer's session lives")
-    expect_equal(queue.get(SHORTEST_TIMEOUT + TICK + 5), b"precious", "what came back")
+    expect_equal(queue.get(WAIT), b"precious", "what came back")
     expect(queue.consume(), "it was not consumed")
 
 

@@ -1,13 +1,13 @@
 """The server is killed in the middle of held locks: nobody loses a lock, nobody gets it twice, and the order stays."""
 import threading
 
-from acceptance import connect, eventually, expect, expect_equal, fresh, in_thread, listen, play, say
+from acceptance import WAIT, connect, eventually, expect, expect_equal, fresh, in_thread, listen, play, say
 
 PATH = "/taier/restart-locks"
 
 
 def main():
-    holder = connect(timeout=15)
+    holder = connect()
     fresh(holder, PATH)
     locks, holding, served, errors = 4, [], [], []
     release = [threading.Event() for _ in range(locks)]
@@ -15,7 +15,7 @@ def main():
     lock.acquire()
 
     def take(i):
-        client = connect(timeout=15)
+        client = connect()
         own = client.Lock(PATH, "waiter %d" % i)
         # A waiter whose read was cut off by the kill asks again; its place is the znode that it has.
         expect(own.acquire(), "a waiter did not get the lock")
@@ -23,7 +23,7 @@ def main():
         if len(holding) > 1:
             errors.append("held by %r at once" % holding)
         served.append(i)
-        release[i].wait(40)
+        release[i].wait(WAIT)
         holding.remove(i)
         own.release()
 
@@ -42,7 +42,7 @@ def main():
         if i == 1:
             restart()
             expect_equal(served, [0, 1], "who had a turn after a restart in the middle")
-            eventually(lambda: holder.connected, "the client is connected", 20)
+            eventually(lambda: holder.connected, "the client is connected")
             expect_equal(holder.retry(lock.contenders), names[2:], "contenders after a restart in the middle")
         release[i].set()
         waiters[i].result()

@@ -10,7 +10,7 @@ PATH = "/taier/restart"
 
 
 def main():
-    client, other = connect(timeout=15), connect(timeout=15)
+    client, other = connect(), connect()
     fresh(client, PATH)
     fresh(client, "/taier/moved")
     client.ensure_path(PATH)
@@ -24,7 +24,7 @@ def main():
     client.ChildrenWatch(PATH)(lambda children: children_seen.append(sorted(children)))
     session, other_session = client.client_id, other.client_id
 
-    moved = connect(timeout=15)
+    moved = connect()
     moved.create("/taier/moved", b"", ephemeral=True)
     moved_session = moved.client_id
     abandon(moved)
@@ -32,8 +32,8 @@ def main():
     for round_ in range(2):
         say("kill")
         expect_equal(listen(), "started", "what the one with the process says")
-        eventually(lambda: states[-2:] == [KazooState.SUSPENDED, KazooState.CONNECTED], "suspended, connected", 20)
-        eventually(lambda: other.connected, "the other client is connected too", 20)
+        eventually(lambda: states[-2:] == [KazooState.SUSPENDED, KazooState.CONNECTED], "suspended, connected")
+        eventually(lambda: other.connected, "the other client is connected too")
         states.clear()
         expect_equal((client.client_id, other.client_id), (session, other_session), "the sessions after a restart")
         after = {name: other.get("%s/%s" % (PATH, name)) for name in other.get_children(PATH)}

@@ -1,7 +1,8 @@
 """A session ends no earlier than its timeout after its last ping, and no later than one tick after that."""
 import time
 
-from acceptance import SHORTEST_TIMEOUT, SLACK, TICK, connect, eventually, expect, expect_equal, fresh, play, say
+from acceptance import (SHORTEST_TIMEOUT, SLACK, TICK, connect, eventually, expect, expect_at_most, expect_equal, fresh,
+                        play, say)
 from wire import RawSession
 
 PATH = "/taier/last-ping"
@@ -45,13 +46,12 @@ def main():
         if i % 2:
             session.disconnect()
 
-    eventually(lambda: len(gone) == len(sessions), "all silent sessions are gone",
-               within=SHORTEST_TIMEOUT + TICK + 2 * SLACK)
+    eventually(lambda: len(gone) == len(sessions), "all silent sessions are gone")
     for name, (before, after) in last_pings.items():
         say("session %s ended %.3f s after its last ping; promised are %.3f to %.3f" %
             (name, gone[name] - before, SHORTEST_TIMEOUT, SHORTEST_TIMEOUT + TICK))
         expect(gone[name] >= before + SHORTEST_TIMEOUT, "session %s ended too early" % name)
-        expect(gone[name] <= after + SHORTEST_TIMEOUT + TICK + SLACK, "session %s ended too late" % name)
+        expect_at_most(gone[name] - after, SHORTEST_TIMEOUT + TICK + SLACK, "the end of session %s" % name)
 
     late = RawSession(SHORTEST_TIMEOUT, sessions["0"].session_id, sessions["0"].password)
     expect(not late.is_alive, "the server re-attached a session that has expired")

@@ -4,8 +4,8 @@ import time
 
 from kazoo.exceptions import NodeExistsError, NoNodeError
 
-from acceptance import (SHORTEST_TIMEOUT, SLACK, TICK, Player, connect, eventually, expect, expect_equal, fresh, play,
-                        say)
+from acceptance import (Player, SHORTEST_TIMEOUT, SLACK, TICK, connect, eventually, expect, expect_at_most,
+                        expect_equal, fresh, listen, play, say)
 
 LEADER = "/taier/leader"
 
@@ -18,6 +18,9 @@ def candidate(name):
         try:
             client.create(LEADER, name.encode(), ephemeral=True)
             say("leads")
+            listen()
+            client.exists(LEADER)
+            say("is heard")
             threading.Event().wait()
         except NodeExistsError:
             if client.exists(LEADER, watch=lambda event: changed.set()):
@@ -44,16 +47,18 @@ def main():
             if name != leader:
                 each.says_nothing(during=0.1)
         term = client.get(LEADER)[1]
-        died = time.monotonic()
+        # The server receives the leader's last request between these two times.
+        asked = time.monotonic()
+        candidates[leader].tell("send a request")
+        candidates[leader].says()
         candidates.pop(leader).kill()
+        died = time.monotonic()
 
-        successor = eventually(lambda: _leader(client) not in (None, leader) and _leader(client), "a takeover",
-                               within=SHORTEST_TIMEOUT + TICK + 2 * SLACK)
+        successor = eventually(lambda: _leader(client) not in (None, leader) and _leader(client), "a takeover")
         took = time.monotonic() - died
         say("%s took over from %s after %.3f s" % (successor, leader, took))
-        # kazoo pings at a third of the timeout: the leader was heard last no longer than that before its death.
-        expect(took >= SHORTEST_TIMEOUT / 2, "the takeover came while the leader's session had to be alive")
-        expect(took <= SHORTEST_TIMEOUT + TICK + SLACK, "the takeover took too long")
+        expect(died + took >= asked + SHORTEST_TIMEOUT, "the takeover came while the leader's session had to be alive")
+        expect_at_most(took, SHORTEST_TIMEOUT + TICK + SLACK, "the takeover")
         expect(client.get(LEADER)[1].czxid > term.czxid, "the new term is not newer than the old")
 
     leaders = [data for _, data in history if data is not None]

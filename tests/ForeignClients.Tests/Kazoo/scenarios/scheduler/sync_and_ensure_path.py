@@ -2,7 +2,7 @@
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoChildrenForEphemeralsError, NodeExistsError, NoNodeError, NotEmptyError
 
-from acceptance import HOSTS, connect, expect, expect_equal, expect_raises, fresh, in_thread, play
+from acceptance import HOSTS, WAIT, connect, expect, expect_equal, expect_raises, fresh, in_thread, play
 
 PATH = "/taier/small"
 
@@ -55,7 +55,7 @@ def the_tree_holds_together(client):
 def chroot(client):
     client.ensure_path(PATH + "/chroot")
     inside = KazooClient(HOSTS + PATH + "/chroot")
-    inside.start(timeout=20)
+    inside.start(timeout=WAIT)
     try:
         expect_equal(inside.create("/node", b"x"), "/node", "a path inside a chroot")
         expect_equal(client.get(PATH + "/chroot/node")[0], b"x", "what it is outside")

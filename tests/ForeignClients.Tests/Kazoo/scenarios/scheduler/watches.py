@@ -4,7 +4,7 @@ import threading
 from kazoo.exceptions import NoNodeError
 from kazoo.protocol.states import EventType
 
-from acceptance import connect, eventually, expect, expect_equal, expect_raises, fresh, play
+from acceptance import WAIT, connect, eventually, expect, expect_equal, expect_raises, fresh, play
 
 PATH = "/taier/watches"
 
@@ -120,7 +120,7 @@ def a_watch_that_returns_false_ends(client, writer):
 
     client.DataWatch(node)(once)
     writer.set(node, b"1")
-    expect(called.wait(10), "the watch was not called")
+    expect(called.wait(WAIT), "the watch was not called")
     writer.set(node, b"2")
     client.sync(node)
     expect_equal(calls, [b"", b"1"], "calls")

@@ -1,8 +1,8 @@
 """Workers register as ephemeral sequential znodes; one that is killed vanishes in its time, and a watch tells."""
 import time
 
-from acceptance import (SHORTEST_TIMEOUT, SLACK, TICK, Player, connect, eventually, expect, expect_equal, fresh, listen,
-                        play, say)
+from acceptance import (Player, SHORTEST_TIMEOUT, SLACK, TICK, connect, eventually, expect, expect_at_most,
+                        expect_equal, fresh, listen, play, say)
 
 NODES = "/taier/nodes"
 
@@ -47,14 +47,13 @@ def main():
     heard_before = time.monotonic()
 
     rest = sorted(set(names) - {gone})
-    eventually(lambda: seen[-1][1] == rest, "the watch shows that the killed worker is gone",
-               within=SHORTEST_TIMEOUT + TICK + 2 * SLACK)
+    eventually(lambda: seen[-1][1] == rest, "the watch shows that the killed worker is gone")
     vanished = seen[-1][0]
-    earliest, latest = heard_after + SHORTEST_TIMEOUT, heard_before + SHORTEST_TIMEOUT + TICK
+    earliest = heard_after + SHORTEST_TIMEOUT
     say("vanished %.3f s after it was last heard, promised are %.3f to %.3f" %
         (vanished - heard_after, SHORTEST_TIMEOUT, SHORTEST_TIMEOUT + TICK))
     expect(vanished >= earliest, "vanished %.3f s too early" % (earliest - vanished))
-    expect(vanished <= latest + SLACK, "vanished %.3f s too late" % (vanished - latest))
+    expect_at_most(vanished - heard_before, SHORTEST_TIMEOUT + TICK + SLACK, "the end of the killed worker's session")
     expect_equal(sorted(client.get_children(NODES)), rest, "the workers that are left")
 
     # The others lived through several timeouts' worth of pings, and a newcomer gets a number of its own.

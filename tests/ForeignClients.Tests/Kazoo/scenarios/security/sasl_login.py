@@ -60,7 +60,7 @@ def the_wrong_password_and_unknown_users_are_refused():
         try:
             # kazoo has connected before it logs in: start fails, or what comes next.
             expect_raises((AuthFailedError, ConnectionClosedError, KazooTimeoutError),
-                          lambda: (client.start(timeout=5), client.get("/")))
+                          lambda: (client.start(timeout=20), client.get("/")))
             expect(KeeperState.AUTH_FAILED in states, "%s:%s leads to %r" % (user, password, states))
         finally:
             client.stop()

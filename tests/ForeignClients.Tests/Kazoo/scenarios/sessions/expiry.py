@@ -5,7 +5,8 @@ import time
 
 from kazoo.protocol.states import KazooState
 
-from acceptance import SHORTEST_TIMEOUT, SLACK, TICK, connect, cut, eventually, expect, expect_equal, fresh, play
+from acceptance import (SHORTEST_TIMEOUT, SLACK, TICK, connect, cut, eventually, expect, expect_at_most, expect_equal,
+                        fresh, play)
 
 PATH = "/taier/expiry"
 
@@ -33,11 +34,15 @@ def main():
     lost = client.client_id[0]
 
     reachable.clear()
-    last_heard = time.monotonic()
+    # The server receives the client's last request between these two times.
+    asked = time.monotonic()
+    client.exists(PATH)
     cut(client)
-    eventually(lambda: observer.exists(PATH + "/own") is None, "the ephemeral is gone",
-               within=SHORTEST_TIMEOUT + TICK + SLACK)
-    expect(time.monotonic() - last_heard >= SHORTEST_TIMEOUT / 2, "the ephemeral went while its session had to live")
+    was_cut = time.monotonic()
+    eventually(lambda: observer.exists(PATH + "/own") is None, "the ephemeral is gone")
+    gone = time.monotonic()
+    expect(gone >= asked + SHORTEST_TIMEOUT, "the ephemeral went while its session had to live")
+    expect_at_most(gone - was_cut, SHORTEST_TIMEOUT + TICK + SLACK, "the end of the session")
     expect_equal(states, [KazooState.SUSPENDED], "what the client knows while it reaches nobody")
     observer.create(PATH + "/meanwhile", b"")
     reachable.set()

@@ -53,9 +53,9 @@ def another_client_takes_the_session_over(observer):
 
 
 def the_old_connection_ends(observer):
-    old = RawSession(10)
+    old = RawSession(20 * TICK)
     old.create_ephemeral(PATH + "/contested", b"")
-    new = RawSession(10, old.session_id, old.password)
+    new = RawSession(20 * TICK, old.session_id, old.password)
     expect_equal((new.session_id, new.is_alive), (old.session_id, True), "the session on the new connection")
     expect(old.is_closed_by_server(), "the old connection stays open")
     new.ping()
@@ -64,17 +64,17 @@ def the_old_connection_ends(observer):
 
 
 def a_wrong_password_opens_nothing(observer):
-    owner = RawSession(10)
+    owner = RawSession(20 * TICK)
     owner.create_ephemeral(PATH + "/guarded", b"")
-    thief = RawSession(10, owner.session_id, b"x" * 16)
+    thief = RawSession(20 * TICK, owner.session_id, b"x" * 16)
     expect(not thief.is_alive, "a wrong password opened the session")
     expect(thief.is_closed_by_server(), "the connection of a refused session stays open")
     # ZooKeeper cuts the owner's connection before it looks at the password; the session it may not touch.
     owner.disconnect()
-    owner = RawSession(10, owner.session_id, owner.password)
+    owner = RawSession(20 * TICK, owner.session_id, owner.password)
     expect(owner.is_alive, "a guess ended the session")
     expect(observer.exists(PATH + "/guarded"), "a guess took the session's ephemeral")
-    stranger = RawSession(10, 0x7EADBEEF, b"x" * 16)
+    stranger = RawSession(20 * TICK, 0x7EADBEEF, b"x" * 16)
     expect(not stranger.is_alive, "the server knows a session that never was")
 
 

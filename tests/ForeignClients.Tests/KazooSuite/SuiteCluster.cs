@@ -5,9 +5,9 @@ using System.Text;
 
 namespace Coordination.ForeignClients.Tests.KazooSuite;
 
-/// <summary>The server that kazoo's tests share, which some of them stop and run again.</summary>
+/// <summary>The silos that kazoo's tests share, which some of them stop and run again.</summary>
 /// <remarks>Configured as kazoo's harness does, as far as its tests notice.</remarks>
-public class SuiteServer : IAsyncLifetime
+public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
 {
     private static readonly TimeSpan s_longestStop = TimeSpan.FromSeconds(60);
 
@@ -25,13 +25,13 @@ public class SuiteServer : IAsyncLifetime
     private readonly TemporaryDirectory _directory = new();
     private readonly TcpListener _control = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stopping = new();
-    private IReadOnlyList<SiloProcess> _servers = [];
+    private ITestCluster? _cluster;
     private Task? _controlled;
 
-    public string Addresses => string.Join(',', _servers.Select(static server => server.HostAndPort));
+    public string Addresses => string.Join(',', _cluster!.EndPoints);
 
     /// <summary>The file with the tests that are not run.</summary>
-    public virtual string LeftOut => "left-out.txt";
+    public string LeftOut => mode == ClusterMode.Ensemble ? "left-out-of-ensemble.txt" : "left-out.txt";
 
     /// <summary>Where the adapter asks for the server to be stopped, and to be run again.</summary>
     public string ControlPort =>
@@ -41,30 +41,29 @@ public class SuiteServer : IAsyncLifetime
     {
         string users = _directory.Combine("jaas.conf");
         await File.WriteAllTextAsync(users, Users);
-        _servers = await StartAsync(
-            TimeSpan.FromSeconds(2),
+        _cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
+        {
+            Arguments = _ =>
             [
                 "--four-letter-words", "*", "--max-client-connections", "0", "--super-digest", SuperDigest,
                 "--sasl-users-file", users,
-            ]);
+            ],
+        });
         _control.Start();
         _controlled = AnswerAsync(_stopping.Token);
     }
 
-    public virtual async Task DisposeAsync()
+    public async Task DisposeAsync()
     {
         await _stopping.CancelAsync();
         if (_controlled is not null)
             await _controlled;
         _control.Dispose();
         _stopping.Dispose();
-        foreach (var server in _servers)
-            await server.DisposeAsync();
+        if (_cluster is not null)
+            await _cluster.DisposeAsync();
         _directory.Dispose();
     }
-
-    protected virtual async Task<IReadOnlyList<SiloProcess>> StartAsync(TimeSpan tick, IReadOnlyList<string> arguments) =>
-        [await SiloProcess.StartAsync(new SiloOptions { TickTime = tick, Arguments = arguments })];
 
     private async Task AnswerAsync(CancellationToken cancellationToken)
     {
@@ -92,10 +91,10 @@ public class SuiteServer : IAsyncLifetime
             switch (word?.Split(' '))
             {
                 case ["stop", var address]:
-                    await _servers.Single(server => server.HostAndPort == address).TerminateAsync(s_longestStop);
+                    await _cluster!.Silos.Single(server => server.HostAndPort == address).TerminateAsync(s_longestStop);
                     return "done";
                 case ["run", var address]:
-                    await _servers.Single(server => server.HostAndPort == address).StartAgainAsync();
+                    await _cluster!.Silos.Single(server => server.HostAndPort == address).StartAgainAsync();
                     return "done";
                 default:
                     return $"unknown word: {word}";
@@ -106,4 +105,8 @@ public class SuiteServer : IAsyncLifetime
             return exception.Message.ReplaceLineEndings(" ");
         }
     }
+
+    public sealed class Standalone() : SuiteCluster(ClusterMode.Standalone);
+
+    public sealed class Ensemble() : SuiteCluster(ClusterMode.Ensemble);
 }
