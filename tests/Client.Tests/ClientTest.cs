@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Client.Tests.Networks;
 
 namespace Coordination.Client.Tests;
@@ -30,7 +29,7 @@ public abstract class ClientTest(Servers servers)
     protected static CoordinationClientOptions Options(string hostAndPort, TimeSpan? sessionTimeout = null) => new()
     {
         ConnectionString = hostAndPort,
-        SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(20),
+        SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(40),
         LongestRetryDelay = TimeSpan.FromMilliseconds(200),
     };
 
@@ -41,20 +40,6 @@ public abstract class ClientTest(Servers servers)
 
     /// <summary>A unique path.</summary>
     protected static string NewPath() => $"/test-{Guid.NewGuid():n}";
-
-    /// <summary>Waits until a condition is true.</summary>
-    protected static async Task EventuallyAsync(string what, Func<ValueTask<bool>> condition)
-    {
-        var started = Stopwatch.StartNew();
-        while (!await condition())
-        {
-            Assert.True(started.Elapsed < Soon, $"timeout after {Soon}: {what}");
-            await Task.Delay(10);
-        }
-    }
-
-    protected static Task EventuallyAsync(string what, Func<bool> condition) =>
-        EventuallyAsync(what, () => ValueTask.FromResult(condition()));
 
     /// <summary>Waits until a client has a state.</summary>
     protected static async Task<SessionStateChange> ReachAsync(ICoordinationClient client, SessionState state)

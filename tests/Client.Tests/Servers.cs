@@ -9,11 +9,13 @@ public sealed class Servers : IAsyncLifetime
 {
     private readonly Dictionary<ServerKind, SiloProcess> _processes = [];
     private SiloInProcess? _silo;
+    private SkipException? _zooKeeperIsMissing;
 
     /// <summary>A timeout for operations that are fast on an idle machine.</summary>
     public static TimeSpan Soon { get; } = TimeSpan.FromSeconds(60);
 
-    public SiloProcess this[ServerKind kind] => _processes[kind];
+    public SiloProcess this[ServerKind kind] =>
+        kind == ServerKind.ZooKeeper && _zooKeeperIsMissing is { } missing ? throw missing : _processes[kind];
 
     /// <summary>The silo of <see cref="ServerKind.Grains"/>.</summary>
     internal SiloInProcess Silo => _silo ?? throw new InvalidOperationException("it was not started");
@@ -33,7 +35,15 @@ public sealed class Servers : IAsyncLifetime
     {
         var silo = StartAsync(ServerKind.Silo);
         _silo = await SiloInProcess.StartAsync(FreePort.Take());
-        _processes[ServerKind.ZooKeeper] = await StartAsync(ServerKind.ZooKeeper);
+        try
+        {
+            _processes[ServerKind.ZooKeeper] = await StartAsync(ServerKind.ZooKeeper);
+        }
+        catch (SkipException missing)
+        {
+            // Only the tests that use ZooKeeper are skipped.
+            _zooKeeperIsMissing = missing;
+        }
         _processes[ServerKind.Silo] = await silo;
     }
 
@@ -50,7 +60,7 @@ public sealed class Servers : IAsyncLifetime
         ? new SiloOptions { TickTime = tickTime }
         : new SiloOptions
         {
-            Command = Path.Combine(RepositoryRoot.Path, "tests", "Testing", "zookeeper.sh"),
+            Command = ApacheZooKeeper.Command,
             TickTime = tickTime ?? TimeSpan.FromSeconds(2),
             Environment = new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = "-Dzookeeper.forceSync=no" },
         };

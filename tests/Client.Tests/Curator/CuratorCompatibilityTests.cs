@@ -34,15 +34,17 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
         var ours = new LeaderLatch(client, path, "ours");
         await ours.LeadAsync().WaitAsync(Soon);
         Assert.Equal("done", await curator.ExecuteAsync($"stand {path} theirs"));
-        await EventuallyAsync(
-            "both candidates are queued", async () => (await LeaderLatch.GetCandidatesAsync(client, path)).SequenceEqual(["ours", "theirs"]));
+        await Wait.UntilAsync(
+            async () => (await LeaderLatch.GetCandidatesAsync(client, path)).SequenceEqual(["ours", "theirs"]),
+            "both candidates are queued");
         Assert.Equal("ours", await curator.ExecuteAsync($"leader {path}"));
         await ours.DisposeAsync();
         Assert.Equal("true", await curator.ExecuteAsync($"lead {path}"));
         await using var again = new LeaderLatch(client, path, "again");
         var leading = again.LeadAsync();
-        await EventuallyAsync(
-            "both candidates are queued", async () => (await LeaderLatch.GetCandidatesAsync(client, path)).SequenceEqual(["theirs", "again"]));
+        await Wait.UntilAsync(
+            async () => (await LeaderLatch.GetCandidatesAsync(client, path)).SequenceEqual(["theirs", "again"]),
+            "both candidates are queued");
         Assert.False(again.IsLeader);
         Assert.Equal("done", await curator.ExecuteAsync($"resign {path}"));
         await leading.WaitAsync(Soon);
@@ -60,14 +62,16 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
         await ours.LeadAsync(async (_, cancellationToken) =>
         {
             Assert.Equal("done", await curator.ExecuteAsync($"contend {path} theirs"));
-            await EventuallyAsync(
-                "both candidates are queued", async () => (await ours.GetCandidatesAsync(cancellationToken)).SequenceEqual(["ours", "theirs"]));
+            await Wait.UntilAsync(
+                async () => (await ours.GetCandidatesAsync(cancellationToken)).SequenceEqual(["ours", "theirs"]),
+                "both candidates are queued");
         });
         Assert.Equal("true", await curator.ExecuteAsync($"turn {path}"));
         await using var observer = await LeaderObserver.StartAsync(client, path);
         Assert.Equal("theirs", observer.Leader);
         var led = ours.LeadAsync(static (lead, _) => Task.FromResult(lead.FencingToken));
-        await EventuallyAsync("both candidates are queued", async () => (await ours.GetCandidatesAsync()).SequenceEqual(["theirs", "ours"]));
+        await Wait.UntilAsync(
+            async () => (await ours.GetCandidatesAsync()).SequenceEqual(["theirs", "ours"]), "both candidates are queued");
         Assert.False(led.IsCompleted);
         Assert.Equal("done", await curator.ExecuteAsync($"end {path}"));
         await led.WaitAsync(Soon);
@@ -152,7 +156,7 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
         await toThem.PutAsync("ours"u8.ToArray());
         Assert.Equal("done", await curator.ExecuteAsync($"consume {path}/to {path}/to-claims"));
         Assert.Equal("ours", await curator.ExecuteAsync($"consumed {path}/to"));
-        await EventuallyAsync("the element is removed", async () => (await client.GetChildrenAsync(path + "/to")).Names.Count == 0);
+        await Wait.UntilAsync(async () => (await client.GetChildrenAsync(path + "/to")).Names.Count == 0, "the element is removed");
     }
 
     [Theory]
@@ -170,9 +174,12 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
 
         await using var member = await GroupMember.JoinAsync(client, path + "/group", "ours", "x"u8.ToArray());
         Assert.Equal("done", await curator.ExecuteAsync($"join {path}/group theirs load=1"));
-        await EventuallyAsync("this client knows Curator", () => member.Members.TryGetValue("theirs", out var said)
-            && said.Span.SequenceEqual("load=1"u8));
-        await EventuallyAsync("Curator knows this client", async () => await curator.ExecuteAsync($"members {path}/group") == "ours,theirs");
+        await Wait.UntilAsync(
+            () => member.Members.TryGetValue("theirs", out var said)
+                && said.Span.SequenceEqual("load=1"u8),
+            "this client knows Curator");
+        await Wait.UntilAsync(
+            async () => await curator.ExecuteAsync($"members {path}/group") == "ours,theirs", "Curator knows this client");
     }
 
     [Theory]
@@ -194,9 +201,10 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
         await using var cached = await CachedValue.StartAsync(client, path + "/shared");
         Assert.True(await cached.TrySetAsync("ours"u8.ToArray()));
         Assert.Equal("done", await curator.ExecuteAsync($"share {path}/shared"));
-        await EventuallyAsync("Curator reads this client's value", async () => await curator.ExecuteAsync($"shared {path}/shared") == "ours");
+        await Wait.UntilAsync(
+            async () => await curator.ExecuteAsync($"shared {path}/shared") == "ours", "Curator reads this client's value");
         Assert.Equal("true", await curator.ExecuteAsync($"reshare {path}/shared theirs"));
-        await EventuallyAsync("this client reads Curator's value", () => cached.Current?.Text == "theirs");
+        await Wait.UntilAsync(() => cached.Current?.Text == "theirs", "this client reads Curator's value");
 
         // Each client waits until the other one's znode is deleted.
         Assert.Equal("true", await curator.ExecuteAsync($"keep {path}/node theirs"));

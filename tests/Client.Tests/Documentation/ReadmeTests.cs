@@ -4,7 +4,7 @@ namespace Coordination.Client.Tests.Documentation;
 /// <remarks>tests/ForeignClients.Tests/Kazoo runs the Python program and the command that starts a silo.</remarks>
 [Trait("Length", "long")]
 [Collection(ServersCollection.Name)]
-public sealed class ReadmeTests(Servers servers, UserMachine machine)
+public sealed class ReadmeTests(Servers servers, UserMachine machine) : IClassFixture<UserMachine>
 {
     [Fact]
     public async Task Program_runs()

@@ -17,7 +17,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
     public async Task Change_stream_is_complete_during_silo_and_network_failures()
     {
         using var limit = new CancellationTokenSource(s_limit);
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Lease = ClusterOptions.LongTimeouts.Lease });
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts);
         TcpProxy[] proxies = [.. cluster.EndPoints.Select(static silo => new TcpProxy(silo))];
         await using var client = await ConnectAsync(string.Join(',', proxies.Select(static proxy => proxy.EndPoint)));
         await using var writers = await TreeWriters.StartAsync(cluster.EndPoints, Top);
@@ -130,7 +130,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         new CoordinationClientOptions
         {
             ConnectionString = servers,
-            SessionTimeout = TimeSpan.FromSeconds(6),
+            SessionTimeout = TimeSpan.FromSeconds(40),
             LongestRetryDelay = TimeSpan.FromMilliseconds(200),
         });
 

@@ -9,6 +9,7 @@ namespace Coordination.Client.Tests.Faults;
 /// <remarks>COORDINATION_TEST_FAULTS sets the number of faults; COORDINATION_TEST_FAULT_SECONDS the duration of the tests through
 /// grains.</remarks>
 [Trait("Length", "long")]
+[Collection(ExclusiveCollection.Name)]
 public sealed class ContentionTests(ITestOutputHelper output)
 {
     private const int Contenders = 4;
@@ -28,33 +29,34 @@ public sealed class ContentionTests(ITestOutputHelper output)
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
-    public Task Single_server_process(ServerKind kind) => Rounds.RetryAsync(async _ =>
+    public async Task Single_server_process(ServerKind kind)
     {
         await using var server = await Servers.StartAsync(kind, s_tick);
         await InjectFaultsAsync([server], TimeSpan.FromSeconds(4));
-    });
+    }
 
     [Fact]
-    public Task Silos_with_shared_database() => Rounds.RetryAsync(async _ =>
+    public async Task Silos_with_shared_database()
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 2, TickTime = s_tick });
+        await using var cluster = await PostgresCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Silos = 2, TickTime = s_tick });
         await InjectFaultsAsync(cluster.Silos, TimeSpan.FromSeconds(6));
-    });
+    }
 
     [Fact]
-    public Task Single_silo_through_grains() => Rounds.RetryAsync(async _ =>
+    public async Task Single_silo_through_grains()
     {
         string tick = ((int)s_tick.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         await using var silo = await SiloInProcess.StartAsync(FreePort.Take(), "--tick-time", tick);
         await InjectFaultsAsync(silo);
-    });
+    }
 
     [Fact]
-    public Task Killed_silo_through_grains() => Rounds.RetryAsync(async _ =>
+    public async Task Killed_silo_through_grains()
     {
         await using var silo = await SiloInOtherProcess.StartAsync(s_tick);
         await InjectFaultsAsync(silo);
-    });
+    }
 
     // Whether enough holders have changed and enough sessions have ended for a meaningful result.
     private static bool HasEnoughChanges(Dictionary<string, FencedStore> stores, int expirations) =>
@@ -62,9 +64,9 @@ public sealed class ContentionTests(ITestOutputHelper output)
 
     private static Dictionary<string, FencedStore> Stores() => new() { ["lock"] = new(), ["master"] = new() };
 
-    // A violation is reported even if the test has failed for another reason, because only other failures are retried.
+    // A violation is reported even if the test has failed for another reason.
     private static void ExpectNoViolation(Dictionary<string, FencedStore> stores) =>
-        BrokenPromiseException.ThrowUnless(
+        Assert.True(
             stores.Values.All(static store => store.Violations.Count == 0),
             string.Join('\n', stores.Values.SelectMany(static store => store.Violations)));
 

@@ -46,11 +46,7 @@ internal sealed class FaultyGrainNetwork : IAsyncDisposable
     public async Task InjectFaultsAsync(TimeSpan time, TimeSpan siloEndedEvery, Func<bool> isEnough)
     {
         // Without a first session, a contender has nothing to lose.
-        foreach (var contender in _contenders)
-        {
-            while (contender.Record.Session is null)
-                await Task.Delay(10);
-        }
+        await Wait.UntilAsync(() => _contenders.All(static contender => contender.Record.Session is not null));
         using var over = new CancellationTokenSource();
         var ending = EndSiloAsync(siloEndedEvery, over.Token);
         var injecting = Task.WhenAll(_contenders.Select((_, i) => TroubleAllAlongAsync(i, over.Token)));

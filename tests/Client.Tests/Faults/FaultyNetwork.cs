@@ -43,11 +43,7 @@ internal sealed class FaultyNetwork : IAsyncDisposable
     public async Task InjectFaultsAsync(int faults, TimeSpan serverKilledEvery, Func<bool> isEnough)
     {
         // Without a first session, a contender has nothing to lose.
-        foreach (var contender in _contenders)
-        {
-            while (contender.Session is null)
-                await Task.Delay(10);
-        }
+        await Wait.UntilAsync(() => _contenders.All(static contender => contender.Session is not null));
         _left = faults;
         _leftAtMost = MaxFaultFactor * faults;
         _isEnough = isEnough;

@@ -30,13 +30,13 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         var monitor = host.Services.GetRequiredService<IOptionsMonitor<JobOptions>>();
         Assert.Equal(30, monitor.CurrentValue.Timeout);
         await other.SetDataAsync(path + "/conf/jobs/Timeout", "60");
-        await EventuallyAsync("the option is reloaded", () => monitor.CurrentValue.Timeout == 60);
+        await Wait.UntilAsync(() => monitor.CurrentValue.Timeout == 60, "the option is reloaded");
         proxy.Refuse();
         await ReachAsync(client, SessionState.Disconnected);
         Assert.Equal(60, monitor.CurrentValue.Timeout);
         await other.DeleteAsync(path + "/conf/jobs/Timeout");
         proxy.Restore();
-        await EventuallyAsync("the deleted value is removed", () => monitor.CurrentValue.Timeout == 0);
+        await Wait.UntilAsync(() => monitor.CurrentValue.Timeout == 0, "the deleted value is removed");
     }
 
     [Trait("Length", "long")]
@@ -54,7 +54,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         configuration.AddCoordination(client, path, loadTimeout: TimeSpan.FromSeconds(1));
         Assert.Null(configuration["timeout"]);
         proxy.Restore();
-        await EventuallyAsync("the value arrives", () => configuration["timeout"] == "30");
+        await Wait.UntilAsync(() => configuration["timeout"] == "30", "the value arrives");
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         using var second = await StartAsync(kind, path);
         var next = second.Services.GetServices<IHostedService>().OfType<Leader>().Single();
         await using var client = await ConnectAsync(kind);
-        await EventuallyAsync("both candidates are queued", async () => (await client.GetChildrenAsync(path)).Names.Count == 2);
+        await Wait.UntilAsync(async () => (await client.GetChildrenAsync(path)).Names.Count == 2, "both candidates are queued");
         Assert.False(next.Led.Task.IsCompleted);
 
         var health = await first.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
@@ -100,7 +100,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         builder.Configuration.AddCoordination(path);
         Assert.Equal("30", builder.Configuration["jobs:timeout"]);
         await client.SetDataAsync(path + "/jobs/Timeout", "60");
-        await EventuallyAsync("the option is reloaded", () => builder.Configuration["jobs:timeout"] == "60");
+        await Wait.UntilAsync(() => builder.Configuration["jobs:timeout"] == "60", "the option is reloaded");
         builder.Configuration.Dispose();
     }
 
@@ -126,7 +126,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         await ReachAsync(client, SessionState.Disconnected);
         Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync()).Status);
         await SessionEnder.EndAsync(proxy, client.Session!);
-        await EventuallyAsync("the candidate leads again", () => leader.LastToken > first);
+        await Wait.UntilAsync(() => leader.LastToken > first, "the candidate leads again");
         Assert.Equal(1, leader.Lost);
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
         await host.StopAsync();

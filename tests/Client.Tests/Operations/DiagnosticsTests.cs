@@ -54,7 +54,8 @@ public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
 
         // The clients of other tests are measured, too.
         var reads = measurements.Where(measurement =>
-            measurement.Tags["coordination.operation"] is "getData" && Equals(measurement.Tags["server.port"], server.Port)).ToList();
+            measurement.Tags["coordination.operation"] is "getData"
+            && Equals(measurement.Tags.GetValueOrDefault("server.port"), server.Port)).ToList();
         Assert.Contains(reads, static read => !read.Tags.ContainsKey("error.type"));
         Assert.Contains(reads, static read => read.Tags.GetValueOrDefault("error.type") is "NoNode");
         Assert.All(reads, read =>

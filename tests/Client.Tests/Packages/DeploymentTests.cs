@@ -15,7 +15,7 @@ public sealed partial class DeploymentTests
     private static readonly string[] s_manifests = ["one-silo.yaml", "cluster.yaml"];
     private static readonly string[] s_probes = ["startupProbe", "livenessProbe", "readinessProbe"];
 
-    [Fact]
+    [LinuxFact]
     public async Task Systemd_accepts_the_unit()
     {
         using var folder = new TemporaryDirectory();

@@ -68,27 +68,31 @@ public sealed partial class MonitoringTests
             yield return query.Replace("$job", "coordination").Replace("$instance", ".*").Replace("$__rate_interval", "1m");
     }
 
-    // A rate has a result after two scrapes. The wait ends with the process.
+    // A rate has a result after two scrapes.
     private static async Task ExpectResultAsync(string address, string query, Task prometheus)
     {
         using var http = new HttpClient();
         string response = "";
-        for (; !prometheus.IsCompleted; await Task.Delay(200))
+        await Wait.UntilAsync(HasResultAsync, () => $"{query} has no result: {response}");
+
+        async Task<bool> HasResultAsync()
         {
+            if (prometheus.IsCompleted)
+            {
+                await prometheus;
+                Assert.Fail("Prometheus has ended");
+            }
             try
             {
                 response = await http.GetStringAsync($"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}");
-                if (JsonNode.Parse(response)!["data"]!["result"]!.AsArray().Count > 0)
-                    return;
+                return JsonNode.Parse(response)!["data"]!["result"]!.AsArray().Count > 0;
             }
             catch (HttpRequestException failure)
             {
                 response = failure.Message;
+                return false;
             }
         }
-        Assert.False(prometheus.Exception?.InnerException is TimeoutException, $"{query} has no result: {response}");
-        await prometheus;
-        Assert.Fail("Prometheus has ended");
     }
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(s_folder, file));

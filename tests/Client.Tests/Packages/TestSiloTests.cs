@@ -6,8 +6,6 @@ namespace Coordination.Client.Tests.Packages;
 /// <summary>Silos in the test process.</summary>
 public sealed class TestSiloTests
 {
-    private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Silos_run_at_the_same_time_with_data_of_their_own()
     {
@@ -35,7 +33,7 @@ public sealed class TestSiloTests
         var session = client.Session;
         await silo.StopAsync();
         await silo.RestartAsync();
-        Assert.Equal("7", (await client.GetDataAsync("/worker").AsTask().WaitAsync(s_soon)).Text);
+        Assert.Equal("7", (await client.GetDataAsync("/worker").AsTask().WaitAsync(Wait.Timeout)).Text);
         Assert.Same(session, client.Session);
     }
 
@@ -55,8 +53,9 @@ public sealed class TestSiloTests
     [Fact]
     public async Task Arguments_configure_the_silo()
     {
-        await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--tick-time", "100"] });
-        var timeout = TimeSpan.FromMilliseconds(200);
+        await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--tick-time", "5000"] });
+        // Above the maximum with the default tick.
+        var timeout = TimeSpan.FromSeconds(100);
         await using var client = await CoordinationClient.ConnectAsync(
             new CoordinationClientOptions { ConnectionString = silo.ConnectionString, SessionTimeout = timeout });
         Assert.Equal(timeout, client.Session!.Timeout);

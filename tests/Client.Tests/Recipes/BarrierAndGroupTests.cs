@@ -67,17 +67,17 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         string path = NewPath();
         using var entering = new CancellationTokenSource();
         var cancelled = new DoubleBarrier(client, path, 2).EnterAsync(entering.Token);
-        await EventuallyAsync("the member has entered", async () => await MembersAsync(client, path) == 1);
+        await Wait.UntilAsync(async () => await MembersAsync(client, path) == 1, "the member has entered");
         await entering.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-        await EventuallyAsync("the member has left", async () => await MembersAsync(client, path) == 0);
+        await Wait.UntilAsync(async () => await MembersAsync(client, path) == 0, "the member has left");
 
         // The session of a member ends while it waits.
         var lost = new DoubleBarrier(victim, path, 2).EnterAsync();
-        await EventuallyAsync("the member has entered", async () => await MembersAsync(client, path) == 1);
+        await Wait.UntilAsync(async () => await MembersAsync(client, path) == 1, "the member has entered");
         await SessionEnder.EndAsync(proxy, victim.Session!);
         await Assert.ThrowsAsync<SessionExpiredException>(() => lost.WaitAsync(Soon));
-        await EventuallyAsync("the member has left", async () => await MembersAsync(client, path) == 0);
+        await Wait.UntilAsync(async () => await MembersAsync(client, path) == 0, "the member has left");
 
         // A member that cancels its wait has left nevertheless.
         await victim.ConnectedAsync().WaitAsync(Soon);
@@ -103,9 +103,9 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         string path = NewPath();
         await using var first = await GroupMember.JoinAsync(client, path, "first", "load=1"u8.ToArray());
         var second = await GroupMember.JoinAsync(other, path, "second");
-        await EventuallyAsync("both members know each other", () => first.Members.Count == 2 && second.Members.Count == 2);
+        await Wait.UntilAsync(() => first.Members.Count == 2 && second.Members.Count == 2, "both members know each other");
         first.SetData("load=2"u8.ToArray());
-        await EventuallyAsync("the new data is known", () => second.Members["first"].Span.SequenceEqual("load=2"u8));
+        await Wait.UntilAsync(() => second.Members["first"].Span.SequenceEqual("load=2"u8), "the new data is known");
 
         // While the connection is lost, the last known members are returned.
         proxy.Refuse();
@@ -113,9 +113,9 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         Assert.True(second.IsStale);
         Assert.Equal(2, second.Members.Count);
         await SessionEnder.EndAsync(proxy, other.Session!);
-        await EventuallyAsync("the member joins again in its next session", () => !second.IsStale && first.Members.Count == 2);
+        await Wait.UntilAsync(() => !second.IsStale && first.Members.Count == 2, "the member joins again in its next session");
         await second.DisposeAsync();
-        await EventuallyAsync("the second member has left", () => first.Members.Keys.SequenceEqual(["first"]));
+        await Wait.UntilAsync(() => first.Members.Keys.SequenceEqual(["first"]), "the second member has left");
     }
 
     [Trait("Length", "long")]
@@ -133,21 +133,22 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         await node.CreatedAsync().WaitAsync(Soon);
         var created = (await other.ExistsAsync(path))!.Value;
         await other.DeleteAsync(path);
-        await EventuallyAsync("the znode is created again", async () => await other.ExistsAsync(path) is { } stat && stat.Czxid > created.Czxid);
+        await Wait.UntilAsync(
+            async () => await other.ExistsAsync(path) is { } stat && stat.Czxid > created.Czxid, "the znode is created again");
         var session = client.Session!;
         await SessionEnder.EndAsync(proxy, session);
-        await EventuallyAsync(
-            "it is created in the next session",
-            async () => await other.ExistsAsync(path) is { } stat && stat.EphemeralOwner != session.Id);
+        await Wait.UntilAsync(
+            async () => await other.ExistsAsync(path) is { } stat && stat.EphemeralOwner != session.Id,
+            "it is created in the next session");
         node.SetData("y"u8.ToArray());
-        await EventuallyAsync("the data is set", async () => (await other.GetDataAsync(path)).Text == "y");
+        await Wait.UntilAsync(async () => (await other.GetDataAsync(path)).Text == "y", "the data is set");
         await node.DisposeAsync();
         Assert.Null(await other.ExistsAsync(path));
 
         await using var lasting = new PersistentNode(
             client, path, "x"u8.ToArray(), CreateOptions.WithTimeToLive(TimeSpan.FromMilliseconds(300)));
-        await EventuallyAsync(
-            "one with a time to live is set again", async () => await other.ExistsAsync(path) is { Version: >= 2 });
+        await Wait.UntilAsync(
+            async () => await other.ExistsAsync(path) is { Version: >= 2 }, "one with a time to live is set again");
     }
 
     [Theory]
@@ -163,12 +164,12 @@ public sealed partial class BarrierAndGroupTests(Servers servers) : ClientTest(s
         await using var known = await new ServiceRegistry<Instance>(other, path, InstanceJson.Default.Instance).FollowAsync("worker");
         var first = await registry.RegisterAsync("worker", "7", new Instance("10.0.0.7", 5000));
         await using var second = await registry.RegisterAsync("worker", "8", new Instance("10.0.0.8", 5000));
-        await EventuallyAsync("both instances are known", () => known.Known.Count == 2);
+        await Wait.UntilAsync(() => known.Known.Count == 2, "both instances are known");
         first.Update(new Instance("10.0.0.7", 5001));
-        await EventuallyAsync("the new data is known", () => known.Known["7"] == new Instance("10.0.0.7", 5001));
+        await Wait.UntilAsync(() => known.Known["7"] == new Instance("10.0.0.7", 5001), "the new data is known");
         await other.CreateAsync(path + "/worker/garbage", "no JSON");
         await first.DisposeAsync();
-        await EventuallyAsync("the first instance is removed", () => known.Known.Keys.SequenceEqual(["8"]));
+        await Wait.UntilAsync(() => known.Known.Keys.SequenceEqual(["8"]), "the first instance is removed");
         Assert.False(known.IsStale);
     }
 

@@ -27,15 +27,20 @@ public sealed class CacheTests(Servers servers) : ClientTest(servers)
         await other.SetDataAsync(path, "root");
         await other.CreateAsync(path + "/a/c", "deep");
         await other.DeleteAsync(path + "/a/b");
-        await EventuallyAsync("the tree follows", () => tree.TryGet(path + "/a/c", out var deep) && deep.Text == "deep"
-            && !tree.TryGet(path + "/a/b", out _) && tree.TryGet(out var root) && root.Text == "root");
+        await Wait.UntilAsync(
+            () => tree.TryGet(path + "/a/c", out var deep) && deep.Text == "deep"
+                && !tree.TryGet(path + "/a/b", out _) && tree.TryGet(out var root) && root.Text == "root",
+            "the tree follows");
         Assert.Equal(["a"], tree.GetChildren(path));
         Assert.Equal(["c"], tree.GetChildren(path + "/a"));
-        await EventuallyAsync("the smaller caches are up to date", () => node.TryGet(out var root) && root.Text == "root"
-            && children.TryGet(out root) && root.Text == "root");
+        await Wait.UntilAsync(
+            () => node.TryGet(out var root) && root.Text == "root"
+                && children.TryGet(out root) && root.Text == "root",
+            "the smaller caches are up to date");
         Assert.Single(node.Znodes);
         Assert.Equal(2, children.Znodes.Count);
-        await EventuallyAsync("changes are reported", () => changes.Any(change => change.Path == path + "/a/b" && change.Now is null));
+        await Wait.UntilAsync(
+            () => changes.Any(change => change.Path == path + "/a/b" && change.Now is null), "changes are reported");
         Assert.False(tree.IsStale);
     }
 
@@ -59,7 +64,7 @@ public sealed class CacheTests(Servers servers) : ClientTest(servers)
         await other.CreateAsync(path + "/new", "x");
         await other.SetDataAsync(path, "changed");
         proxy.Restore();
-        await EventuallyAsync("the value is up to date", () => !cache.IsStale && cache.TryGet(path + "/new", out _));
+        await Wait.UntilAsync(() => !cache.IsStale && cache.TryGet(path + "/new", out _), "the value is up to date");
         Assert.False(cache.TryGet(path + "/gone", out _));
         Assert.True(cache.TryGet(out var root));
         Assert.Equal("changed", root.Text);

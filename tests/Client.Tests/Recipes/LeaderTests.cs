@@ -18,7 +18,8 @@ public sealed class LeaderTests(Servers servers) : ClientTest(servers)
         var lead = await first.LeadAsync().WaitAsync(Soon);
         await using var second = new LeaderLatch(client, path, "second");
         var next = second.LeadAsync();
-        await EventuallyAsync("both candidates are queued", async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2);
+        await Wait.UntilAsync(
+            async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2, "both candidates are queued");
         Assert.Equal(["first", "second"], await LeaderLatch.GetCandidatesAsync(client, path));
         Assert.False(second.IsLeader);
         await first.DisposeAsync();
@@ -102,7 +103,7 @@ public sealed class LeaderTests(Servers servers) : ClientTest(servers)
                 }
                 var session = client.Session!;
                 await SessionEnder.EndAsync(proxy, session);
-                await EventuallyAsync("the session has ended", () => session.Ended.IsCancellationRequested);
+                await Wait.UntilAsync(() => session.Ended.IsCancellationRequested, "the session has ended");
                 await client.BeginTransaction().In(session).Delete(lead.Path).CommitAsync();
             },
             over.Token));
@@ -127,7 +128,8 @@ public sealed class LeaderTests(Servers servers) : ClientTest(servers)
         Assert.Equal("first", await told.Reader.ReadAsync().AsTask().WaitAsync(Soon));
         var second = new LeaderLatch(client, path, "second");
         second.Start();
-        await EventuallyAsync("both candidates are queued", async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2);
+        await Wait.UntilAsync(
+            async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2, "both candidates are queued");
         await first.DisposeAsync();
         Assert.Equal("second", await told.Reader.ReadAsync().AsTask().WaitAsync(Soon));
         Assert.Equal("second", observer.Leader);

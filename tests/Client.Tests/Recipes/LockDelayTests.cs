@@ -27,7 +27,7 @@ public sealed class LockDelayTests(Servers servers) : ClientTest(servers)
         var lost = await new DistributedLock(victim, path) { LockDelay = s_delay }.AcquireAsync();
         var mutex = new DistributedLock(client, path);
         var waiting = mutex.AcquireAsync();
-        await EventuallyAsync("the contender is queued", async () => (await mutex.GetContendersAsync()).Count == 2);
+        await Wait.UntilAsync(async () => (await mutex.GetContendersAsync()).Count == 2, "the contender is queued");
         var clock = Stopwatch.StartNew();
         await SessionEnder.EndAsync(proxy, lost.Session);
         var next = await waiting.WaitAsync(Soon);
@@ -40,7 +40,7 @@ public sealed class LockDelayTests(Servers servers) : ClientTest(servers)
         // The delay also applies if no contender was waiting when the holder was lost.
         var again = await new DistributedLock(victim, path) { LockDelay = s_delay }.AcquireAsync();
         await SessionEnder.EndAsync(proxy, again.Session);
-        await EventuallyAsync("the holder is gone", async () => (await mutex.GetContendersAsync()).Count == 0);
+        await Wait.UntilAsync(async () => (await mutex.GetContendersAsync()).Count == 0, "the holder is gone");
         clock.Restart();
         await using var last = await mutex.AcquireAsync().WaitAsync(Soon);
         Assert.True(clock.Elapsed >= s_delay, $"it was followed after {clock.Elapsed}");
@@ -60,7 +60,7 @@ public sealed class LockDelayTests(Servers servers) : ClientTest(servers)
         {
             var held = await mutex.AcquireAsync().WaitAsync(Soon);
             var waiting = mutex.AcquireAsync();
-            await EventuallyAsync("the contender is queued", async () => (await mutex.GetContendersAsync()).Count == 2);
+            await Wait.UntilAsync(async () => (await mutex.GetContendersAsync()).Count == 2, "the contender is queued");
             // The responses to the release may be lost.
             proxy.Cut();
             await held.DisposeAsync();
@@ -104,7 +104,8 @@ public sealed class LockDelayTests(Servers servers) : ClientTest(servers)
         var lead = await first.LeadAsync().WaitAsync(Soon);
         await using var second = new LeaderLatch(client, path, "second") { LockDelay = s_long };
         var next = second.LeadAsync();
-        await EventuallyAsync("both candidates are queued", async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2);
+        await Wait.UntilAsync(
+            async () => (await LeaderLatch.GetCandidatesAsync(client, path)).Count == 2, "both candidates are queued");
         var clock = Stopwatch.StartNew();
         await SessionEnder.EndAsync(proxy, lead.Session);
         Assert.True((await next.WaitAsync(Soon)).FencingToken > lead.FencingToken);

@@ -114,7 +114,7 @@ public sealed class LockProviderTests(Servers servers) : ClientTest(servers)
         var lostToken = lost.HandleLostToken;
         Assert.False(lostToken.IsCancellationRequested);
         await SessionEnder.EndAsync(network, client.Session!);
-        await EventuallyAsync("the token is cancelled", () => lostToken.IsCancellationRequested);
+        await Wait.UntilAsync(() => lostToken.IsCancellationRequested, "the token is cancelled");
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class LockProviderTests(Servers servers) : ClientTest(servers)
         await using var client = await ConnectAsync(ServerKind.Silo);
         var mutex = Provider(client).CreateLock("daily");
         Forget(mutex);
-        await EventuallyAsync("the lock is free", async () =>
+        await Wait.UntilAsync(async () =>
         {
             GC.Collect();
             GC.WaitForPendingFinalizers();

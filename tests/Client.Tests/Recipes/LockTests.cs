@@ -53,7 +53,7 @@ public sealed class LockTests(Servers servers) : ClientTest(servers)
                 await using var handle = await mutex.AcquireAsync();
                 order.Add(number);
             }));
-            await EventuallyAsync("the contender is queued", async () => (await mutex.GetContendersAsync()).Count == number + 2);
+            await Wait.UntilAsync(async () => (await mutex.GetContendersAsync()).Count == number + 2, "the contender is queued");
         }
         Assert.Equal("first", (await new DistributedLock(client, path).GetContendersAsync())[0]);
         await holder.DisposeAsync();
@@ -76,7 +76,7 @@ public sealed class LockTests(Servers servers) : ClientTest(servers)
         var cancelled = mutex.AcquireAsync(cancellation.Token);
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-        await EventuallyAsync("only the holder remains", async () => (await mutex.GetContendersAsync()).Count == 1);
+        await Wait.UntilAsync(async () => (await mutex.GetContendersAsync()).Count == 1, "only the holder remains");
         Assert.True(holder.IsHeld);
 
         var again = holder.Reenter();
@@ -103,7 +103,7 @@ public sealed class LockTests(Servers servers) : ClientTest(servers)
         var held = await new DistributedLock(client, path).AcquireAsync();
         var waiter = new DistributedLock(client, path).AcquireAsync();
         var others = new DistributedLock(other, path).AcquireAsync();
-        await EventuallyAsync("all contenders are queued", async () => (await other.GetChildrenAsync(path)).Names.Count == 3);
+        await Wait.UntilAsync(async () => (await other.GetChildrenAsync(path)).Names.Count == 3, "all contenders are queued");
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         held.LostToken.Register(lost.SetResult);
         await SessionEnder.EndAsync(proxy, client.Session!);

@@ -64,7 +64,7 @@ public sealed class QueueTests(Servers servers) : ClientTest(servers)
         Assert.Equal("one", Encoding.UTF8.GetString(again.Data.Span));
         Assert.True(again.FencingToken > claimed.FencingToken);
         // The first consumer cannot complete the element in its next session.
-        await EventuallyAsync("the next session", () => victim.Session is { } next && next.Id != claimedIn.Id);
+        await Wait.UntilAsync(() => victim.Session is { } next && next.Id != claimedIn.Id, "the next session");
         Assert.False(await claimed.CompleteAsync());
         await claimed.DisposeAsync();
         Assert.True(await again.CompleteAsync());
@@ -134,7 +134,7 @@ public sealed class QueueTests(Servers servers) : ClientTest(servers)
         using (var cancellation = new CancellationTokenSource())
         {
             var cancelled = queue.TakeAsync(cancellation.Token);
-            await EventuallyAsync("the queue is there", async () => await other.ExistsAsync(path + "/claims") is not null);
+            await Wait.UntilAsync(async () => await other.ExistsAsync(path + "/claims") is not null, "the queue is there");
             await cancellation.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         }

@@ -47,7 +47,8 @@ public sealed class SingleAttemptTests(Servers servers) : ClientTest(servers)
         Assert.Null(await attempts[4]());
         // The attempts leave no znodes, which would block the next one.
         foreach (string queue in (string[])["/lock", "/both", "/b", "/slots/leases"])
-            await EventuallyAsync($"{queue} has one holder", async () => (await client.GetChildrenAsync(path + queue)).Names.Count == 1);
+            await Wait.UntilAsync(
+                async () => (await client.GetChildrenAsync(path + queue)).Names.Count == 1, $"{queue} has one holder");
         Assert.Empty((await client.GetChildrenAsync(path + "/a")).Names);
     }
 
@@ -79,8 +80,9 @@ public sealed class SingleAttemptTests(Servers servers) : ClientTest(servers)
         var clock = Stopwatch.StartNew();
         await SessionEnder.EndAsync(proxy, lost.Session);
         LockHandle? next = null;
-        await EventuallyAsync(
-            "the lock is acquired", async () => (next = await new DistributedLock(client, path).TryAcquireAsync(TimeSpan.Zero)) is not null);
+        await Wait.UntilAsync(
+            async () => (next = await new DistributedLock(client, path).TryAcquireAsync(TimeSpan.Zero)) is not null,
+            "the lock is acquired");
         await using (next)
             Assert.True(clock.Elapsed >= delay, $"it was acquired after {clock.Elapsed}");
     }

@@ -76,14 +76,14 @@ public sealed partial class ValueTests(Servers servers) : ClientTest(servers)
         await using var value = await CachedValue.StartAsync(client, path, now => told.Enqueue(now?.Text));
         Assert.Null(value.Current);
         Assert.True(await value.TrySetAsync("one"u8.ToArray()));
-        await EventuallyAsync("the value is known", () => value.Current?.Text == "one");
+        await Wait.UntilAsync(() => value.Current?.Text == "one", "the value is known");
         Assert.True(await value.TrySetAsync("two"u8.ToArray()));
         Assert.Equal("two", value.Current?.Text);
         await other.SetDataAsync(path, "three");
-        await EventuallyAsync("the other client's value is known", () => value.Current?.Text == "three");
+        await Wait.UntilAsync(() => value.Current?.Text == "three", "the other client's value is known");
         var updated = await value.UpdateAsync(static old => (byte[])[.. old.Span, (byte)'!']);
         Assert.Equal("three!", Encoding.UTF8.GetString(updated.Span));
-        await EventuallyAsync("the change is known", () => value.Current?.Text == "three!");
+        await Wait.UntilAsync(() => value.Current?.Text == "three!", "the change is known");
 
         proxy.Refuse();
         await ReachAsync(client, SessionState.Disconnected);
@@ -93,9 +93,9 @@ public sealed partial class ValueTests(Servers servers) : ClientTest(servers)
         proxy.Restore();
         // The write depends on the last known value, which is outdated.
         Assert.False(value.Current?.Text == "three!" && await value.TrySetAsync("never"u8.ToArray()));
-        await EventuallyAsync("the value is up to date", () => !value.IsStale && value.Current?.Text == "four");
+        await Wait.UntilAsync(() => !value.IsStale && value.Current?.Text == "four", "the value is up to date");
         await other.DeleteAsync(path);
-        await EventuallyAsync("the value is deleted", () => value.Current is null);
+        await Wait.UntilAsync(() => value.Current is null, "the value is deleted");
         Assert.Equal(["one", "two", "three", "three!", "four", null], told);
     }
 

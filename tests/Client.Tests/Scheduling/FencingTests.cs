@@ -5,6 +5,7 @@ namespace Coordination.Client.Tests.Scheduling;
 
 /// <summary>A frozen worker that resumes after another has taken over its run cannot overwrite the new results.</summary>
 [Trait("Length", "long")]
+[Collection(ExclusiveCollection.Name)]
 public sealed class FencingTests
 {
     [Theory]

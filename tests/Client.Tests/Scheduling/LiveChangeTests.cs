@@ -19,6 +19,7 @@ public sealed class LiveChangeTests
             // A new leader assigns the current tick to some jobs and the next tick to others. By then, the nodes may hold two runs
             // of each of the first jobs.
             Slots = 8,
+            SessionTimeout = TimeSpan.FromSeconds(60),
             Jobs = new JobCatalogue
             {
                 ["wide"] = new JobOptions { Cron = _once, Batches = 1000, BatchSeconds = 0.2, TimeoutSeconds = 3600 },

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Coordination.Client.Tests.Scheduling.Running;
 
 namespace Coordination.Client.Tests.Scheduling;
@@ -19,12 +18,13 @@ public sealed class LiveSchedulerTests
                 "--Scheduler:Folder", folder.Path, "--Coordination:ConnectionString", $"127.0.0.1:{FreePort.Take()}",
                 "--Coordination:Gateways", $"127.0.0.1:{FreePort.Take()}", .. setting,
             ]);
-        for (var started = Stopwatch.StartNew(); !view.Output.Contains("completed by node-", StringComparison.Ordinal);)
-        {
-            view.CheckRuns();
-            Assert.True(started.Elapsed < SchedulerCluster.WaitTimeout, $"no run is completed over {connection}:\n{view.Output}");
-            await Task.Delay(100);
-        }
+        await Wait.UntilAsync(
+            () =>
+            {
+                view.CheckRuns();
+                return view.Output.Contains("completed by node-", StringComparison.Ordinal);
+            },
+            SchedulerCluster.WaitTimeout, () => $"no run is completed over {connection}:\n{view.Output}");
         // The view stops its processes only when it is terminated.
         await view.TerminateAsync();
     }

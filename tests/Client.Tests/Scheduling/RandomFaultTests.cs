@@ -8,6 +8,7 @@ namespace Coordination.Client.Tests.Scheduling;
 /// <summary>Each tick of each schedule runs exactly once, even if nodes are killed or frozen.</summary>
 /// <remarks>COORDINATION_SCHEDULER_SECONDS is the duration, and COORDINATION_SCHEDULER_SEED repeats the faults.</remarks>
 [Trait("Length", "long")]
+[Collection(ExclusiveCollection.Name)]
 public sealed class RandomFaultTests(ITestOutputHelper output)
 {
     private static readonly Dictionary<string, int> _periods = new(StringComparer.Ordinal)
@@ -29,14 +30,12 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("database")]
-    [InlineData("ensemble")]
-    public async Task Every_tick_runs_to_completion_once_when_silos_are_killed(string store)
+    [ClusteredModes]
+    public async Task Every_tick_runs_to_completion_once_when_silos_are_killed(ClusterMode mode)
     {
         int seed = Read("COORDINATION_SCHEDULER_SEED", Random.Shared.Next());
         output.WriteLine($"seed {seed}");
-        var silos = store == "ensemble" ? await EnsembleOfSilos.StartAsync() : await ThreeSilos.StartAsync();
-        await using var cluster = await SchedulerCluster.StartAsync(3, Settings(), silos);
+        await using var cluster = await SchedulerCluster.StartAsync(3, Settings(), mode);
         await cluster.EventuallyAsync("a node leads", cluster.LeaderAsync);
         var injector = new FaultInjector(cluster, new Random(seed));
         for (int silo = 0; silo < 3; silo++)

@@ -38,7 +38,7 @@ public sealed class NumberedWriteTests(Servers servers, ITestOutputHelper output
         for (int cut = 0; cut < s_cuts; cut++)
         {
             long goal = load.Done + random.Next(40);
-            await EventuallyAsync("writes are applied", () => writing.IsCompleted || load.Done >= goal);
+            await Wait.UntilAsync(() => writing.IsCompleted || load.Done >= goal, "writes are applied");
             network.SilenceAnswers();
             for (int turns = random.Next(200); turns > 0; turns--)
                 await Task.Yield();
@@ -89,7 +89,7 @@ public sealed class NumberedWriteTests(Servers servers, ITestOutputHelper output
         var sets = Enumerable.Range(0, Writes).Select(i => client.SetDataAsync(path, "x", i).AsTask()).ToArray();
         await using var other = await ConnectAsync(kind);
         // The number of writes that arrive depends on how they were grouped.
-        await EventuallyAsync("some writes are applied", async () => (await other.ExistsAsync(path))!.Value.Version > 0);
+        await Wait.UntilAsync(async () => (await other.ExistsAsync(path))!.Value.Version > 0, "some writes are applied");
         network.Refuse();
         network.Restore();
         for (int i = 0; i < Writes; i++)

@@ -10,12 +10,15 @@ public sealed class ReadOnlyTests
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Reads_continue_without_database_while_session_expires() => Rounds.RetryAsync(async _ =>
+    public async Task Reads_continue_without_database_while_session_expires()
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        await using var cluster = await PostgresCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Silos = 1, Arguments = _ => ["--sync-limit", "5000"] });
+        // The session must outlast the sync limit, after which the silo is read-only.
+        var timeout = TimeSpan.FromSeconds(20);
         string silo = cluster.Silos[0].HostAndPort;
-        await using var client = await CoordinationClient.ConnectAsync(Options(silo, TimeSpan.FromSeconds(8)));
-        await using var plain = await CoordinationClient.ConnectAsync(Options(silo, TimeSpan.FromSeconds(8)) with { AllowReadOnly = false });
+        await using var client = await CoordinationClient.ConnectAsync(Options(silo, timeout));
+        await using var plain = await CoordinationClient.ConnectAsync(Options(silo, timeout) with { AllowReadOnly = false });
         await client.CreateAsync("/known", "before");
         var session = client.Session!;
         await using var held = await new DistributedLock(client, "/lock").AcquireAsync();
@@ -40,7 +43,7 @@ public sealed class ReadOnlyTests
         Assert.Null(client.Session);
         Assert.Equal("before", (await client.GetDataAsync("/known")).Text);
         // A new client connects to the read-only server, too.
-        await using var late = await CoordinationClient.ConnectAsync(Options(silo, TimeSpan.FromSeconds(8))).WaitAsync(s_timeout);
+        await using var late = await CoordinationClient.ConnectAsync(Options(silo, timeout)).WaitAsync(s_timeout);
         Assert.Equal(SessionState.ConnectedReadOnly, late.State);
         Assert.Equal("before", (await late.GetDataAsync("/known")).Text);
         var contending = new DistributedLock(late, "/lock").AcquireAsync();
@@ -51,10 +54,10 @@ public sealed class ReadOnlyTests
         Assert.Equal(1, (await client.SetDataAsync("/known", "after")).Version);
         // The old session was closed before the new one was opened, so its lock is free.
         await using var handle = await contending.WaitAsync(s_timeout);
-        BrokenPromiseException.ThrowUnless(
+        Assert.True(
             handle.FencingToken > held.FencingToken, $"the fencing token {handle.FencingToken} follows {held.FencingToken}");
         Assert.Null(await client.ExistsAsync(held.Path));
-    });
+    }
 
     [Fact]
     public async Task Session_continues_on_read_write_server()

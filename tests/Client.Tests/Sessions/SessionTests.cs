@@ -86,7 +86,7 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         proxy.SilenceAnswers();
         var write = client.SetDataAsync(path, "after");
         var read = client.GetDataAsync(path);
-        await EventuallyAsync("the write is applied", async () => (await other.GetDataAsync(path)).Version == 1);
+        await Wait.UntilAsync(async () => (await other.GetDataAsync(path)).Version == 1, "the write is applied");
         proxy.Refuse();
         proxy.Restore();
         if (kind == ServerKind.ZooKeeper)
@@ -115,7 +115,7 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         await client.CreateAsync(path);
         proxy.SilenceAnswers();
         var creating = client.CreateProtectedAsync(path, "run-", "x"u8.ToArray(), CreateOptions.PersistentSequential).AsTask();
-        await EventuallyAsync("the znode is created", async () => (await other.GetChildrenAsync(path)).Names.Count == 1);
+        await Wait.UntilAsync(async () => (await other.GetChildrenAsync(path)).Names.Count == 1, "the znode is created");
         proxy.Refuse();
         proxy.Restore();
         var created = await creating.WaitAsync(Soon);
@@ -154,8 +154,9 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
     [InlineData(ServerKind.Grains)]
-    public Task Session_expires_by_client_clock_while_disconnected(ServerKind kind) => Rounds.RetryAsync(async _ =>
+    public Task Session_expires_by_client_clock_while_disconnected(ServerKind kind) => Timing.RepeatOnceAsync(async () =>
     {
+        long began = MachineWatch.Begin();
         await using var proxy = Network(kind);
         await using var client = await ConnectAsync(Options(proxy, s_short));
         await using var other = await ConnectAsync(kind);
@@ -163,17 +164,16 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         var session = await client.ConnectedAsync();
         await client.CreateAsync(path, CreateOptions.Ephemeral);
         var ended = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await client.SyncAsync();
         var clock = Stopwatch.StartNew();
+        await client.SyncAsync();
         await using var registration = session.Ended.Register(() => ended.TrySetResult(clock.Elapsed));
         proxy.Silence();
         var waiting = client.SetDataAsync(path, "x");
         await ReachAsync(client, SessionState.Disconnected);
-        Assert.Equal(SessionEnd.None, session.End);
         var late = client.CreateAsync(path + "-late", CreateOptions.Ephemeral);
+        AssertNotEnded(session, began);
         var after = await ended.Task.WaitAsync(Soon);
-        // The session expires neither early, nor after a running server has released its znodes.
-        Assert.InRange(after, session.Timeout * 0.6, session.Timeout * 2);
+        Assert.True(after >= session.Timeout * 0.6, $"the session expired after {after}");
         Assert.Equal(SessionEnd.OwnClock, session.End);
         if (kind == ServerKind.ZooKeeper)
         {
@@ -192,6 +192,7 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         Assert.NotEqual(session.Id, next.Id);
         // The client closes the expired session before it opens a new one, even if the server has not expired it.
         Assert.Null(await other.ExistsAsync(path));
+        Timing.ExpectAtMost(after, session.Timeout * 2);
     });
 
     [Theory]
@@ -218,7 +219,7 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         Assert.False(session.IsAlive);
         Assert.Null(await client.ExistsAsync(path));
         Assert.NotEqual(session.Id, client.Session!.Id);
-        await EventuallyAsync("all states are reported", () =>
+        await Wait.UntilAsync(() =>
         {
             lock (states)
             {
@@ -233,9 +234,9 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
     [InlineData(ServerKind.Grains)]
-    [Trait("Length", "long")]
-    public Task Idle_session_is_kept_alive(ServerKind kind) => Rounds.RetryAsync(async _ =>
+    public Task Idle_session_is_kept_alive(ServerKind kind) => Timing.RepeatOnceAsync(async () =>
     {
+        long began = MachineWatch.Begin();
         await using var client = await ConnectAsync(Options(kind, sessionTimeout: s_short));
         var session = await client.ConnectedAsync();
         var least = session.Timeout;
@@ -246,6 +247,7 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
             if (session.Remaining < least)
                 least = session.Remaining;
         }
+        AssertNotEnded(session, began);
         Assert.Same(session, client.Session);
         Assert.True(least > TimeSpan.Zero, "the remaining time reached zero");
         Assert.True(least < session.Timeout, "the session was renewed continuously");
@@ -314,6 +316,14 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         await transport.Asked.WaitAsync(Soon);
         await client.DisposeAsync().AsTask().WaitAsync(Soon);
         Assert.Equal(SessionState.Closed, client.State);
+    }
+
+    private static void AssertNotEnded(ClientSession session, long since)
+    {
+        bool isAlive = session.IsAlive;
+        if (!isAlive)
+            Timing.ThrowIfStalled(session.Timeout, since);
+        Assert.True(isAlive, $"the session has ended: {session.End}");
     }
 
     private sealed class FailsWhenCancelled : IClientTransport

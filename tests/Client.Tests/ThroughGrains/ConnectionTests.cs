@@ -74,7 +74,7 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
             int before = Volatile.Read(ref losses);
             Volatile.Write(ref isLost, isToBeLost);
             var creating = client.CreateAsync(path + "/s-", CreateOptions.EphemeralSequential).AsTask();
-            await EventuallyAsync("the connection is lost", () => !isToBeLost || Volatile.Read(ref losses) > before);
+            await Wait.UntilAsync(() => !isToBeLost || Volatile.Read(ref losses) > before, "the connection is lost");
             Assert.False(isToBeLost && creating.IsCompleted, "a create was answered although its call was lost");
             Volatile.Write(ref isLost, false);
             Assert.Equal($"{path}/s-{i:d10}", (await creating.WaitAsync(Soon)).Path);
@@ -85,13 +85,14 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
 
     [Trait("Length", "long")]
     [Fact]
-    public Task Client_reconnects_when_calls_never_return() => Rounds.RetryAsync(async _ =>
+    public async Task Client_reconnects_when_calls_never_return()
     {
         var never = new TaskCompletionSource<ConnectionChunk>();
         int count = 0;
         var calls = new UnreliableCalls(_servers.Silo);
+        // The client waits for two thirds of the timeout, and has the last third to reconnect.
         await using var client = await ConnectAsync(
-            calls.Connect(Options(ServerKind.Grains, sessionTimeout: TimeSpan.FromSeconds(4))));
+            calls.Connect(Options(ServerKind.Grains, sessionTimeout: TimeSpan.FromSeconds(15))));
         var session = client.Session;
         await client.ExistsAsync("/");
         calls.PassChunk = call => Interlocked.Increment(ref count) == 1 ? never.Task : call();
@@ -100,7 +101,7 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
         await disconnected;
         await read.AsTask().WaitAsync(Soon);
         Assert.Same(session, client.Session);
-    });
+    }
 
     [Fact]
     public async Task Connection_has_no_ip_identity()

@@ -13,6 +13,8 @@ internal sealed record ClusterSettings
     /// <summary>The number of runs that a node can hold, including those that wait for a lock.</summary>
     public int Slots { get; init; } = 2;
 
+    public TimeSpan SessionTimeout { get; init; } = SchedulerCluster.SessionTimeout;
+
     /// <summary>What a worker does after it has lost its lock.</summary>
     public LossPolicy OnLoss { get; init; }
 }

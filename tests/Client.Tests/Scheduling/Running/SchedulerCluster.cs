@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Coordination.Client.Recipes;
@@ -14,15 +13,22 @@ internal sealed class SchedulerCluster : IAsyncDisposable
     /// <summary>The timeout of all waits, which is long enough for a busy machine.</summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);
 
-    public static readonly TimeSpan TickTime = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>The session timeout of the nodes.</summary>
+    /// <summary>The default session timeout of the nodes.</summary>
     public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly TemporaryDirectory _folder = new();
-    private readonly ICoordinationService _service;
+    // The short tick allows the nodes' short sessions.
+    private static readonly ClusterOptions s_options = ClusterOptions.LongTimeouts with
+    {
+        TickTime = TimeSpan.FromMilliseconds(500),
+        Lease = TimeSpan.FromSeconds(10),
+        Arguments = _ => ["--max-session-timeout", "60000", "--sync-limit", "8000"],
+    };
 
-    private SchedulerCluster(ICoordinationService service, CoordinationClient client)
+    private readonly TemporaryDirectory _folder = new();
+    private readonly ITestCluster _service;
+    private int _kills;
+
+    private SchedulerCluster(ITestCluster service, CoordinationClient client)
     {
         _service = service;
         Client = client;
@@ -40,12 +46,12 @@ internal sealed class SchedulerCluster : IAsyncDisposable
     /// <summary>Starts a cluster.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="settings">The settings of the nodes.</param>
-    /// <param name="service">The coordination service, which the cluster disposes; null for a single silo.</param>
-    public static async Task<SchedulerCluster> StartAsync(int nodes, ClusterSettings settings, ICoordinationService? service = null)
+    /// <param name="mode">The mode of the coordination service.</param>
+    public static async Task<SchedulerCluster> StartAsync(
+        int nodes, ClusterSettings settings, ClusterMode mode = ClusterMode.Standalone)
     {
-        service ??= await SingleSilo.StartAsync();
-        var client = await CoordinationClient.ConnectAsync(
-            new CoordinationClientOptions { ConnectionString = service.ConnectionString }).WaitAsync(WaitTimeout);
+        var service = await TestCluster.StartAsync(mode, s_options);
+        var client = await CoordinationClient.ConnectAsync(string.Join(',', service.EndPoints)).WaitAsync(WaitTimeout);
         var cluster = new SchedulerCluster(service, client);
         try
         {
@@ -84,24 +90,26 @@ internal sealed class SchedulerCluster : IAsyncDisposable
         await Client.SetDataAsync(path, value);
     }
 
-    /// <summary>Kills a silo and starts it again.</summary>
-    public Task KillSiloAsync() => _service.KillAsync();
+    /// <summary>Kills a silo and starts it again: the leader of an ensemble, otherwise each silo in turn.</summary>
+    public async Task KillSiloAsync()
+    {
+        int index = _service.Mode == ClusterMode.Ensemble ? await _service.FindLeaderAsync() : _kills++ % _service.Silos.Count;
+        await _service.Silos[index].KillAsync();
+        await _service.Silos[index].StartAgainAsync();
+    }
 
     /// <summary>Waits for a result that is not null, and fails if a node ends.</summary>
     public async Task<T> EventuallyAsync<T>(string what, Func<Task<T?>> read)
     {
-        var started = Stopwatch.StartNew();
-        while (true)
-        {
-            if (await read() is { } found)
-                return found;
-            foreach (var node in Nodes)
-                node.CheckRuns();
-            Assert.True(
-                started.Elapsed < WaitTimeout,
-                $"{what}, within {WaitTimeout}:\n{string.Join("\n\n", Nodes.Select(node => node.Output))}");
-            await Task.Delay(20);
-        }
+        T? found = default;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                Nodes.ForEach(static node => node.CheckRuns());
+                return (found = await read()) is not null;
+            },
+            WaitTimeout, () => $"{what}:\n{string.Join("\n\n", Nodes.Select(node => node.Output))}");
+        return found!;
     }
 
     /// <summary>Waits for a run in the results.</summary>
@@ -118,11 +126,15 @@ internal sealed class SchedulerCluster : IAsyncDisposable
 
     private string Settings(ClusterSettings settings) => JsonSerializer.Serialize(new Dictionary<string, object>
     {
-        ["Coordination"] = new Dictionary<string, string>(_service.OrleansSettings)
+        ["Coordination"] = new Dictionary<string, string?>
         {
             ["Transport"] = "orleans",
-            ["ConnectionString"] = _service.ConnectionString,
-            ["SessionTimeoutSeconds"] = SessionTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture),
+            ["Cluster"] = _service.Options.Name,
+            ["Gateways"] = string.Join(',', _service.Gateways),
+            // With a database, the nodes find the gateways there.
+            ["Database"] = (_service as PostgresCluster)?.Database.ConnectionString,
+            ["ConnectionString"] = string.Join(',', _service.EndPoints),
+            ["SessionTimeoutSeconds"] = settings.SessionTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture),
         },
         [SchedulerOptions.Section] = new Dictionary<string, string>
         {
