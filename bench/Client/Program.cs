@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Coordination.Client;
+using Coordination.Client.Benchmark;
 using Coordination.Client.Recipes;
-using Coordination.Client.Tests.ThroughGrains;
 
 // Usage: HOST:PORT|grains get|set|lock IN-FLIGHT SECONDS
 // Measures the throughput and the CPU time per operation on one connection with a fixed number of requests in flight. With "grains",
@@ -10,7 +10,7 @@ using Coordination.Client.Tests.ThroughGrains;
 string operation = args[1];
 int inFlight = int.Parse(args[2], CultureInfo.InvariantCulture);
 var duration = TimeSpan.FromSeconds(int.Parse(args[3], CultureInfo.InvariantCulture));
-await using var silo = args[0] == "grains" ? await SiloInProcess.StartAsync(clientPort: 24182) : null;
+await using var silo = args[0] == "grains" ? await LocalSilo.StartAsync() : null;
 var options = new CoordinationClientOptions { ConnectionString = silo is null ? args[0] : "/" };
 await using var client = await CoordinationClient.ConnectAsync(silo is null ? options : options.UseOrleans(silo.Grains));
 const string path = "/bench-client";
