@@ -4,48 +4,36 @@ using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 
-/// <summary>Runs the cases on Apache ZooKeeper 3.8.0, if COORDINATION_TEST_ORACLE contains the path of its start
-/// script.</summary>
-/// <remarks>Starts a server for each case, because cases may read the root. Takes more than a minute.</remarks>
+/// <summary>Runs the cases on Apache ZooKeeper 3.8.0.</summary>
+/// <remarks>Starts a server for each case, because cases may read the root.</remarks>
+[Trait("Length", "long")]
 public sealed class OracleTests(ITestOutputHelper output)
 {
-    private const string ScriptVariable = "COORDINATION_TEST_ORACLE";
     private const int RandomLength = 120;
-    private const string OnlyVariable = "COORDINATION_TEST_ORACLE_CASES";
 
-    [Fact]
-    public void ZooKeeper_matches_cases()
+    public static IEnumerable<object[]> Cases => CaseTests.Cases.Where(static pair => pair.Value.IsForAnyServer)
+        .Select(static pair => new object[] { pair.Key.File, pair.Key.Name });
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void ZooKeeper_matches_case(string file, string name)
     {
-        if (Environment.GetEnvironmentVariable(ScriptVariable) is not { Length: > 0 } script)
-            return;
-        string only = Environment.GetEnvironmentVariable(OnlyVariable) ?? "";
-        var failures = new List<string>();
-        int count = 0;
-        foreach (var ((file, name), one) in CaseTests.Cases)
-        {
-            if (!one.IsForAnyServer || !$"{file}: {name}".Contains(only, StringComparison.OrdinalIgnoreCase))
-                continue;
-            count++;
-            if (Run(one, script) is not { } difference)
-                continue;
-            failures.Add($"== {file}: {name}\n{difference}");
-            Console.Error.WriteLine(failures[^1]);
-        }
-        output.WriteLine($"{count} cases run on {script}");
-        Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+        using var run = new CaseRun(static _ => new ZooKeeperServer());
+        var comparison = new OracleComparison();
+        foreach (var block in CaseTests.Cases[(file, name)].Blocks)
+            comparison.Add(block.Expected, run.Run(block));
+        Assert.True(comparison.Difference is null, comparison.Difference);
     }
 
     [Fact]
     public void ZooKeeper_matches_engine_in_random_cases()
     {
-        if (Environment.GetEnvironmentVariable(ScriptVariable) is not { Length: > 0 } script)
-            return;
         int seed = Effort.Seed(output);
         for (int run = 0; run < Effort.Times(20); run++)
         {
             var one = new RandomCase(new Random(seed + run)).Generate(RandomLength);
             using var engine = new CaseRun(start => new EngineServer(start));
-            using var zooKeeper = new CaseRun(_ => new ZooKeeperServer(script));
+            using var zooKeeper = new CaseRun(static _ => new ZooKeeperServer());
             var comparison = new OracleComparison();
             var history = new List<string>();
             foreach (var block in one.Blocks)
@@ -62,22 +50,4 @@ public sealed class OracleTests(ITestOutputHelper output)
     // ZooKeeper does not define the order in which the ephemerals of a closed session are deleted.
     private static IReadOnlyList<string> Sorted(CaseBlock block, IReadOnlyList<string> lines) =>
         block.Commands[0].Verb == "close" ? [.. lines.Order(StringComparer.Ordinal)] : lines;
-
-    private static string? Run(Case one, string script)
-    {
-        using var run = new CaseRun(_ => new ZooKeeperServer(script));
-        var comparison = new OracleComparison();
-        foreach (var block in one.Blocks)
-        {
-            try
-            {
-                comparison.Add(block.Expected, run.Run(block));
-            }
-            catch (Exception e) when (e is IOException or Xunit.Sdk.XunitException)
-            {
-                return $"{block.Commands[0].Line}\n  {e.Message}";
-            }
-        }
-        return comparison.Difference;
-    }
 }

@@ -117,7 +117,8 @@ internal sealed class RandomCase(Random random)
     {
         0 => s_badPaths[random.Next(s_badPaths.Length)],
         1 => "/",
-        2 => Verb("/zookeeper", "/zookeeper/quota", "/zookeeper/config"),
+        // Not their parent, which has a third child here: /zookeeper/extensions.
+        2 => Verb("/zookeeper/quota", "/zookeeper/config"),
         _ => Path(),
     };
 

@@ -1,42 +1,19 @@
-using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
+using Coordination.Testing.RawProtocol;
 
 namespace Coordination.Engine.Tests.Servers;
 
 /// <summary>Starts an Apache ZooKeeper server with an empty data directory.</summary>
 internal sealed class ZooKeeperServer : IServer
 {
-    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromMilliseconds(200);
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("zookeeper-").FullName;
-    private readonly Process _process;
-    private readonly IPEndPoint _address;
+    private readonly SiloProcess _process = Task.Run(StartAsync).GetAwaiter().GetResult();
     private readonly List<ZooKeeperConnection> _connections = [];
-
-    /// <param name="script">The path of tests/Testing/zookeeper.sh.</param>
-    public ZooKeeperServer(string script)
-    {
-        _address = FreeAddress();
-        var start = new ProcessStartInfo("bash", [script, "--client-port", $"{_address.Port}", "--data-dir", _folder])
-        {
-            RedirectStandardError = true,
-            RedirectStandardOutput = true,
-        };
-        // The super user's password is "test", as in kazoo's test harness.
-        start.Environment["JAVA_TOOL_OPTIONS"] =
-            "-Dzookeeper.DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += static (_, _) => { };
-        _process.ErrorDataReceived += static (_, _) => { };
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
-        WaitUntilItServes();
-    }
 
     public IConnection Open()
     {
-        var connection = ZooKeeperConnection.Connect(_address, 0, new byte[16])!;
+        var connection = ZooKeeperConnection.Connect(_process.ClientEndPoint, 0, new byte[16])!;
         _connections.Add(connection);
         return connection;
     }
@@ -44,7 +21,7 @@ internal sealed class ZooKeeperServer : IServer
     public IConnection? Attach(IConnection last, bool hasPassword)
     {
         byte[] password = hasPassword ? ((ZooKeeperConnection)last).Password : new byte[16];
-        var connection = ZooKeeperConnection.Connect(_address, last.SessionId, password);
+        var connection = ZooKeeperConnection.Connect(_process.ClientEndPoint, last.SessionId, password);
         if (connection is null)
             return null;
         // The server has closed the previous connection.
@@ -57,48 +34,42 @@ internal sealed class ZooKeeperServer : IServer
     {
         foreach (var connection in _connections)
             connection.Drop();
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Task.Run(() => _process.DisposeAsync().AsTask()).GetAwaiter().GetResult();
     }
 
-    // Below the range of ephemeral ports, because a probe from the same port would connect to itself.
-    private static IPEndPoint FreeAddress()
+    private static async Task<SiloProcess> StartAsync()
     {
-        while (true)
+        var process = SiloProcess.Launch(new SiloOptions
         {
-            var address = new IPEndPoint(IPAddress.Loopback, Random.Shared.Next(15_000, 30_000));
-            try
-            {
-                using var listener = new TcpListener(address);
-                listener.Start();
-                return address;
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-            {
-            }
+            Command = ApacheZooKeeper.Command,
+            // The super user's password is "test", as in kazoo's test harness.
+            Arguments = ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="],
+        });
+        try
+        {
+            await Wait.UntilAsync(ServesAsync, () => $"ZooKeeper does not start:\n{process.Output}");
+            return process;
         }
-    }
-
-    private void WaitUntilItServes()
-    {
-        var waited = Stopwatch.StartNew();
-        while (true)
+        catch
         {
+            await process.DisposeAsync();
+            throw;
+        }
+
+        // A connection that arrives while ZooKeeper starts may get no response, hence the short timeout.
+        async Task<bool> ServesAsync()
+        {
+            Assert.False(process.HasExited, process.Output);
             try
             {
-                using var probe = new TcpClient { ReceiveTimeout = 1000 };
-                probe.Connect(_address);
-                probe.GetStream().Write("srvr"u8);
-                using var answer = new StreamReader(probe.GetStream());
-                if (answer.ReadToEnd().Contains("Mode: standalone", StringComparison.Ordinal))
-                    return;
+                return (await FourLetterWord.AskAsync(process.ClientEndPoint, "srvr", s_probeTimeout)).Contains("Mode: standalone");
             }
-            catch (Exception e) when (e is SocketException or IOException && waited.Elapsed < s_startTimeout && !_process.HasExited)
+            catch (Exception failure) when (
+                failure is IOException or SocketException or TimeoutException or OperationCanceledException
+                    or ConnectionLostException)
             {
+                return false;
             }
-            Thread.Sleep(50);
         }
     }
 }
