@@ -41,8 +41,11 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
     {
         string users = _directory.Combine("jaas.conf");
         await File.WriteAllTextAsync(users, Users);
-        _cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
+        // The silo's default timeouts: test_read_only waits only 6 s for a server without a quorum to become read-only.
+        _cluster = await TestCluster.StartAsync(mode, new ClusterOptions
         {
+            TickTime = ClusterOptions.Default.TickTime,
+            Lease = ClusterOptions.Default.Lease,
             Arguments = _ =>
             [
                 "--four-letter-words", "*", "--max-client-connections", "0", "--super-digest", SuperDigest,
