@@ -59,12 +59,13 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         await using var forgetful = await TestCluster.StartAsync(mode, TrimmedLog.Options);
         var silos = forgetful.EndPoints;
         await using var writers = await TreeWriters.StartAsync(silos, Top);
-        await TrimmedLog.UntilItBeginsAfterAsync(silos[0], writers.Start);
+        await TrimmedLog.UntilItBeginsAfterAsync(forgetful, writers.Start);
         var told = silos.Select(silo => FollowedTail.BeginAsync(silo, Top, writers.Start)).ToList();
         var first = await told[0];
         Assert.NotNull(first.LostThrough);
         // Everything after the reported loss is in the log or arrives as an event, so a second watch reports no loss.
-        told.Add(FollowedTail.BeginAsync(silos[^1], Top, first.LostThrough.Value));
+        // In an ensemble, that holds only for the log of the same silo.
+        told.Add(FollowedTail.BeginAsync(mode == ClusterMode.Ensemble ? silos[0] : silos[^1], Top, first.LostThrough.Value));
         var tails = await Task.WhenAll(told);
         int enough = writers.Acknowledged.Count + 500;
         await Wait.UntilAsync(() => writers.Acknowledged.Count >= enough, s_maxWait, () => "nothing more is written");

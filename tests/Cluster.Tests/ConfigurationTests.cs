@@ -20,7 +20,8 @@ public sealed class ConfigurationTests
     [ClusteredModes]
     public async Task Another_silo_becomes_leader_when_the_leader_dies(ClusterMode mode)
     {
-        await using var cluster = await TestCluster.StartAsync(mode, new ClusterOptions { ElectionTimeout = TimeSpan.FromSeconds(1) });
+        await using var cluster = await TestCluster.StartAsync(
+            mode, new ClusterOptions { ElectionTimeout = TimeSpan.FromSeconds(1) });
         string[] modes = await ModesAsync(cluster.EndPoints);
         Assert.Equal(["follower", "follower", "leader"], modes.Order());
         int leader = Array.IndexOf(modes, "leader");

@@ -10,6 +10,7 @@ public sealed class KillTests(ITestOutputHelper output)
     // Far above the documented times, which bench/failover.py measures, but below the lease: no client waits for it.
     private static readonly TimeSpan s_maxMedianGap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxGap = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_delay = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
 
     [Theory]
@@ -20,7 +21,7 @@ public sealed class KillTests(ITestOutputHelper output)
     [Theory]
     [ClusteredModes]
     public Task Kills_lose_nothing_with_slow_disks_and_links(ClusterMode mode) => Timing.RepeatOnceAsync(() => KillRepeatedlyAsync(
-        mode, ClusterOptions.LongTimeouts with { FlushDelay = TimeSpan.FromMilliseconds(5), RoundTrip = TimeSpan.FromMilliseconds(4) }));
+        mode, ClusterOptions.LongTimeouts with { FlushDelay = s_delay, RoundTrip = s_delay }));
 
     [Theory]
     [ClusteredModes]

@@ -33,7 +33,7 @@ internal static class ModeFaults
                 cluster.Silos.Skip(1).ToList().ForEach(static silo => silo.Continue());
         }
 
-        /// <summary>Drops all packets between a silo and the log. The cluster needs <see cref="ClusterOptions.Networks"/>.</summary>
+        /// <summary>Drops all packets between a silo and the log. It needs <see cref="ClusterOptions.Networks"/>.</summary>
         internal void CutFromLog(int silo)
         {
             if (cluster.Mode == ClusterMode.Postgres)

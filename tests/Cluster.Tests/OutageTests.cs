@@ -19,7 +19,8 @@ public sealed class OutageTests(ITestOutputHelper output)
     public Task Killed_and_paused_log_loses_no_write_and_no_session(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
         await using var cluster = await TestCluster.StartAsync(mode);
-        await RunAsync(cluster, new(cluster.KillLogAsync, cluster.StartLogAgainAsync), Outage.Of(cluster.PauseLog, cluster.ContinueLog));
+        await RunAsync(
+            cluster, new(cluster.KillLogAsync, cluster.StartLogAgainAsync), Outage.Of(cluster.PauseLog, cluster.ContinueLog));
     });
 
     [Fact]
@@ -51,7 +52,8 @@ public sealed class OutageTests(ITestOutputHelper output)
         await using var cluster = await EnsembleCluster.StartAsync(new ClusterOptions { Networks = networks });
         int[] others = [1, 2];
         await RunAsync(
-            cluster, Outage.Of(() => Array.ForEach(others, networks.CutFromSilos), () => Array.ForEach(others, networks.JoinToSilos)));
+            cluster,
+            Outage.Of(() => Array.ForEach(others, networks.CutFromSilos), () => Array.ForEach(others, networks.JoinToSilos)));
     });
 
     [Fact]
@@ -77,7 +79,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     [Fact]
     public async Task Sessions_can_be_closed_right_after_a_database_restart()
     {
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1, Lease = TimeSpan.FromSeconds(20) });
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
         var clients = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => RawZooKeeperClient.ConnectAsync(
             cluster.EndPoints[0], new ConnectParameters { SessionTimeout = TimeSpan.FromSeconds(10) })));
         // Fills the pool with connections that the restart breaks.

@@ -65,7 +65,7 @@ public sealed class PauseTests(ITestOutputHelper output)
 
     [Theory]
     [AllModes]
-    public Task Silo_paused_within_its_lease_keeps_the_sessions_of_live_clients(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
+    public Task Silo_paused_within_its_lease_keeps_live_sessions(ClusterMode mode) => Timing.RepeatOnceAsync(async () =>
     {
         await using var cluster = await StartWithLongLeaseAsync(mode, syncLimit: "60000");
         var session = new ConnectParameters { SessionTimeout = s_timeout };

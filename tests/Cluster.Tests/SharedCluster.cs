@@ -12,8 +12,8 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => Task.WhenAll(
-        _clusters.Values.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result.DisposeAsync().AsTask()));
+    public Task DisposeAsync() => Task.WhenAll(_clusters.Values.Where(static start => start.IsCompletedSuccessfully)
+        .Select(static start => start.Result.DisposeAsync().AsTask()));
 }
 
 /// <summary>Test classes that neither stop nor pause a silo.</summary>

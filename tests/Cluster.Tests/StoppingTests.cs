@@ -56,10 +56,11 @@ public sealed class StoppingTests
     // The configuration is the last write of a starting silo.
     private static async Task<ITestCluster> StartAsync(ClusterMode mode)
     {
-        var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Silos = ModeFaults.SilosToSurviveOne(mode) });
+        var cluster = await TestCluster.StartAsync(
+            mode, ClusterOptions.LongTimeouts with { Silos = ModeFaults.SilosToSurviveOne(mode) });
         await using var client = await cluster.ConnectAsync(0);
         await Wait.UntilAsync(
-            async () => (await client.GetDataAsync("/zookeeper/config")).Value.Data.AsSpan().Count((byte)';') == cluster.Silos.Count,
+            async () => (await client.GetDataAsync("/zookeeper/config")).Value.Data.AsSpan().Count(";"u8) == cluster.Silos.Count,
             "the configuration names all silos");
         await client.CloseSessionAsync();
         return cluster;

@@ -1,15 +1,11 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace Coordination.Testing;
 
 /// <summary>Detects stalls of the machine, which can exceed the timeouts of a test.</summary>
 public static class MachineWatch
 {
-    private const int BusyPerProcessor = 2;
     private const int MaxStalls = 1000;
-    // A client waits for two thirds of the session timeout before it tries another server.
-    private const int TimeoutFraction = 3;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan s_minStall = TimeSpan.FromMilliseconds(100);
@@ -27,14 +23,6 @@ public static class MachineWatch
         return Stopwatch.GetTimestamp();
     }
 
-    /// <summary>Whether the machine has stalled since a moment, or is overloaded.</summary>
-    public static bool IsMachineToBlame(long since) => MaxStandstill(since) > TimeSpan.Zero || IsBusy();
-
-    /// <summary>Whether the machine has stalled since a moment for so long that it can have ended a session: for a third of the
-    /// session timeout.</summary>
-    public static bool MayHaveEndedSession(TimeSpan sessionTimeout, long since) =>
-        MaxStandstill(since) >= sessionTimeout / TimeoutFraction;
-
     /// <summary>Returns the longest stall since a moment; zero if there was none above 0.1 s.</summary>
     public static TimeSpan MaxStandstill(long since)
     {
@@ -46,11 +34,6 @@ public static class MachineWatch
             return longest > s_minStall ? longest : TimeSpan.Zero;
         }
     }
-
-    private static bool IsBusy() =>
-        File.Exists("/proc/loadavg")
-        && double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture)
-            > BusyPerProcessor * Environment.ProcessorCount;
 
     private static Thread Start()
     {

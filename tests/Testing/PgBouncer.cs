@@ -78,13 +78,10 @@ public sealed class PgBouncer : IAsyncDisposable
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
         ProcessesOfThisRun.Add(_process);
-        using var timeout = new CancellationTokenSource(s_timeout);
-        while (!await IsListeningAsync())
-        {
-            if (_process.HasExited || timeout.IsCancellationRequested)
-                throw new InvalidOperationException($"PgBouncer does not start:\n{_output.All}");
-            await Task.Delay(20);
-        }
+        await Wait.UntilAsync(async () => _process.HasExited || await IsListeningAsync(), Failure);
+        Assert.False(_process.HasExited, Failure());
+
+        string Failure() => $"PgBouncer does not start:\n{_output.All}";
     }
 
     private async Task<bool> IsListeningAsync()

@@ -20,16 +20,16 @@ public static class PreloadLibrary
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Dispose();
         ServerUser.Open(folder);
         string library = folder.Combine($"{Path.GetFileNameWithoutExtension(source)}.so");
-        var command = new ProcessStartInfo(
-            "gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", library, Path.Combine(RepositoryRoot.Path, source), "-ldl"])
+        var command = new ProcessStartInfo("gcc", ["-Wall", "-Wextra", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl"])
         {
+            WorkingDirectory = RepositoryRoot.Path,
             RedirectStandardError = true,
         };
         try
         {
             using var compiler = Process.Start(command)!;
             string messages = compiler.StandardError.ReadToEnd();
-            Assert.True(compiler.WaitForExit(Wait.Timeout) && compiler.ExitCode == 0, $"gcc does not compile {source}:\n{messages}");
+            Assert.True(compiler.WaitForExit(Wait.Timeout) && compiler.ExitCode == 0, $"gcc fails for {source}:\n{messages}");
             return library;
         }
         catch (Win32Exception missing)

@@ -30,7 +30,7 @@ internal static class ServerUser
     public static void Open(TemporaryDirectory directory)
     {
         if (OperatingSystem.IsWindows())
-            throw new PlatformNotSupportedException("the tests' PostgreSQL runs on Linux");
+            throw new SkipException("the tests' PostgreSQL runs on Linux");
         File.SetUnixFileMode(directory.Path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
             | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute);
     }

@@ -54,8 +54,8 @@ public sealed class SiloProcess : IAsyncDisposable
 
     private Process Current => Server.Process;
 
-    // A test that passes a data folder expects the files of a killed silo there.
-    private bool CanShareProcess => SiloExecutable.StandIn is null && Version.Assembly is null
+    // A test that passes a data folder expects the files of a killed silo there. A signal ends the silo in a shared process.
+    private bool CanShareProcess => OperatingSystem.IsLinux() && SiloExecutable.StandIn is null && Version.Assembly is null
         && (_options.DataDirectory is null || _options.DiscardsData)
         && _options is
         {

@@ -88,7 +88,8 @@ public static class TestCluster
                 await Task.WhenAll(cluster.Silos.Select(static async silo =>
                 {
                     await silo.WaitUntilStartedAsync();
-                    await silo.ExpectOutputAsync(SiloProcess.StartedText);
+                    if (SiloExecutable.StandIn is null)
+                        await silo.ExpectOutputAsync(SiloProcess.StartedText);
                 }));
             }
             catch

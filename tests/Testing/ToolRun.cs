@@ -26,10 +26,13 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
 
     /// <summary>Runs lines of bash, in which <c>coordination</c> is the program.</summary>
     /// <remarks>A test run in the background, or with nohup, ignores some signals. The shell must not inherit that.</remarks>
-    public static Task<ToolRun> RunShellAsync(string servers, string script, TimeSpan? timeout = null) =>
-        RunAsync(
+    public static Task<ToolRun> RunShellAsync(string servers, string script, TimeSpan? timeout = null)
+    {
+        SkipException.ThrowIf(!OperatingSystem.IsLinux(), "needs bash and the GNU tools");
+        return RunAsync(
             new ProcessStartInfo("env", ["--default-signal=HUP,INT,QUIT", "bash"]), servers, [], timeout ?? DefaultTimeout,
             ["-c", $"coordination() {{ {CommandLine} \"$@\"; }}\nexport -f coordination\n{script}"]);
+    }
 
     /// <summary>Runs a line of bash in a pseudo-terminal.</summary>
     public static Task<ToolRun> RunInTerminalAsync(string servers, string input, string line) =>

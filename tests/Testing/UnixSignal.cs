@@ -14,6 +14,8 @@ public static class UnixSignal
 
     public static void Send(int processId, int signal)
     {
+        SkipException.ThrowIf(OperatingSystem.IsWindows(), "needs signals");
+        SkipException.ThrowIf(signal is Stop or Continue && !OperatingSystem.IsLinux(), "needs the signal numbers of Linux");
         if (Kill(processId, signal) != 0)
         {
             throw new InvalidOperationException(

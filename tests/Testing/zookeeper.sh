@@ -19,6 +19,7 @@ while [ $# -gt 0 ]; do
     --super-digest) properties+=("-Dzookeeper.DigestAuthenticationProvider.superDigest=$2") ;;
     --super-user) properties+=("-Dzookeeper.superUser=$2") ;;
     --http-port | --four-letter-words | --max-client-connections) ;; # off, all, and any number
+    --cluster | --silo-address | --silo-port | --gateway-port | --silo-lease) ;; # only silos have Orleans
     *) echo "zookeeper.sh: unknown option $1" >&2; exit 2 ;;
   esac
   shift 2

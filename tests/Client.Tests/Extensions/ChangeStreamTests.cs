@@ -72,7 +72,7 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         await using var trimming = await TestCluster.StartAsync(mode, TrimmedLog.Options);
         var silos = trimming.EndPoints;
         await using var writers = await TreeWriters.StartAsync(silos, Top);
-        await TrimmedLog.UntilItBeginsAfterAsync(silos[0], writers.Start);
+        await TrimmedLog.UntilItBeginsAfterAsync(trimming, writers.Start);
         await using var proxy = new TcpProxy(silos[^1]);
         await using var client = await ConnectAsync($"{proxy.EndPoint}");
         var told = new HashSet<long>();

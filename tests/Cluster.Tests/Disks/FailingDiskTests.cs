@@ -28,7 +28,7 @@ public sealed class FailingDiskTests(ITestOutputHelper output)
             ClusterOptions.LongTimeouts with { Environment = _ => faults.Environment });
         var server = cluster.Silos[0];
         Assert.True(faults.IsLoaded, "the server runs without the faults between it and its log");
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 6, SessionTimeout = s_timeout });
+        await using var load = await WriteLoad.StartAsync(cluster, new() { ClientsPerSilo = 6, SessionTimeout = s_timeout });
 
         var probe = new DiskProbe(server.ClientEndPoint, s_timeout);
         await probe.OpenSessionAsync();

@@ -24,7 +24,8 @@ public sealed class FlushTests
     [Fact]
     public async Task Write_is_not_acknowledged_while_only_the_leader_has_flushed()
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts with { ElectionTimeout = TimeSpan.FromSeconds(3) });
+        await using var ensemble = new EnsembleCluster(
+            ClusterOptions.LongTimeouts with { ElectionTimeout = TimeSpan.FromSeconds(3) });
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
         int leader = await ensemble.FindLeaderAsync();

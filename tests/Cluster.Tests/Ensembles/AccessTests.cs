@@ -62,7 +62,11 @@ public sealed class AccessTests : IDisposable
     public async Task Changes_need_the_superuser_if_there_is_one()
     {
         await using var ensemble = await EnsembleCluster.StartAsync(
-            ClusterOptions.LongTimeouts with { Silos = 1, Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="] });
+            ClusterOptions.LongTimeouts with
+            {
+                Silos = 1,
+                Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="],
+            });
         string[] super = ["--digest", "super:test"];
         Assert.Contains("leader", await ensemble.OperateAsync(0, 0, "status"));
         Assert.Contains("as the superuser", await ensemble.OperateAsync(0, 5, "add", "2=127.0.0.1:1"));

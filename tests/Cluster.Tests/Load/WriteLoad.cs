@@ -29,6 +29,7 @@ internal sealed class WriteLoad : IAsyncDisposable
         {
             MaxStaleness = cluster.Mode == ClusterMode.Standalone ? TimeSpan.Zero : cluster.Options.Lease,
             HasOtherClients = !options.HasFailingClients,
+            BeginsWithNumbers = cluster.Options.Version.Arguments is not ["--format-level", "1"],
         };
         Faults = new FaultLog(_history);
         Clients =
@@ -78,7 +79,8 @@ internal sealed class WriteLoad : IAsyncDisposable
     /// <param name="database">The database that has replaced that of the cluster, if any.</param>
     /// <param name="loss">The writes that were lost with a database, if any.</param>
     /// <returns>A summary for the output of the test.</returns>
-    public async Task<string> VerifyAsync(IEnumerable<SiloProcess>? silos = null, PostgresServer? database = null, Loss? loss = null)
+    public async Task<string> VerifyAsync(
+        IEnumerable<SiloProcess>? silos = null, PostgresServer? database = null, Loss? loss = null)
     {
         await WaitUntilAllWriteAsync();
         await _stopping.CancelAsync();
@@ -124,9 +126,8 @@ internal sealed class WriteLoad : IAsyncDisposable
     }
 
     // A failed assertion of one client must not be hidden by a stall that another has noticed.
-    private Task ThrowFailuresAsync() =>
-        _running.Where(static client => client.IsFaulted).MinBy(static client => client.Exception!.InnerException is TimingException)
-        ?? Task.CompletedTask;
+    private Task ThrowFailuresAsync() => _running.Where(static client => client.IsFaulted)
+        .MinBy(static client => client.Exception!.InnerException is TimingException) ?? Task.CompletedTask;
 
     private bool IsAnySessionOpen() => _history.Log.OpenSessions().Overlaps(_history.Sessions.Select(static session => session.Id));
 
@@ -138,7 +139,8 @@ internal sealed class WriteLoad : IAsyncDisposable
         var operations = Operations.ToList();
         var connections = _history.Sessions.SelectMany(static session => session.Connections).ToList();
         int repeated = operations.Where(static operation => operation.Number is not null)
-            .GroupBy(static operation => (operation.Session.Id, operation.Number!.Value.Number)).Sum(static sent => sent.Count() - 1);
+            .GroupBy(static operation => (operation.Session.Id, operation.Number!.Value.Number))
+            .Sum(static sent => sent.Count() - 1);
         return $"COORDINATION_CLUSTER_SEED={_options.Seed}: {_history.Log.Entries.Count} entries; "
             + $"{_history.Sessions.Count} sessions, {connections.Count} connections, "
             + $"{_history.Sessions.Count(static session => session.ExpirationReportedAt is not null)} reported as expired; "

@@ -17,7 +17,8 @@ internal sealed class ReleasedVersion
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
     private static readonly TimeSpan s_maxBuild = TimeSpan.FromMinutes(10);
-    private static readonly Lazy<Task<string>> s_first = new(() => Task.Run(() => BuildAsync(FirstCommit, SiloProject, ClientProject)));
+    private static readonly Lazy<Task<string>> s_first =
+        new(() => Task.Run(() => BuildAsync(FirstCommit, SiloProject, ClientProject)));
     private static readonly Lazy<Task<string>> s_last = new(() => Task.Run(() => BuildAsync(LastCommit, SiloProject)));
 
     private readonly string _folder;
@@ -62,12 +63,13 @@ internal sealed class ReleasedVersion
         try
         {
             string archive = Path.Combine(folder, "source.tar");
-            await RunAsync(new ProcessStartInfo("git", ["archive", "--output", archive, commit]) { WorkingDirectory = RepositoryRoot.Path });
+            await RunAsync(
+                new ProcessStartInfo("git", ["archive", "--output", archive, commit]) { WorkingDirectory = RepositoryRoot.Path });
             await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
             File.Delete(archive);
             Directory.CreateDirectory(Path.Combine(folder, ClientProject));
             foreach (string file in program)
-                File.Copy(file, Path.Combine(folder, ClientProject, Path.GetFileName(file)));
+                File.Copy(file, Path.Combine(folder, ClientProject, Path.GetFileName(file)), overwrite: true);
             foreach (string project in projects)
             {
                 await RunAsync(BuildInfo(folder, project));
@@ -145,7 +147,7 @@ internal sealed class ReleasedVersion
             })!;
             string error = git.StandardError.ReadToEnd();
             git.WaitForExit();
-            return git.ExitCode == 0 ? null : $"the history has no commit {commit[..7]} to build the released version from: {error.Trim()}";
+            return git.ExitCode == 0 ? null : $"the history has no commit {commit[..7]} to build: {error.Trim()}";
         }
         catch (Win32Exception e)
         {

@@ -62,14 +62,12 @@ public sealed class TreeWriters : IAsyncDisposable
         await Task.WhenAll(_writing).WaitAsync(3 * s_timeout);
         await using var client = await RawZooKeeperClient.ConnectAsync(_servers[0]);
         client.KeepAlive(TimeSpan.FromSeconds(1));
-        using var timeout = new CancellationTokenSource(6 * s_timeout);
-        while (true)
+        await Wait.UntilAsync(async () =>
         {
             await client.SyncAsync("/");
-            if (!(await client.GetChildrenAsync(_top)).Value.Any(static name => name.StartsWith(EphemeralPrefix, StringComparison.Ordinal)))
-                return;
-            await Task.Delay(100, timeout.Token);
-        }
+            var names = (await client.GetChildrenAsync(_top)).Value;
+            return !names.Any(static name => name.StartsWith(EphemeralPrefix, StringComparison.Ordinal));
+        });
     }
 
     public async ValueTask DisposeAsync()

@@ -16,8 +16,14 @@ public static class TrimmedLog
     public static ClusterOptions Options { get; } =
         ClusterOptions.LongTimeouts with { Arguments = static _ => ["--log-retention", "1"] };
 
-    /// <summary>Writes until a silo has trimmed its log beyond a zxid.</summary>
-    public static async Task UntilItBeginsAfterAsync(IPEndPoint silo, long zxid)
+    /// <summary>Writes until all silos have trimmed the log beyond a zxid. Each member of an ensemble trims its own.</summary>
+    public static async Task UntilItBeginsAfterAsync(ITestCluster cluster, long zxid)
+    {
+        foreach (var silo in cluster.Mode == ClusterMode.Ensemble ? cluster.EndPoints : cluster.EndPoints.Take(1))
+            await UntilItBeginsAfterAsync(silo, zxid);
+    }
+
+    private static async Task UntilItBeginsAfterAsync(IPEndPoint silo, long zxid)
     {
         await using var writer = await RawZooKeeperClient.ConnectAsync(silo);
         writer.KeepAlive(TimeSpan.FromSeconds(1));

@@ -10,7 +10,8 @@ namespace Coordination.Cluster.Tests.Histories.Faults;
 /// <param name="cluster">The cluster.</param>
 /// <param name="networks">The proxies between the silos and the database.</param>
 /// <param name="lease">How long a silo may serve without the database.</param>
-internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList<TcpProxy> networks, TimeSpan lease) : IAsyncDisposable
+internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList<TcpProxy> networks, TimeSpan lease)
+    : IAsyncDisposable
 {
     private const int MinWritten = 500;
     private const int MaxWritten = 3000;

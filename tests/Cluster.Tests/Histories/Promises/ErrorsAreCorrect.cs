@@ -24,7 +24,8 @@ internal sealed class ErrorsAreCorrect : IPromise
                 yield return $"no entry has that zxid: {operation}";
                 continue;
             }
-            var (error, failedPart) = operation.Number is null || history.Log.SupportsNumbersAt(response.Zxid)
+            bool supportsNumbers = history.BeginsWithNumbers || history.Log.SupportsNumbersAt(response.Zxid);
+            var (error, failedPart) = operation.Number is null || supportsNumbers
                 ? ReferenceValidator.Validate(replay.State, (WriteRequest)operation.Request)
                 : (ErrorCode.Unimplemented, response.FailedPart);
             if (error != response.Outcome || failedPart != response.FailedPart)

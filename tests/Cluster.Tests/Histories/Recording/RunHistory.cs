@@ -30,7 +30,7 @@ internal sealed class RunHistory
         (_started, _startedAt) = (whole._started, whole._startedAt);
         _sessions.AddRange(sessions);
         Log = log;
-        (MaxStaleness, HasOtherClients) = (whole.MaxStaleness, whole.HasOtherClients);
+        (MaxStaleness, HasOtherClients, BeginsWithNumbers) = (whole.MaxStaleness, whole.HasOtherClients, whole.BeginsWithNumbers);
     }
 
     public IReadOnlyList<SessionHistory> Sessions => _sessions;
@@ -49,6 +49,9 @@ internal sealed class RunHistory
 
     /// <summary>Whether clients that are not recorded may write, outside the znodes of the recorded ones.</summary>
     public bool HasOtherClients { get; init; }
+
+    /// <summary>Whether the first format level of the log supports numbered writes. No entry names that level.</summary>
+    public bool BeginsWithNumbers { get; init; }
 
     /// <summary>The current time, in milliseconds of the run.</summary>
     public double Now => Stopwatch.GetElapsedTime(_started).TotalMilliseconds;
