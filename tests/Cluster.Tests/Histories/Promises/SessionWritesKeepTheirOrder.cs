@@ -9,10 +9,12 @@ internal sealed class SessionWritesKeepTheirOrder : IPromise
     public IEnumerable<string> FindViolations(RunHistory history)
     {
         var last = new Dictionary<long, int>();
+        var recorded = history.Sessions.Select(static session => session.Id).ToHashSet();
         foreach (var entry in history.Log.Entries)
         {
             var header = entry.Header;
-            if (header.SessionId == 0)
+            // Xids show the order only for the recorded clients. The .NET client begins with 1 on each connection.
+            if (header.SessionId == 0 || (history.HasOtherClients && !recorded.Contains(header.SessionId)))
                 continue;
             if (last.TryGetValue(header.SessionId, out int before) && before > header.Cxid)
             {
