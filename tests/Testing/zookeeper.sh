@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Apache ZooKeeper (Debian packages zookeeper, libzookeeper-java) under the silo's command line, to try the tests on:
 #
-#   COORDINATION_TEST_COMMAND=$PWD/tests/Testing/zookeeper.sh dotnet test -c Release tests/Cluster.Tests
+#   COORDINATION_TEST_COMMAND=$PWD/tests/Testing/zookeeper.sh dotnet test -c Release tests/Gateway.Tests
 #
 # By hand, for COORDINATION_TEST_SERVER:   tests/Testing/zookeeper.sh --client-port 2181 --data-dir DIR
 set -euo pipefail
