@@ -64,7 +64,7 @@ internal sealed class ServerImport
     public IReadOnlyList<string> FindWarnings()
     {
         List<string> warnings = [.. _server.Gaps, .. _server.Warnings];
-        if (_folders?.FindMissing(_voters) is { } missing)
+        if (_folders?.GetMinorityWarning(_voters) is { } missing)
             warnings.Add(missing);
         if (_server.Sessions.Count - _sessions.Length is > 0 and var dropped)
         {

@@ -23,7 +23,7 @@ internal sealed class ZooKeeperFolders
 
     /// <summary>Returns a warning if another server may have transactions that the latest one does not have.</summary>
     /// <param name="voters">The number of participants in the ensemble; null if it is unknown.</param>
-    public string? FindMissing(int? voters)
+    public string? GetMinorityWarning(int? voters)
     {
         if (Count * 2 > (voters ?? (Epoch < 0 ? 1 : 2)))
             return null;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
@@ -37,30 +36,13 @@ internal static class AclCommand
         }
         var acl = await client.GetAclAsync(path, scope.CancellationToken);
         if (scope.IsJson)
-            JsonOutput.Write(json => Write(json, path, acl));
-        else
         {
-            using var output = StandardOutput.OpenText();
-            foreach (var entry in acl.Entries)
-                output.WriteLine(Printable.Line(AclText.Format(entry)));
+            JsonOutput.Write(new AclJson(path, acl.Stat.Aversion, acl.Entries.Select(static entry =>
+                new AclEntryJson(entry.Identity.Scheme, entry.Identity.Id, AclText.Format(entry.Permissions)))));
+            return;
         }
-    }
-
-    private static void Write(System.Text.Json.Utf8JsonWriter json, string path, ZnodeAcl acl)
-    {
-        json.WriteStartObject();
-        json.WriteString("path", path);
-        json.WriteNumber("aversion", acl.Stat.Aversion);
-        json.WriteStartArray("acl");
+        using var output = StandardOutput.OpenText();
         foreach (var entry in acl.Entries)
-        {
-            json.WriteStartObject();
-            json.WriteString("scheme", entry.Identity.Scheme);
-            json.WriteString("id", entry.Identity.Id);
-            json.WriteString("permissions", AclText.Format(entry.Permissions));
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
+            output.WriteLine(Printable.Line(AclText.Format(entry)));
     }
 }

@@ -60,13 +60,7 @@ internal sealed class CreateCommand
     {
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("path", created.Path);
-                ZnodeJson.WriteStat(json, created.Stat);
-                json.WriteEndObject();
-            });
+            JsonOutput.Write(new StatJson(created.Path, created.Stat));
             return;
         }
         using var output = StandardOutput.OpenText();

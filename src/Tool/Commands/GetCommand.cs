@@ -25,14 +25,8 @@ internal static class GetCommand
         var znode = await client.GetDataAsync(path, scope.CancellationToken);
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("path", path);
-                ZnodeJson.WriteData(json, znode.Data.Span);
-                ZnodeJson.WriteStat(json, znode.Stat);
-                json.WriteEndObject();
-            });
+            var data = DataJson.Of(znode.Data.Span);
+            JsonOutput.Write(new StatJson(path, znode.Stat) { Text = data.Text, Base64 = data.Base64 });
         }
         else if (isPretty)
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
@@ -35,13 +34,7 @@ internal static class ListCommand
             return await ShowStatsAsync(scope, client, path, names);
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (string name in names)
-                    WriteName(json, path, name).WriteEndObject();
-                json.WriteEndArray();
-            });
+            JsonOutput.WriteList(names.Select(name => new ChildJson(name, Paths.Child(path, name))));
         }
         else
         {
@@ -65,24 +58,16 @@ internal static class ListCommand
         }
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (var (name, stat) in stats)
-                {
-                    ZnodeJson.WriteStat(WriteName(json, path, name), stat);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            JsonOutput.WriteList(stats.Select(child =>
+                new StatJson(Paths.Child(path, child.Name), child.Stat) { Name = child.Name }));
             return unreadable.Report();
         }
         var table = new ConsoleTable("#SIZE", "#CHILDREN", "#VERSION", "MODIFIED", "SESSION", "NAME");
         foreach (var (name, stat) in stats)
         {
             table.Add(
-                Number(stat.DataLength), Number(stat.NumChildren), Number(stat.Version), ZnodeJson.Time(stat.Mtime),
-                stat.EphemeralOwner == 0 ? "-" : ZnodeJson.Hex(stat.EphemeralOwner), name);
+                $"{stat.DataLength}", $"{stat.NumChildren}", $"{stat.Version}", ZnodeText.Time(stat.Mtime),
+                ZnodeText.Session(stat.EphemeralOwner) ?? "-", name);
         }
         table.Write();
         return unreadable.Report();
@@ -100,14 +85,4 @@ internal static class ListCommand
             }
         }
     }
-
-    private static System.Text.Json.Utf8JsonWriter WriteName(System.Text.Json.Utf8JsonWriter json, string path, string name)
-    {
-        json.WriteStartObject();
-        json.WriteString("name", name);
-        json.WriteString("path", Paths.Child(path, name));
-        return json;
-    }
-
-    private static string Number(int value) => value.ToString(CultureInfo.InvariantCulture);
 }

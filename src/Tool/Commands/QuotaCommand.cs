@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Coordination.Inspection;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -88,13 +87,9 @@ internal sealed class QuotaCommand
             .Select(quota => quota with { Path = quota.Path[root.Length..] });
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (var quota in quotas)
-                    Write(json, quota);
-                json.WriteEndArray();
-            });
+            JsonOutput.WriteList(quotas.Select(static quota => new QuotaJson(
+                quota.Path, quota.Usage.Count, quota.Usage.Bytes, Known(quota.Limits.Count), Known(quota.Limits.Bytes),
+                Known(quota.Limits.HardCount), Known(quota.Limits.HardBytes))));
             return;
         }
         var table = new ConsoleTable("#ZNODES", "#LIMIT", "#HARD LIMIT", "#BYTES", "#LIMIT", "#HARD LIMIT", "PATH");
@@ -107,26 +102,7 @@ internal sealed class QuotaCommand
         table.Write();
     }
 
-    private static void Write(Utf8JsonWriter json, Quota quota)
-    {
-        json.WriteStartObject();
-        json.WriteString("path", quota.Path);
-        json.WriteNumber("count", quota.Usage.Count);
-        json.WriteNumber("bytes", quota.Usage.Bytes);
-        WriteLimit(json, "countLimit", quota.Limits.Count);
-        WriteLimit(json, "bytesLimit", quota.Limits.Bytes);
-        WriteLimit(json, "countHardLimit", quota.Limits.HardCount);
-        WriteLimit(json, "bytesHardLimit", quota.Limits.HardBytes);
-        json.WriteEndObject();
-    }
-
-    private static void WriteLimit(Utf8JsonWriter json, string name, long limit)
-    {
-        if (limit < 0)
-            json.WriteNull(name);
-        else
-            json.WriteNumber(name, limit);
-    }
+    private static long? Known(long limit) => limit < 0 ? null : limit;
 
     private static string Number(long value) => value < 0 ? "-" : value.ToString(CultureInfo.InvariantCulture);
 }

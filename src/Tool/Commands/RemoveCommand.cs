@@ -64,14 +64,7 @@ internal static class RemoveCommand
 
     private static void Report(CommandScope scope, string path, int count)
     {
-        if (!scope.IsJson)
-            return;
-        JsonOutput.Write(json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("path", path);
-            json.WriteNumber("deleted", count);
-            json.WriteEndObject();
-        });
+        if (scope.IsJson)
+            JsonOutput.Write(new RemovalJson(path, count));
     }
 }

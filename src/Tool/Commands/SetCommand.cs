@@ -25,14 +25,7 @@ internal static class SetCommand
             ?? throw new ToolException(ExitCode.Usage, "give DATA, or --file FILE (- for standard input)");
         var client = await scope.ConnectAsync();
         var stat = await client.SetDataAsync(path, data, version, scope.CancellationToken);
-        if (!scope.IsJson)
-            return;
-        JsonOutput.Write(json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("path", path);
-            ZnodeJson.WriteStat(json, stat);
-            json.WriteEndObject();
-        });
+        if (scope.IsJson)
+            JsonOutput.Write(new StatJson(path, stat));
     }
 }

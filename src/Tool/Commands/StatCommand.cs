@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Tool.Output;
@@ -23,31 +22,23 @@ internal static class StatCommand
         var stat = await client.ExistsAsync(path, scope.CancellationToken) ?? throw new NoNodeException("exists", path);
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("path", path);
-                ZnodeJson.WriteStat(json, stat);
-                json.WriteEndObject();
-            });
+            JsonOutput.Write(new StatJson(path, stat));
             return;
         }
         using var output = StandardOutput.OpenText();
         Line("path", Printable.Line(path));
-        Line("session", stat.EphemeralOwner == 0 ? "none" : ZnodeJson.Hex(stat.EphemeralOwner));
-        Line("version", Number(stat.Version));
-        Line("cversion", Number(stat.Cversion));
-        Line("aversion", Number(stat.Aversion));
-        Line("dataLength", Number(stat.DataLength));
-        Line("numChildren", Number(stat.NumChildren));
-        Line("ctime", ZnodeJson.Time(stat.Ctime));
-        Line("mtime", ZnodeJson.Time(stat.Mtime));
-        Line("czxid", ZnodeJson.Hex(stat.Czxid));
-        Line("mzxid", ZnodeJson.Hex(stat.Mzxid));
-        Line("pzxid", ZnodeJson.Hex(stat.Pzxid));
+        Line("session", ZnodeText.Session(stat.EphemeralOwner) ?? "none");
+        Line("version", $"{stat.Version}");
+        Line("cversion", $"{stat.Cversion}");
+        Line("aversion", $"{stat.Aversion}");
+        Line("dataLength", $"{stat.DataLength}");
+        Line("numChildren", $"{stat.NumChildren}");
+        Line("ctime", ZnodeText.Time(stat.Ctime));
+        Line("mtime", ZnodeText.Time(stat.Mtime));
+        Line("czxid", ZnodeText.Hex(stat.Czxid));
+        Line("mzxid", ZnodeText.Hex(stat.Mzxid));
+        Line("pzxid", ZnodeText.Hex(stat.Pzxid));
 
         void Line(string name, string value) => output.WriteLine($"{name,-12} {value}");
     }
-
-    private static string Number(int value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
@@ -30,7 +29,7 @@ internal static class TreeCommand
             return znode;
         });
         if (scope.IsJson)
-            await JsonOutput.WriteAsync(json => WriteAsync(json, tree));
+            await WriteJsonAsync(tree);
         else
             await DrawAsync(tree);
     }
@@ -54,28 +53,33 @@ internal static class TreeCommand
         }
     }
 
-    private static async Task WriteAsync(Utf8JsonWriter json, IAsyncEnumerable<TreeZnode> tree)
+    // A record would contain its descendants, so the whole tree would be in memory.
+    private static async Task WriteJsonAsync(IAsyncEnumerable<TreeZnode> tree)
     {
+        using var output = new JsonOutput();
+        var json = output.Writer;
         int open = 0;
         await foreach (var znode in tree)
         {
-            for (; open > znode.Depth; open--)
-                WriteEnd(json);
+            CloseTo(znode.Depth);
             json.WriteStartObject();
             json.WriteString("name", znode.Name);
             json.WriteString("path", znode.Path);
             json.WriteBoolean("readable", znode.Stat is not null);
             json.WriteStartArray("children");
             open++;
-            await JsonOutput.FlushIfFullAsync(json);
+            output.FlushIfFull();
         }
-        for (; open > 0; open--)
-            WriteEnd(json);
-    }
+        CloseTo(0);
+        output.Complete();
 
-    private static void WriteEnd(Utf8JsonWriter json)
-    {
-        json.WriteEndArray();
-        json.WriteEndObject();
+        void CloseTo(int depth)
+        {
+            for (; open > depth; open--)
+            {
+                json.WriteEndArray();
+                json.WriteEndObject();
+            }
+        }
     }
 }

@@ -28,7 +28,9 @@ internal static class IndentedData
     private static void WriteJson(ReadOnlyMemory<byte> data)
     {
         using var document = JsonDocument.Parse(data);
-        JsonOutput.Write(document.WriteTo);
+        using var output = new JsonOutput();
+        document.WriteTo(output.Writer);
+        output.Complete();
     }
 
     private static void WriteXml(ReadOnlyMemory<byte> data)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Coordination.Inspection;
 using Coordination.Tool.Commands;
 using Coordination.Tool.Output;
@@ -14,23 +13,18 @@ internal static class ChangeList
     /// <summary>Prints the changes and the paths to delete, and returns their number.</summary>
     public static async Task<long> WriteAsync(CommandScope scope, IAsyncEnumerable<TreeChange> changes, IReadOnlyList<string> deleted)
     {
-        long count = deleted.Count;
+        long count = 0;
+        changes = changes.Concat(deleted.Select(static path => new TreeChange(ChangeKind.Delete, path)).ToAsyncEnumerable());
         using var progress = new Progress("changes found");
         if (scope.IsJson)
         {
-            await JsonOutput.WriteAsync(async json =>
+            using var json = JsonOutput.StartList();
+            await foreach (var change in changes)
             {
-                json.WriteStartArray();
-                await foreach (var change in changes)
-                {
-                    count++;
-                    Write(json, change);
-                    await JsonOutput.FlushIfFullAsync(json);
-                }
-                foreach (string path in deleted)
-                    Write(json, new TreeChange(ChangeKind.Delete, path));
-                json.WriteEndArray();
-            });
+                count++;
+                json.Add(new ChangeJson(Name(change.Kind), change.Path, change.ChangesData, change.ChangesAcl));
+            }
+            json.Complete();
             return count;
         }
         await using var output = StandardOutput.OpenText();
@@ -41,8 +35,6 @@ internal static class ChangeList
             if (!StandardOutput.IsTerminal)
                 progress.Add();
         }
-        foreach (string path in deleted)
-            Print(output, new TreeChange(ChangeKind.Delete, path));
         return count;
     }
 
@@ -63,16 +55,6 @@ internal static class ChangeList
         data.IsEmpty ? []
         : ZnodeContent.TextOf(data.Span) is { } text ? text.Split('\n')
         : [string.Create(CultureInfo.InvariantCulture, $"binary data, {data.Length:N0} bytes")];
-
-    private static void Write(Utf8JsonWriter json, TreeChange change)
-    {
-        json.WriteStartObject();
-        json.WriteString("change", Name(change.Kind));
-        json.WriteString("path", change.Path);
-        json.WriteBoolean("data", change.ChangesData);
-        json.WriteBoolean("acl", change.ChangesAcl);
-        json.WriteEndObject();
-    }
 
     private static void Print(TextWriter output, TreeChange change)
     {

@@ -64,15 +64,7 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
     {
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteNumber("created", _writer.Created);
-                json.WriteNumber("updated", _writer.Updated);
-                json.WriteNumber("deleted", _deleted);
-                json.WriteNumber("unchanged", _comparison.Unchanged);
-                json.WriteEndObject();
-            });
+            JsonOutput.Write(new UpdateJson(_writer.Created, _writer.Updated, _deleted, _comparison.Unchanged));
             return;
         }
         using var output = StandardOutput.OpenText();

@@ -37,12 +37,7 @@ internal sealed class BackupCommand
         else
             output.Complete();
         if (!isKept && file != OutputFile.StandardOutput)
-        {
-            if (scope.IsJson)
-                BackupSummary.WriteJson(backup, file);
-            else
-                BackupSummary.Write(backup);
-        }
+            BackupSummary.Write(scope, backup, file);
         return reading?.Report() ?? ExitCode.Success;
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
 using Coordination.Engine.Tree;
 using Coordination.Tool.Commands.Data.Files;
@@ -47,54 +46,33 @@ internal sealed class InspectCommand
             }
         }
         var largest = sizes.Largest(scope.Arguments.GetValue(_top));
+        var summary = BackupSummary.Of(input.Backup, file) with { Ephemerals = ephemerals, Subtrees = largest };
         if (scope.IsJson)
-            WriteJson(input, file, ephemerals, largest);
+            JsonOutput.Write(summary);
         else
-            Print(input, ephemerals, largest);
+            Print(summary);
         return BackupSummary.ReportOmission(input.Backup);
     }
 
-    private static void Print(BackupInput input, long ephemerals, IEnumerable<TreeSize> largest)
+    private static void Print(BackupJson backup)
     {
-        var backup = input.Backup;
         using (var output = StandardOutput.OpenText())
         {
-            Line("origin", BackupSummary.Origin(backup));
-            Line("time", BackupSummary.Time(backup));
-            Line("zxid", ZnodeJson.Hex(backup.Header.State.Zxid));
-            Line("znodes", Number(backup.Counts.Znodes));
-            Line("ephemerals", Number(ephemerals));
-            Line("bytes", Number(backup.Counts.DataBytes));
+            Line("origin", backup.Origin);
+            Line("time", backup.Time);
+            Line("zxid", backup.Zxid);
+            Line("znodes", $"{backup.Znodes}");
+            Line("ephemerals", $"{backup.Ephemerals}");
+            Line("bytes", $"{backup.Bytes}");
             output.WriteLine();
 
             void Line(string name, string value) => output.WriteLine($"{name,-12} {value}");
         }
         var table = new ConsoleTable("#BYTES", "#ZNODES", "PATH");
-        foreach (var (path, bytes, znodes) in largest)
-            table.Add(Number(bytes), Number(znodes), path);
+        foreach (var (path, bytes, znodes) in backup.Subtrees!)
+            table.Add($"{bytes}", $"{znodes}", path);
         table.Write();
     }
-
-    private static void WriteJson(BackupInput input, string file, long ephemerals, IEnumerable<TreeSize> largest) => JsonOutput.Write(json =>
-    {
-        json.WriteStartObject();
-        json.WriteString("file", file);
-        BackupSummary.WriteProperties(json, input.Backup);
-        json.WriteNumber("ephemerals", ephemerals);
-        json.WriteStartArray("subtrees");
-        foreach (var (path, bytes, znodes) in largest)
-        {
-            json.WriteStartObject();
-            json.WriteString("path", path);
-            json.WriteNumber("bytes", bytes);
-            json.WriteNumber("znodes", znodes);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteEndObject();
-    });
-
-    private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Adds up the sizes of subtrees, whose znodes come in any order.</summary>
     private sealed class SubtreeSizes(int maxDepth)

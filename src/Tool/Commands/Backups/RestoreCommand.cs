@@ -76,8 +76,8 @@ internal sealed class RestoreCommand
         {
             throw new ToolException(
                 ExitCode.Usage,
-                $"{file} contains later writes than --until: it ends at zxid {ZnodeJson.Hex(backup.State.Zxid)}, "
-                + $"{ZnodeJson.Time(backup.Time.ToUnixTimeMilliseconds())}. Use an earlier backup");
+                $"{file} contains later writes than --until: it ends at zxid {ZnodeText.Hex(backup.State.Zxid)}, "
+                + $"{ZnodeText.Time(backup.Time.ToUnixTimeMilliseconds())}. Use an earlier backup");
         }
     }
 
@@ -106,17 +106,11 @@ internal sealed class RestoreCommand
                 throw new ToolException(ExitCode.Failure, $"the log of --log does not continue the backup: {e.Message}");
             }
         }
-        string last = ZnodeJson.Hex(restoration.LastZxid);
-        string first = ZnodeJson.Hex(content.State.Zxid);
+        string last = ZnodeText.Hex(restoration.LastZxid);
+        string first = ZnodeText.Hex(content.State.Zxid);
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("zxid", last);
-                json.WriteString("firstZxid", first);
-                json.WriteEndObject();
-            });
+            JsonOutput.Write(new RestoreJson(last, first));
             return;
         }
         using var output = StandardOutput.OpenText();

@@ -20,7 +20,6 @@ internal static class VerifyCommand
     private const string Name = "verify";
     private const string FolderOption = "--in";
 
-    // A program that was ended by a signal has this exit code and the number of the signal.
     public static Command Create()
     {
         var file = FileArgument.Create("a backup; - for standard input");
@@ -73,10 +72,7 @@ internal static class VerifyCommand
                 await FolderRestore.RunAsync(folder, content with { Changes = changes }, scope.CancellationToken);
             }
             await CompareAsync(folder, expected, scope.CancellationToken);
-            if (scope.IsJson)
-                BackupSummary.WriteJson(input.Backup, file);
-            else
-                BackupSummary.Write(input.Backup);
+            BackupSummary.Write(scope, input.Backup, file);
             return BackupSummary.ReportOmission(input.Backup);
         }
         finally

@@ -42,19 +42,9 @@ internal static class ContendersCommand
         if (contenders.Any(contender => contender.Session != 0 && connections.Find(contender.Session) is null))
             connections.ExplainMissing("some addresses are unknown");
         if (scope.IsJson)
-        {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (var contender in contenders)
-                    Write(json, contender, connections);
-                json.WriteEndArray();
-            });
-        }
+            JsonOutput.WriteList(contenders.Select(contender => ToJson(contender, connections)));
         else
-        {
             WriteTable(contenders, connections);
-        }
         return unreadable.Report();
     }
 
@@ -76,29 +66,20 @@ internal static class ContendersCommand
         {
             string address = connections.Find(contender.Session)?.Address ?? "unknown";
             table.Add(
-                contender.Path, Name(contender.Kind), State(contender), ZnodeJson.Time(contender.Stat.Ctime),
-                contender.Session == 0 ? "-" : ZnodeJson.Hex(contender.Session), contender.Session == 0 ? "-" : address,
+                contender.Path, Name(contender.Kind), State(contender), ZnodeText.Time(contender.Stat.Ctime),
+                ZnodeText.Session(contender.Session) ?? "-", contender.Session == 0 ? "-" : address,
                 contender.Data.IsEmpty ? "-" : Printable.Data(contender.Data.Span));
         }
         table.Write();
     }
 
-    private static void Write(Utf8JsonWriter json, Contender contender, ConnectionList connections)
+    private static ContenderJson ToJson(Contender contender, ConnectionList connections)
     {
-        json.WriteStartObject();
-        json.WriteString("path", contender.Path);
-        json.WriteString("type", Name(contender.Kind));
-        json.WriteString("state", State(contender));
-        json.WriteString("since", ZnodeJson.Time(contender.Stat.Ctime));
-        if (contender.Session == 0)
-            json.WriteNull("session");
-        else
-            ZnodeJson.WriteHex(json, "session", contender.Session);
-        json.WriteString("address", connections.Find(contender.Session)?.Address);
-        ZnodeJson.WriteData(json, contender.Data.Span);
-        json.WriteString("znode", contender.Znode);
-        ZnodeJson.WriteHex(json, "czxid", contender.Stat.Czxid);
-        json.WriteEndObject();
+        var data = DataJson.Of(contender.Data.Span);
+        return new(
+            contender.Path, Name(contender.Kind), State(contender), ZnodeText.Time(contender.Stat.Ctime),
+            ZnodeText.Session(contender.Session), connections.Find(contender.Session)?.Address, data.Text, data.Base64,
+            contender.Znode, ZnodeText.Hex(contender.Stat.Czxid));
     }
 
     private static string State(Contender contender) => contender.IsHolder ? "holds" : "waits";

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using Coordination.Client;
 using Coordination.Inspection.Servers;
 using Coordination.Inspection.Trees;
@@ -31,39 +29,29 @@ internal static class SessionsCommand
         var ephemerals = await ReadEphemeralsAsync(client, unreadable, scope.CancellationToken);
         var connections = await connecting;
         connections.ExplainMissing("some sessions may be missing");
-        long[] sessions =
-        [
-            .. connections.All.Select(static connection => connection.Session).Union(ephemerals.Select(static owned => owned.Key))
-                .Where(session => session != ownSession).OrderBy(static session => (ulong)session),
-        ];
+        var sessions = connections.All.Select(static connection => connection.Session)
+            .Union(ephemerals.Select(static owned => owned.Key))
+            .Where(session => session != ownSession).OrderBy(static session => (ulong)session)
+            .Select(session => Describe(session, connections.Find(session), ephemerals[session]));
         if (scope.IsJson)
-        {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (long session in sessions)
-                    Write(json, session, connections.Find(session), ephemerals[session]);
-                json.WriteEndArray();
-            });
-        }
+            JsonOutput.WriteList(sessions);
         else
-        {
-            WriteTable(sessions, connections, ephemerals);
-        }
+            WriteTable(sessions);
         return unreadable.Report();
     }
 
-    private static void WriteTable(long[] sessions, ConnectionList connections, ILookup<long, string> ephemerals)
+    private static SessionJson Describe(long session, ClientConnection? connection, IEnumerable<string> ephemerals) => new(
+        ZnodeText.Hex(session), connection?.Address, connection?.Server.ToString(),
+        connection?.Since is { } since ? ZnodeText.Time(since) : null, connection?.Timeout, ephemerals);
+
+    private static void WriteTable(IEnumerable<SessionJson> sessions)
     {
         var table = new ConsoleTable("SESSION", "ADDRESS", "SERVER", "CONNECTED", "#TIMEOUT", "#EPHEMERALS");
-        foreach (long session in sessions)
+        foreach (var (session, address, server, connected, timeout, ephemerals) in sessions)
         {
-            var connection = connections.Find(session);
             table.Add(
-                ZnodeJson.Hex(session), connection?.Address ?? "unknown", connection?.Server.ToString() ?? "unknown",
-                connection?.Since is { } since ? ZnodeJson.Time(since) : "unknown",
-                connection is null ? "unknown" : FormattableString.Invariant($"{connection.Timeout / 1000.0:0.###} s"),
-                ephemerals[session].Count().ToString(CultureInfo.InvariantCulture));
+                session, address ?? "unknown", server ?? "unknown", connected ?? "unknown",
+                timeout is null ? "unknown" : FormattableString.Invariant($"{timeout / 1000.0:0.###} s"), $"{ephemerals.Count()}");
         }
         table.Write();
     }
@@ -82,23 +70,5 @@ internal static class SessionsCommand
                 ephemerals.Add((session, znode.Path));
         }
         return ephemerals.ToLookup(static znode => znode.Session, static znode => znode.Path);
-    }
-
-    private static void Write(Utf8JsonWriter json, long session, ClientConnection? connection, IEnumerable<string> ephemerals)
-    {
-        json.WriteStartObject();
-        ZnodeJson.WriteHex(json, "session", session);
-        json.WriteString("address", connection?.Address);
-        json.WriteString("server", connection?.Server.ToString());
-        json.WriteString("connected", connection?.Since is { } since ? ZnodeJson.Time(since) : null);
-        if (connection is null)
-            json.WriteNull("timeout");
-        else
-            json.WriteNumber("timeout", connection.Timeout);
-        json.WriteStartArray("ephemerals");
-        foreach (string path in ephemerals)
-            json.WriteStringValue(path);
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 }

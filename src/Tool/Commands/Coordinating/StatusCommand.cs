@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Coordination.Inspection.Servers;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -25,10 +24,14 @@ internal static class StatusCommand
     {
         var queries = ConnectionOptions.Queries(scope.Arguments);
         var status = await ClusterStatus.ReadAsync(queries, maxLag, scope.CancellationToken);
+        var servers = status.Servers.Select(static server => new ServerStatusJson(
+            server.Server.ToString(), server.Role, server.Version, server.Zxid is { } zxid ? ZnodeText.Hex(zxid) : null, server.Lag,
+            server.Number("num_alive_connections"), server.Number("min_latency"), server.Number("avg_latency"),
+            server.Number("max_latency"), server.Number("outstanding_requests"), server.Number("znode_count")));
         if (scope.IsJson)
-            JsonOutput.Write(json => Write(json, status));
+            JsonOutput.Write(new StatusJson(servers, status.Problems.Select(static problem => problem.Text)));
         else
-            WriteTable(status);
+            WriteTable(servers);
         foreach (string hint in status.Hints)
             Messages.Hint(hint);
         foreach (var problem in status.Problems)
@@ -37,55 +40,18 @@ internal static class StatusCommand
             : status.Servers.Any(static server => !server.Srvr.IsReached) ? ExitCode.NoConnection : ExitCode.Failure;
     }
 
-    private static void WriteTable(ClusterStatus status)
+    private static void WriteTable(IEnumerable<ServerStatusJson> servers)
     {
         var table = new ConsoleTable("SERVER", "ROLE", "ZXID", "#LAG", "#CLIENTS", "#AVG LATENCY", "#MAX LATENCY");
-        foreach (var server in status.Servers)
+        foreach (var server in servers)
         {
             table.Add(
-                server.Server.ToString(), server.Role ?? "unknown", server.Zxid is { } zxid ? ZnodeJson.Hex(zxid) : "-",
-                Text(server.Lag), Text(server.Number("num_alive_connections")),
-                Text(server.Number("avg_latency"), " ms"), Text(server.Number("max_latency"), " ms"));
+                server.Server, server.Role ?? "unknown", server.Zxid ?? "-", Text(server.Lag), Text(server.Clients),
+                Text(server.AvgLatency, " ms"), Text(server.MaxLatency, " ms"));
         }
         table.Write();
     }
 
     private static string Text(double? number, string unit = "") =>
         number is { } value ? value.ToString("0.##", CultureInfo.InvariantCulture) + unit : "-";
-
-    private static void Write(Utf8JsonWriter json, ClusterStatus status)
-    {
-        json.WriteStartObject();
-        json.WriteStartArray("servers");
-        foreach (var server in status.Servers)
-        {
-            json.WriteStartObject();
-            json.WriteString("server", server.Server.ToString());
-            json.WriteString("role", server.Role);
-            json.WriteString("version", server.Version);
-            json.WriteString("zxid", server.Zxid is { } zxid ? ZnodeJson.Hex(zxid) : null);
-            WriteNumber(json, "lag", server.Lag);
-            WriteNumber(json, "clients", server.Number("num_alive_connections"));
-            WriteNumber(json, "minLatency", server.Number("min_latency"));
-            WriteNumber(json, "avgLatency", server.Number("avg_latency"));
-            WriteNumber(json, "maxLatency", server.Number("max_latency"));
-            WriteNumber(json, "outstanding", server.Number("outstanding_requests"));
-            WriteNumber(json, "znodes", server.Number("znode_count"));
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("problems");
-        foreach (var problem in status.Problems)
-            json.WriteStringValue(problem.Text);
-        json.WriteEndArray();
-        json.WriteEndObject();
-    }
-
-    private static void WriteNumber(Utf8JsonWriter json, string name, double? number)
-    {
-        if (number is { } value)
-            json.WriteNumber(name, value);
-        else
-            json.WriteNull(name);
-    }
 }

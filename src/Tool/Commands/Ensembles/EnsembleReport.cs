@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Protocol;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
@@ -16,44 +15,17 @@ internal sealed class EnsembleReport(CommandResult result)
 
     public void Write(bool isJson)
     {
+        var servers = result.State.Servers.Select(server => new EnsembleServerJson(
+            server.Id, server.Address, RoleOf(server), StateOf(server), LagOf(server), result.State.ClientAddressOf(server)));
         if (isJson)
         {
-            JsonOutput.Write(WriteJson);
+            JsonOutput.Write(new EnsembleStatusJson(ZnodeText.Hex(result.State.Version), servers, Problems));
             return;
         }
         var table = new ConsoleTable("#ID", "ADDRESS", "ROLE", "STATE", "#LAG", "CLIENTS");
-        foreach (var server in result.State.Servers)
-            table.Add(
-                $"{server.Id}", server.Address, RoleOf(server), StateOf(server), $"{LagOf(server)?.ToString() ?? "-"}",
-                result.State.ClientAddressOf(server) ?? "-");
+        foreach (var (id, address, role, state, lag, clients) in servers)
+            table.Add($"{id}", address, role, state, lag is null ? "-" : $"{lag}", clients ?? "-");
         table.Write();
-    }
-
-    private void WriteJson(Utf8JsonWriter json)
-    {
-        json.WriteStartObject();
-        json.WriteString("version", ZnodeJson.Hex(result.State.Version));
-        json.WriteStartArray("servers");
-        foreach (var server in result.State.Servers)
-        {
-            json.WriteStartObject();
-            json.WriteNumber("id", server.Id);
-            json.WriteString("address", server.Address);
-            json.WriteString("role", RoleOf(server));
-            json.WriteString("state", StateOf(server));
-            if (LagOf(server) is { } lag)
-                json.WriteNumber("lag", lag);
-            else
-                json.WriteNull("lag");
-            json.WriteString("clients", result.State.ClientAddressOf(server));
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-        json.WriteStartArray("problems");
-        foreach (string problem in Problems)
-            json.WriteStringValue(problem);
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 
     private string RoleOf(EnsembleServer server) =>

@@ -40,34 +40,21 @@ internal static class RecoverCommand
         {
             throw new ToolException(ExitCode.Failure, failure.Message);
         }
+        var (last, committed) = (ZnodeText.Hex(report.LastZxid), ZnodeText.Hex(report.CommittedZxid));
         if (scope.IsJson)
-            WriteJson(report, isDryRun);
-        else
-            WriteText(report, isDryRun);
-    }
-
-    private static void WriteText(RecoveryReport report, bool isDryRun)
-    {
-        var (last, others) = (ZnodeJson.Hex(report.LastZxid), string.Join(", ", report.Others));
+        {
+            JsonOutput.Write(new RecoveryJson(report.Server, last, committed, IsRecovered: !isDryRun));
+            return;
+        }
+        string others = string.Join(", ", report.Others);
         using var output = StandardOutput.OpenText();
         output.WriteLine($"server {report.Server} has the writes up to zxid {last}");
         if (report.CommittedZxid != report.LastZxid)
-            output.WriteLine(
-                $"those after {ZnodeJson.Hex(report.CommittedZxid)} are kept, but their clients may not have received a response");
+            output.WriteLine($"those after {committed} are kept, but their clients may not have received a response");
         if (report.Others.Count > 0)
             output.WriteLine($"later writes that only the servers {others} have {(isDryRun ? "would be" : "are")} lost");
         output.WriteLine(isDryRun
             ? "nothing was changed: recover the folder with the highest zxid"
             : "the folder has left its ensemble: start it alone, or with --ensemble and empty folders on all other servers");
     }
-
-    private static void WriteJson(RecoveryReport report, bool isDryRun) => JsonOutput.Write(json =>
-    {
-        json.WriteStartObject();
-        json.WriteNumber("server", report.Server);
-        json.WriteString("zxid", ZnodeJson.Hex(report.LastZxid));
-        json.WriteString("committedZxid", ZnodeJson.Hex(report.CommittedZxid));
-        json.WriteBoolean("isRecovered", !isDryRun);
-        json.WriteEndObject();
-    });
 }

@@ -69,18 +69,7 @@ internal sealed class MigrateCheckCommand
     {
         if (scope.IsJson)
         {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartArray();
-                foreach (var finding in findings)
-                {
-                    json.WriteStartObject();
-                    json.WriteString("subject", finding.Subject);
-                    json.WriteString("problem", finding.Problem);
-                    json.WriteEndObject();
-                }
-                json.WriteEndArray();
-            });
+            JsonOutput.WriteList(findings.Select(static finding => new FindingJson(finding.Subject, finding.Problem)));
             return;
         }
         using var output = StandardOutput.OpenText();

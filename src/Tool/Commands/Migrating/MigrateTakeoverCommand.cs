@@ -53,12 +53,8 @@ internal sealed class MigrateTakeoverCommand
         }
         if (status.Unreachable.Length > 0)
             result.Warn($"the silo cannot reach {status.Unreachable}. Make sure that ZooKeeper does not run there");
-        string zxid = ZnodeJson.Hex(status.Zxid);
-        result.Write($"took over after zxid {zxid} (transactions added from files: {added})", json =>
-        {
-            json.WriteString("zxid", zxid);
-            json.WriteNumber("added", added);
-        });
+        string zxid = ZnodeText.Hex(status.Zxid);
+        result.Write($"took over after zxid {zxid} (transactions added from files: {added})", new TakeoverJson(zxid, added));
     }
 
     // A server that has just received its signal needs a moment.
@@ -84,7 +80,7 @@ internal sealed class MigrateTakeoverCommand
             return new MissingTransactions([], 0);
         }
         var folders = new ZooKeeperFolders(servers);
-        if (folders.FindMissing(status.Servers) is { } warning)
+        if (folders.GetMinorityWarning(status.Servers) is { } warning)
             result.Warn(warning);
         return MissingTransactions.Read(folders.Latest, status, scope.CancellationToken);
     }

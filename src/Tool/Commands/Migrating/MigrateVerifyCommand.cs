@@ -45,7 +45,7 @@ internal sealed class MigrateVerifyCommand
         var silo = location.IsGiven ? null : await scope.ConnectAsync(isReadOnly: true, withRoot: false);
         var follower = zooKeeper is null || silo is null ? null : await CompareDigestsAsync(scope, zooKeeper, silo);
         var result = new MigrationResult(scope);
-        string at = follower is null ? "" : $" at zxid {ZnodeJson.Hex(follower.Zxid)}";
+        string at = follower is null ? "" : $" at zxid {ZnodeText.Hex(follower.Zxid)}";
         if (follower?.Digest == DigestResult.Equal && !scope.Arguments.GetValue(_each))
             return Report(result, $"the digests are equal{at}", ExitCode.Success);
         var comparison = new TreeComparison(
@@ -106,11 +106,7 @@ internal sealed class MigrateVerifyCommand
 
     private static int Report(MigrationResult result, string line, int exitCode)
     {
-        result.Write(line, json =>
-        {
-            json.WriteBoolean("equal", exitCode == ExitCode.Success);
-            json.WriteString("result", line);
-        });
+        result.Write(line, new ComparisonJson(Equal: exitCode == ExitCode.Success, line));
         return exitCode;
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Inspection;
 using Coordination.Tool.Output;
 
@@ -18,33 +17,20 @@ internal sealed class MigrationResult(CommandScope scope)
     /// <summary>Writes the result of an import or an export.</summary>
     public void WriteMoved(string verb, long znodes, int sessions, long lastZxid, long firstZxid)
     {
-        var (last, first) = (ZnodeJson.Hex(lastZxid), ZnodeJson.Hex(firstZxid));
-        Write($"{verb} up to zxid {last} (znodes: {znodes}, sessions: {sessions}); new writes begin at {first}", json =>
-        {
-            json.WriteNumber("znodes", znodes);
-            json.WriteNumber("sessions", sessions);
-            json.WriteString("zxid", last);
-            json.WriteString("firstZxid", first);
-        });
+        var (last, first) = (ZnodeText.Hex(lastZxid), ZnodeText.Hex(firstZxid));
+        Write(
+            $"{verb} up to zxid {last} (znodes: {znodes}, sessions: {sessions}); new writes begin at {first}",
+            new MigratedJson(znodes, sessions, last, first));
     }
 
-    public void Write(string line, Action<Utf8JsonWriter> writeFields)
+    public void Write(string line, MigrationJson result)
     {
-        if (!scope.IsJson)
+        if (scope.IsJson)
         {
-            using var output = StandardOutput.OpenText();
-            output.WriteLine(Printable.Line(line));
+            JsonOutput.Write(result with { Warnings = _warnings });
             return;
         }
-        JsonOutput.Write(json =>
-        {
-            json.WriteStartObject();
-            writeFields(json);
-            json.WriteStartArray("warnings");
-            foreach (string warning in _warnings)
-                json.WriteStringValue(warning);
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
+        using var output = StandardOutput.OpenText();
+        output.WriteLine(Printable.Line(line));
     }
 }

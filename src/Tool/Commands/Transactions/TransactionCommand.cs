@@ -63,19 +63,8 @@ internal static class TransactionCommand
                 output.WriteLine(Printable.Line(created.Path));
             return;
         }
-        JsonOutput.Write(json =>
-        {
-            json.WriteStartArray();
-            foreach (var (operation, result) in operations.Zip(results))
-            {
-                json.WriteStartObject();
-                json.WriteString("operation", operation.Name);
-                json.WriteString("path", (result as CreateResult)?.Path ?? operation.Path);
-                if (result is SetDataResult { Stat: var stat })
-                    ZnodeJson.WriteStat(json, stat);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-        });
+        JsonOutput.WriteList(operations.Zip(results, static JsonRecord (operation, result) => result is SetDataResult set
+            ? new StatJson(operation.Path, set.Stat) { Operation = operation.Name }
+            : new OperationJson(operation.Name, (result as CreateResult)?.Path ?? operation.Path)));
     }
 }

@@ -62,15 +62,7 @@ internal static class MoveCommand
             throw;
         }
         if (scope.IsJson)
-        {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("path", copy.TargetPath);
-                json.WriteNumber("moved", deletion.Count);
-                json.WriteEndObject();
-            });
-        }
+            JsonOutput.Write(new MoveJson(copy.TargetPath, deletion.Count));
     }
 
     private static async Task CheckSourceAsync(Copy copy, CancellationToken cancellationToken)

@@ -43,17 +43,7 @@ internal static class ExportCommand
         if (isKept)
             Messages.Hint($"{file} is unchanged, because the export is incomplete. A new file would get what can be read.");
         else if (scope.IsJson && !isStandardOutput)
-        {
-            JsonOutput.Write(json =>
-            {
-                json.WriteStartObject();
-                json.WriteString("path", path);
-                json.WriteString("file", file);
-                json.WriteNumber("znodes", tree.Count);
-                json.WriteNumber("ephemerals", tree.Ephemerals);
-                json.WriteEndObject();
-            });
-        }
+            JsonOutput.Write(new ExportJson(path, file, tree.Count, tree.Ephemerals));
         return tree.Report();
     }
 }

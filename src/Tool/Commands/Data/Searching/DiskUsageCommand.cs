@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 
@@ -41,7 +40,7 @@ internal sealed class DiskUsageCommand
             }
         }
         if (scope.IsJson)
-            Write(sizes.Largest());
+            JsonOutput.WriteList(sizes.Largest());
         else
             Print(sizes.Largest(), isSingle);
         return unreadable.Report();
@@ -53,26 +52,10 @@ internal sealed class DiskUsageCommand
         foreach (var (path, bytes, znodes) in sizes)
         {
             if (isSingle)
-                table.Add(Number(bytes), path);
+                table.Add($"{bytes}", path);
             else
-                table.Add(Number(bytes), Number(znodes), path);
+                table.Add($"{bytes}", $"{znodes}", path);
         }
         table.Write();
     }
-
-    private static void Write(IEnumerable<TreeSize> sizes) => JsonOutput.Write(json =>
-    {
-        json.WriteStartArray();
-        foreach (var (path, bytes, znodes) in sizes)
-        {
-            json.WriteStartObject();
-            json.WriteString("path", path);
-            json.WriteNumber("bytes", bytes);
-            json.WriteNumber("znodes", znodes);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
-    });
-
-    private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.IO.Enumeration;
-using System.Text.Json;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
@@ -83,12 +82,6 @@ internal sealed class FindCommand
 
         protected override void Print(TextWriter output, TreeZnode match) => output.WriteLine(Printable.Line(match.Path));
 
-        protected override void Write(Utf8JsonWriter json, TreeZnode match)
-        {
-            json.WriteStartObject();
-            json.WriteString("path", match.Path);
-            ZnodeJson.WriteStat(json, match.Stat!.Value);
-            json.WriteEndObject();
-        }
+        protected override JsonRecord ToJson(TreeZnode match) => new StatJson(match.Path, match.Stat!.Value);
     }
 }

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
+using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 
@@ -57,19 +57,15 @@ internal sealed class GrepCommand
         }
     }
 
-    /// <param name="Path">The path of the znode.</param>
-    /// <param name="Lines">The matching lines with their numbers; null for binary data.</param>
-    private sealed record Match(string Path, List<(int Number, string Text)>? Lines);
-
-    private sealed class Search(Regex pattern, bool isPathOnly) : TreeSearch<Match>
+    private sealed class Search(Regex pattern, bool isPathOnly) : TreeSearch<MatchJson>
     {
-        protected override Match? Find(TreeZnode znode)
+        protected override MatchJson? Find(TreeZnode znode)
         {
             var data = znode.Data.Span;
             string text = Encoding.UTF8.GetString(data);
             if (data.Contains((byte)0) || !Utf8.IsValid(data))
-                return pattern.IsMatch(text) ? new Match(znode.Path, null) : null;
-            var lines = new List<(int, string)>();
+                return pattern.IsMatch(text) ? new MatchJson(znode.Path, Binary: true, []) : null;
+            var lines = new List<LineJson>();
             int number = 0;
             foreach (var range in text.AsSpan().Split('\n'))
             {
@@ -80,38 +76,23 @@ internal sealed class GrepCommand
                     break;
                 line = line.TrimEnd('\r');
                 if (pattern.IsMatch(line))
-                    lines.Add((number, line.ToString()));
+                    lines.Add(new(number, line.ToString()));
             }
-            return lines.Count > 0 ? new Match(znode.Path, lines) : null;
+            return lines.Count > 0 ? new MatchJson(znode.Path, Binary: false, lines) : null;
         }
 
-        protected override void Print(TextWriter output, Match match)
+        protected override void Print(TextWriter output, MatchJson match)
         {
             string path = Printable.Line(match.Path);
             if (isPathOnly)
                 output.WriteLine(path);
-            else if (match.Lines is null)
+            else if (match.Binary)
                 output.WriteLine($"{path}: binary data matches");
             else
                 foreach (var (_, text) in match.Lines)
                     output.WriteLine($"{path}:{Printable.Lines(text)}");
         }
 
-        protected override void Write(Utf8JsonWriter json, Match match)
-        {
-            json.WriteStartObject();
-            json.WriteString("path", match.Path);
-            json.WriteBoolean("binary", match.Lines is null);
-            json.WriteStartArray("lines");
-            foreach (var (number, text) in match.Lines ?? [])
-            {
-                json.WriteStartObject();
-                json.WriteNumber("number", number);
-                json.WriteString("text", text);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
+        protected override JsonRecord ToJson(MatchJson match) => match;
     }
 }

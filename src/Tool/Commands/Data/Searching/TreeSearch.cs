@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Output;
 
@@ -19,7 +18,7 @@ internal abstract class TreeSearch<TMatch>
     public async Task<int> RunAsync(CommandScope scope, IAsyncEnumerable<TreeZnode> tree, int exitCodeIfNone)
     {
         if (scope.IsJson)
-            await JsonOutput.WriteAsync(json => WriteAsync(json, tree));
+            await WriteJsonAsync(tree);
         else
             await PrintAsync(tree);
         return _unreadable.Report(_found == 0 ? exitCodeIfNone : ExitCode.Success);
@@ -30,7 +29,7 @@ internal abstract class TreeSearch<TMatch>
 
     protected abstract void Print(TextWriter output, TMatch match);
 
-    protected abstract void Write(Utf8JsonWriter json, TMatch match);
+    protected abstract JsonRecord ToJson(TMatch match);
 
     private async Task PrintAsync(IAsyncEnumerable<TreeZnode> tree)
     {
@@ -46,17 +45,18 @@ internal abstract class TreeSearch<TMatch>
         }
     }
 
-    private async Task WriteAsync(Utf8JsonWriter json, IAsyncEnumerable<TreeZnode> tree)
+    private async Task WriteJsonAsync(IAsyncEnumerable<TreeZnode> tree)
     {
-        using var progress = new Progress("znodes searched");
-        json.WriteStartArray();
-        await foreach (var match in FindAllAsync(tree, progress))
+        using var output = JsonOutput.StartList();
+        using (var progress = new Progress("znodes searched"))
         {
-            Write(json, match);
-            progress.Dispose();
-            await JsonOutput.FlushIfFullAsync(json);
+            await foreach (var match in FindAllAsync(tree, progress))
+            {
+                progress.Dispose();
+                output.Add(ToJson(match));
+            }
         }
-        json.WriteEndArray();
+        output.Complete();
     }
 
     private async IAsyncEnumerable<TMatch> FindAllAsync(IAsyncEnumerable<TreeZnode> tree, Progress progress)

@@ -1,11 +1,12 @@
 using Coordination.Inspection.Trees;
+using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Data.Searching;
 
 /// <param name="Path">The root of the subtree.</param>
 /// <param name="Bytes">The length of all data in it.</param>
 /// <param name="Znodes">How many znodes it has, the root included.</param>
-internal sealed record TreeSize(string Path, long Bytes, long Znodes);
+internal sealed record TreeSize(string Path, long Bytes, long Znodes) : JsonRecord;
 
 /// <summary>Adds up the sizes of subtrees and keeps the largest ones.</summary>
 /// <param name="maxDepth">How many levels of subtrees count; null for the sizes of single znodes.</param>

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Protocol;
@@ -73,7 +72,7 @@ internal static class WatchCommand
         {
             bool isLost = change.Kind == ZnodeChangeKind.HistoryLost;
             if (isJson)
-                output.WriteLine(ToJson(change));
+                JsonOutput.Write(ToJson(change), isIndented: false);
             else if (isLost)
                 Messages.Hint("The connection was lost for a while, so changes may be missing here.");
             else
@@ -94,42 +93,13 @@ internal static class WatchCommand
         }
     }
 
-    private static string ToJson(ZnodeChange change)
-    {
-        using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = HarmlessJsonEncoder.Instance }))
-        {
-            json.WriteStartObject();
-            json.WriteString("time", Time(change));
-            json.WriteString("change", Name(change.Kind));
-            json.WriteString("path", change.Path);
-            if (change.Zxid > 0)
-                ZnodeJson.WriteHex(json, "zxid", change.Zxid);
-            else
-                json.WriteNull("zxid");
-            if (change.IsDataKnown)
-                WriteData(json, "data", change.Data);
-            if (change.IsPreviousKnown)
-                WriteData(json, "previous", change.Previous);
-            json.WriteEndObject();
-        }
-        return System.Text.Encoding.UTF8.GetString(bytes.GetBuffer(), 0, (int)bytes.Length);
-    }
-
-    private static void WriteData(Utf8JsonWriter json, string name, ReadOnlyMemory<byte>? data)
-    {
-        if (data is not { } known)
-        {
-            json.WriteNull(name);
-            return;
-        }
-        json.WriteStartObject(name);
-        ZnodeJson.WriteData(json, known.Span);
-        json.WriteEndObject();
-    }
+    private static WatchJson ToJson(ZnodeChange change) => new(
+        Time(change), Name(change.Kind), change.Path, change.Zxid > 0 ? ZnodeText.Hex(change.Zxid) : null,
+        change.IsDataKnown ? DataJson.ElementOf(change.Data) : null,
+        change.IsPreviousKnown ? DataJson.ElementOf(change.Previous) : null);
 
     private static string Time(ZnodeChange change) =>
-        ZnodeJson.Time((change.Time ?? DateTimeOffset.UtcNow).ToUnixTimeMilliseconds());
+        ZnodeText.Time((change.Time ?? DateTimeOffset.UtcNow).ToUnixTimeMilliseconds());
 
     private static string Name(ZnodeChangeKind kind) => kind switch
     {

@@ -1,0 +1,20 @@
+using System.Text.Json.Serialization;
+using Coordination.Tool.Commands.Data.Searching;
+
+namespace Coordination.Tool.Output;
+
+/// <summary>The generated writers of all <see cref="JsonRecord"/> types.</summary>
+/// <remarks>This mode builds no metadata of properties, which would delay each command. It supports no converters, and no encoder
+/// in the options: <see cref="JsonOutput"/> gives the encoder to the writer.</remarks>
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Serialization, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(StatJson)), JsonSerializable(typeof(ChildJson))]
+[JsonSerializable(typeof(RemovalJson)), JsonSerializable(typeof(OperationJson)), JsonSerializable(typeof(AclJson))]
+[JsonSerializable(typeof(QuotaJson)), JsonSerializable(typeof(TreeSize)), JsonSerializable(typeof(MatchJson))]
+[JsonSerializable(typeof(ExportJson)), JsonSerializable(typeof(MoveJson)), JsonSerializable(typeof(ChangeJson))]
+[JsonSerializable(typeof(UpdateJson)), JsonSerializable(typeof(WatchJson)), JsonSerializable(typeof(ContenderJson))]
+[JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(StatusJson)), JsonSerializable(typeof(EnsembleStatusJson))]
+[JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
+[JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
+[JsonSerializable(typeof(ComparisonJson))]
+internal sealed partial class OutputJson : JsonSerializerContext;
