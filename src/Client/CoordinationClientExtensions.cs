@@ -144,44 +144,7 @@ public static class CoordinationClientExtensions
         this ICoordinationClient client, string path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        int failures = 0;
-        while (true)
-        {
-            await Retry.DelayAsync(client, failures, cancellationToken).ConfigureAwait(false);
-            try
-            {
-                await client.DeleteAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-            catch (NoNodeException)
-            {
-                return false;
-            }
-            catch (NotEmptyException) when (failures < Retry.MaxContradictions)
-            {
-                // The server that lists the children may lag behind the one that rejected the deletion.
-                failures = await DeleteChildrenAsync(client, path, cancellationToken).ConfigureAwait(false) ? 0 : failures + 1;
-            }
-        }
-    }
-
-    /// <returns>Whether there were any children.</returns>
-    private static async ValueTask<bool> DeleteChildrenAsync(
-        ICoordinationClient client, string path, CancellationToken cancellationToken)
-    {
-        ZnodeChildren children;
-        try
-        {
-            children = await client.GetChildrenAsync(path, cancellationToken).ConfigureAwait(false);
-        }
-        catch (NoNodeException)
-        {
-            return false;
-        }
-        string prefix = path == "/" ? path : path + "/";
-        foreach (string name in children.Names)
-            await client.DeleteTreeAsync(prefix + name, cancellationToken).ConfigureAwait(false);
-        return children.Names.Count > 0;
+        return await SubtreeDeletion.DeleteOneByOneAsync(client, path, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask EnsureRootAsync(

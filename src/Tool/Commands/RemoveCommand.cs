@@ -46,7 +46,7 @@ internal static class RemoveCommand
             throw new ToolException(ExitCode.Usage, "rm -r asks for a confirmation, which needs a terminal; use --yes");
         var client = await scope.ConnectAsync();
         var removal = new TreeRemoval(client, path, version);
-        await removal.CountAsync(scope.CancellationToken);
+        await removal.ListAsync(scope.CancellationToken);
         if (!isConfirmed)
         {
             string count = removal.Count.ToString("N0", CultureInfo.InvariantCulture);

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Client.Recipes;
 using Coordination.Inspection.Trees;
 
 namespace Coordination.WebConsole.Changing;
@@ -21,7 +22,7 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         foreach (string root in roots)
             znodes.AddRange(await ListAsync(CheckRemovable(RequestPaths.Check(root)), withData: false, "coordination rm -r"));
         int ephemerals = znodes.Count(IsEphemeral);
-        return new ChangePlan($"Delete {Count(znodes.Count)}.", [.. Deletions(znodes)], Paths.Parent(roots[0])!)
+        return new ChangePlan($"Delete {Count(znodes.Count)}.", await PlanDeletionAsync(znodes), Paths.Parent(roots[0])!)
         {
             Warnings = ephemerals == 0 ? [] :
             [
@@ -56,7 +57,7 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         });
         return new ChangePlan(
             $"{(isRename ? "Move" : "Copy")} {Count(znodes.Count)} from {source} to {target}.",
-            [.. await single.CreateParentsAsync(target), .. copies, .. Deletions(isRename ? znodes : [])], target)
+            [.. await single.CreateParentsAsync(target), .. copies, .. await PlanDeletionAsync(isRename ? znodes : [])], target)
         {
             Warnings = ephemerals == 0 ? [] : [$"Ephemeral znodes are left out: {ephemerals:N0}."],
         };
@@ -78,8 +79,9 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
             + $"transaction. For more, use the command {command}.");
     }
 
-    private static IEnumerable<PlannedChange> Deletions(IEnumerable<TreeZnode> znodes) =>
-        znodes.Reverse().Select(static znode => new PlannedChange(PlannedChange.Delete, znode.Path) { Basis = znode.Stat!.Value });
+    private static Task<List<PlannedChange>> PlanDeletionAsync(List<TreeZnode> znodes) => SubtreeDeletion.PlanAsync(
+        znodes.Select(static znode => (znode.Path, znode.Stat)).ToAsyncEnumerable(),
+        static (path, stat) => new PlannedChange(PlannedChange.Delete, path) { Basis = stat });
 
     private static string CheckRemovable(string path) =>
         path == "/" ? throw ConsoleException.BadRequest("The root cannot be deleted or renamed.") : path;
