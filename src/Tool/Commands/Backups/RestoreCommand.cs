@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
-using Coordination.Engine.Checkpoint;
 using Coordination.Server.Backups;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
@@ -89,22 +87,14 @@ internal sealed class RestoreCommand
 
     private static async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)
     {
-        RestoredContent content;
-        using (var progress = new Progress("znodes restored"))
+        var content = await restoration.CreateAsync(scope.CancellationToken);
+        try
         {
-            content = await restoration.CreateAsync(scope.CancellationToken);
-            content = content with { Changes = CountAsync(content.Changes, progress, scope.CancellationToken) };
-            try
-            {
-                if (target.Database is { } database)
-                    await DatabaseRestore.RunAsync(database, target.Cluster, content, scope.CancellationToken);
-                else
-                    await FolderRestore.RunAsync(target.Folder!, content, scope.CancellationToken);
-            }
-            catch (LogHistoryChangedException e)
-            {
-                throw new ToolException(ExitCode.Failure, $"the log of --log does not continue the backup: {e.Message}");
-            }
+            await StoreFiles.CreateAsync(target, content, "znodes restored", scope.CancellationToken);
+        }
+        catch (LogHistoryChangedException e)
+        {
+            throw new ToolException(ExitCode.Failure, $"the log of --log does not continue the backup: {e.Message}");
         }
         string last = ZnodeText.Hex(restoration.LastZxid);
         string first = ZnodeText.Hex(content.State.Zxid);
@@ -115,15 +105,5 @@ internal sealed class RestoreCommand
         }
         using var output = StandardOutput.OpenText();
         output.WriteLine($"restored up to zxid {last}; new writes begin at {first}");
-    }
-
-    private static async IAsyncEnumerable<CheckpointDelta> CountAsync(
-        IAsyncEnumerable<CheckpointDelta> changes, Progress progress, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        await foreach (var delta in changes.WithCancellation(cancellationToken))
-        {
-            yield return delta;
-            progress.Add(delta.Znodes.Count);
-        }
     }
 }

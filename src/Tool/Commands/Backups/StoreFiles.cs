@@ -1,12 +1,36 @@
+using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
+using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary>Opens the data of a service without a server.</summary>
+/// <summary>Opens and creates the data of a service without a server.</summary>
 internal static class StoreFiles
 {
     public static async Task<StoreReader> OpenAsync(StoreLocation location, CancellationToken cancellationToken) =>
         location.Database is { } database
             ? await StoreReader.OpenDatabaseAsync(database, location.Cluster, cancellationToken)
             : StoreReader.OpenFolder(location.Folder!);
+
+    /// <summary>Creates a data folder or fills a database, and shows the progress in the given unit.</summary>
+    public static async Task CreateAsync(
+        StoreLocation target, RestoredContent content, string unit, CancellationToken cancellationToken)
+    {
+        using var progress = new Progress(unit);
+        var counted = content with { Changes = CountAsync() };
+        if (target.Database is { } database)
+            await DatabaseRestore.RunAsync(database, target.Cluster, counted, cancellationToken);
+        else
+            await FolderRestore.RunAsync(target.Folder!, counted, cancellationToken);
+
+        async IAsyncEnumerable<CheckpointDelta> CountAsync()
+        {
+            await foreach (var delta in content.Changes.WithCancellation(cancellationToken))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return delta;
+                progress.Add(delta.Znodes.Count);
+            }
+        }
+    }
 }

@@ -1,11 +1,7 @@
 using System.CommandLine;
-using System.Runtime.CompilerServices;
-using Coordination.Engine.Checkpoint;
 using Coordination.Migration;
 using Coordination.Migration.Files;
-using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Migrating;
 
@@ -34,29 +30,11 @@ internal sealed class MigrateImportCommand
         using var server = ServerState.Load(folders.Latest, scope.CancellationToken);
         _folders.AcceptData.Check(scope.Arguments, server.Gaps);
         var import = new ServerImport(folders, server, DateTimeOffset.UtcNow);
-        using (var progress = new Progress("znodes imported"))
-        {
-            var content = import.Content with { Changes = CountAsync(import.Content.Changes, progress, scope.CancellationToken) };
-            if (target.Database is { } database)
-                await DatabaseRestore.RunAsync(database, target.Cluster, content, scope.CancellationToken);
-            else
-                await FolderRestore.RunAsync(target.Folder!, content, scope.CancellationToken);
-        }
+        await StoreFiles.CreateAsync(target, import.Content, "znodes imported", scope.CancellationToken);
         var result = new MigrationResult(scope);
         foreach (string warning in import.FindWarnings())
             result.Warn(warning);
         result.WriteMoved("imported", import.ZnodeCount, import.SessionCount, server.LastZxid, import.Content.State.Zxid);
         return ExitCode.Success;
-    }
-
-    private static async IAsyncEnumerable<CheckpointDelta> CountAsync(
-        IAsyncEnumerable<CheckpointDelta> changes, Progress progress, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        await foreach (var delta in changes.WithCancellation(cancellationToken))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            yield return delta;
-            progress.Add(delta.Znodes.Count);
-        }
     }
 }
