@@ -88,15 +88,9 @@ internal sealed class ContenderReader(
         (string Parent, string Name, RecipeKind Kind) found, CancellationToken cancellationToken)
     {
         string path = Paths.Child(found.Parent, found.Name);
-        try
-        {
-            var znode = await client.GetDataAsync(path, cancellationToken);
-            return new Contender(found.Parent, found.Kind, IsHolder: false, path, znode.Stat, znode.Data);
-        }
-        catch (Exception exception) when (exception is NoNodeException or AccessDeniedException)
-        {
-            return null;
-        }
+        return await PermittedReads.DataAsync(client, path, cancellationToken) is { } znode
+            ? new Contender(found.Parent, found.Kind, IsHolder: false, path, znode.Stat, znode.Data)
+            : null;
     }
 
     /// <summary>The first client holds the lock. If it reads, so do those after it, up to the first that writes.</summary>

@@ -70,32 +70,19 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
     {
         using var connection = new TcpClient();
         await connection.ConnectAsync(server.Host, server.Port, cancellationToken);
-        await using var stream = await SecureAsync(connection.GetStream(), server.Host, cancellationToken);
-        await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellationToken);
-        using var reader = new StreamReader(stream, Encoding.UTF8);
-        return await reader.ReadToEndAsync(cancellationToken);
-    }
-
-    private async Task<Stream> SecureAsync(Stream stream, string host, CancellationToken cancellationToken)
-    {
-        if (options.Tls is not { } tls)
-            return stream;
-        var secure = new SslStream(stream);
-        try
+        await using Stream stream = options.Tls is null ? connection.GetStream() : new SslStream(connection.GetStream());
+        if (options.Tls is { } tls)
         {
             var authentication = new SslClientAuthenticationOptions
             {
-                TargetHost = host,
+                TargetHost = server.Host,
                 CertificateChainPolicy = tls.CertificateChainPolicy,
                 ClientCertificates = tls.ClientCertificates,
             };
-            await secure.AuthenticateAsClientAsync(authentication, cancellationToken);
-            return secure;
+            await ((SslStream)stream).AuthenticateAsClientAsync(authentication, cancellationToken);
         }
-        catch
-        {
-            await secure.DisposeAsync();
-            throw;
-        }
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellationToken);
+        using var reader = new StreamReader(stream, Encoding.UTF8);
+        return await reader.ReadToEndAsync(cancellationToken);
     }
 }

@@ -6,6 +6,17 @@ namespace Coordination.Inspection.Servers;
 /// <summary>What a server says about itself, by the names of <c>mntr</c> without their prefix.</summary>
 internal sealed class ServerStatus
 {
+    private static readonly Dictionary<string, string> _namesOfSrvr = new()
+    {
+        ["Zookeeper version"] = "version",
+        ["Received"] = "packets_received",
+        ["Connections"] = "num_alive_connections",
+        ["Outstanding"] = "outstanding_requests",
+        ["Zxid"] = "zxid",
+        ["Mode"] = "server_state",
+        ["Node count"] = "znode_count",
+    };
+
     private readonly Dictionary<string, string> _values = [];
 
     public ServerStatus(ServerAnswer srvr, ServerAnswer mntr)
@@ -65,35 +76,10 @@ internal sealed class ServerStatus
         {
             if (line.Split(':', 2, StringSplitOptions.TrimEntries) is not [var name, var value])
                 continue;
-            switch (name)
-            {
-                case "Zookeeper version":
-                    _values["version"] = value;
-                    break;
-                case "Latency min/avg/max" when value.Split('/') is [var min, var average, var max]:
-                    _values["min_latency"] = min;
-                    _values["avg_latency"] = average;
-                    _values["max_latency"] = max;
-                    break;
-                case "Received":
-                    _values["packets_received"] = value;
-                    break;
-                case "Connections":
-                    _values["num_alive_connections"] = value;
-                    break;
-                case "Outstanding":
-                    _values["outstanding_requests"] = value;
-                    break;
-                case "Zxid":
-                    _values["zxid"] = value;
-                    break;
-                case "Mode":
-                    _values["server_state"] = value;
-                    break;
-                case "Node count":
-                    _values["znode_count"] = value;
-                    break;
-            }
+            if (_namesOfSrvr.TryGetValue(name, out string? key))
+                _values[key] = value;
+            else if (name == "Latency min/avg/max" && value.Split('/') is [var min, var average, var max])
+                (_values["min_latency"], _values["avg_latency"], _values["max_latency"]) = (min, average, max);
         }
     }
 }

@@ -75,7 +75,7 @@ internal static class ZnodeResource
     {
         var (version, czxid) = ZnodeCondition.ReadIfMatch(request.Http.Request) ?? new();
         var client = await request.GetClientAsync();
-        var znode = await TryReadAsync(request, client);
+        var znode = await PermittedReads.OrAsync<Znode?>(null, async () => await client.GetDataAsync(request.Path, request.Token));
         if (request.Flag("recursive"))
         {
             var plan = await new SubtreePlans(request, client).DeleteAsync([]);
@@ -131,29 +131,8 @@ internal static class ZnodeResource
     }
 
     // An ACL can allow a write or a deletion without a read.
-    private static async Task<bool> ExistsAsync(ConsoleRequest request, ICoordinationClient client)
-    {
-        try
-        {
-            return await client.ExistsAsync(request.Path, request.Token) is not null;
-        }
-        catch (AccessDeniedException)
-        {
-            return true;
-        }
-    }
-
-    private static async Task<Znode?> TryReadAsync(ConsoleRequest request, ICoordinationClient client)
-    {
-        try
-        {
-            return await client.GetDataAsync(request.Path, request.Token);
-        }
-        catch (AccessDeniedException)
-        {
-            return null;
-        }
-    }
+    private static Task<bool> ExistsAsync(ConsoleRequest request, ICoordinationClient client) =>
+        PermittedReads.OrAsync(true, async () => await client.ExistsAsync(request.Path, request.Token) is not null);
 
     private static Task WriteAsync(ConsoleRequest request, string path, Znode znode, int status)
     {

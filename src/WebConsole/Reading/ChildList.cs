@@ -21,17 +21,8 @@ public sealed record ChildList(IReadOnlyList<ListedZnode> Znodes, bool HasMore, 
             .Select(static read => new ListedZnode(read.Item, read.Result)).ToListAsync(request.Token);
         return new ChildList(znodes, names.Count > max, []);
 
-        async Task<Stat?> ReadStatAsync(string name)
-        {
-            try
-            {
-                return await client.ExistsAsync(Paths.Child(request.Path, name), request.Token);
-            }
-            catch (AccessDeniedException)
-            {
-                return null;
-            }
-        }
+        Task<Stat?> ReadStatAsync(string name) =>
+            PermittedReads.OrAsync(null, () => client.ExistsAsync(Paths.Child(request.Path, name), request.Token).AsTask());
     }
 
     internal static async Task<ChildList> SearchDescendantsAsync(ConsoleRequest request, string search, int max)

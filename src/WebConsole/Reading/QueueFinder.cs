@@ -61,7 +61,7 @@ internal sealed partial class QueueFinder(ICoordinationClient client)
         foreach (var folder in _folders.Values.OrderByDescending(folder => folder.Path.AsSpan().CommonPrefixLength(claim.Path))
             .Take(MaxQueuesPerClaim))
         {
-            if (await TryReadAsync(Paths.Child(folder.Path, claim.Name), cancellationToken) is not null)
+            if (await PermittedReads.DataAsync(client, Paths.Child(folder.Path, claim.Name), cancellationToken) is not null)
                 return folder;
         }
         return null;
@@ -71,7 +71,7 @@ internal sealed partial class QueueFinder(ICoordinationClient client)
         Folder folder, string name, Func<long, SessionInfo?> sessionOf, CancellationToken cancellationToken)
     {
         string path = Paths.Child(folder.Path, name);
-        if (await TryReadAsync(path, cancellationToken) is not { } znode)
+        if (await PermittedReads.DataAsync(client, path, cancellationToken) is not { } znode)
             return null;
         bool isClaimed = folder.Claims.TryGetValue(name, out var claim);
         var since = Times.FromUnix((isClaimed ? claim : znode.Stat).Ctime);
@@ -79,18 +79,6 @@ internal sealed partial class QueueFinder(ICoordinationClient client)
         {
             Session = sessionOf(claim.EphemeralOwner),
         };
-    }
-
-    private async Task<Znode?> TryReadAsync(string path, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.GetDataAsync(path, cancellationToken);
-        }
-        catch (Exception e) when (e is NoNodeException or AccessDeniedException)
-        {
-            return null;
-        }
     }
 
     private static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> data)
