@@ -59,6 +59,24 @@ public sealed class PathTests(SharedServers servers)
         Assert.Equal(0, (await client.GetDataAsync($"{root}/app")).Version);
     }
 
+    [Theory]
+    [InlineData("GET", "/Tree/zookeeper", 404, null)]
+    [InlineData("GET", "/treetop", 404, null)]
+    [InlineData("GET", "/sessions/", 404, null)]
+    [InlineData("POST", "/Sessions", 404, null)]
+    [InlineData("GET", "/api/V1/cluster", 404, null)]
+    [InlineData("GET", "/tree%2Fzookeeper", 200, null)]
+    [InlineData("GET", "/tree//zookeeper", 400, null)]
+    [InlineData("HEAD", "/tree", 200, null)]
+    [InlineData("GET", "/logout", 405, "POST")]
+    [InlineData("PATCH", "/api/v1/znodes/zookeeper", 405, "GET, PUT, POST, DELETE")]
+    public async Task Route_needs_its_exact_spelling_and_method(string method, string url, int status, string? allowed)
+    {
+        var (api, _, _) = await BeginAsync();
+        using var response = await api.OpenAsync(method, url, null);
+        Assert.Equal((status, allowed ?? ""), ((int)response.StatusCode, string.Join(", ", response.Content.Headers.Allow)));
+    }
+
     [Fact]
     public async Task Listing_ignores_a_final_slash_but_rejects_dot_segments()
     {
