@@ -90,7 +90,10 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
             return;
         try
         {
-            later = copy.FindLaterWrite(ServerFolder.Open(source, logs));
+            var server = ServerFolder.Open(source, logs);
+            later = copy.FindLaterWrite(server);
+            if (later is null && server.MissingLog is { } missing)
+                throw new IOException(missing);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -98,14 +101,12 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
             report($"warning: cannot check whether {source} has writes that the silo lacks: {e.Message}");
             return;
         }
-        string remedy = $"stop ZooKeeper, and {target.Remedy}";
         if (later is not null)
         {
             throw new OptionException(
-                $"{source} has writes up to zxid 0x{later:x} that the silo's data lacks. To serve them, {remedy}. {Confirm}");
+                $"{source} has writes up to zxid 0x{later:x} that the silo's data lacks. To serve them, stop ZooKeeper, and "
+                + $"{target.Remedy}. {Confirm}");
         }
-        if (copy.BeganEmpty)
-            report($"warning: the silo began without the data in {source}. To serve that instead, {remedy}. {Confirm}");
     }
 
     private async Task ImportAsync(ServerFolder source, CancellationToken cancellationToken)

@@ -45,6 +45,9 @@ internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long Last
         var logged = server.ReadLastTransaction();
         // An election alone leaves a snapshot at the beginning of an epoch.
         long last = Math.Max(logged.Zxid, server.Snapshots.FirstOrDefault(static file => (uint)file.Zxid != 0).Zxid);
+        // The times prove nothing then: the silo may have served an empty tree while ZooKeeper's folders were not mounted.
+        if (BeganEmpty && last != 0)
+            return last;
         // A lower zxid is that of a server that was behind the imported one, or that has begun again with an empty folder.
         return last > ImportedZxid || (last != ImportedZxid && logged.Time > LastTime) ? last : null;
     }

@@ -92,6 +92,15 @@ public sealed class OutdatedCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task Silo_that_began_empty_is_rejected_although_it_has_written_later()
+    {
+        await using (var folder = DataFolder.Open(Data, Genesis.State, Genesis.Znodes()))
+            Assert.True(await folder.Log.AppendAsync(NewLog.SkipTo(default, Zxid.FirstOf(1), DateTimeOffset.MaxValue), default));
+        await ExpectRejectedAsync("that the silo's data lacks");
+        await PrepareAsync(s_accept);
+    }
+
+    [Fact]
     public async Task Copy_starts_after_the_files_of_ZooKeeper_were_removed()
     {
         await PrepareAsync();
