@@ -60,6 +60,14 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
                 "admin.forceHttps",
                 "the HTTP port has no certificate. Set ssl.quorum.keyStore.location or --http-tls-key-store, or --http-port 0");
         }
+        // The certificates of the client port would open it otherwise.
+        if (file.IsTrue("admin.needClientAuth") && KnownOptions.HttpTls.Read(values) && KnownOptions.HttpPort.Read(values) != 0
+            && KnownOptions.HttpTlsClientAuth.Text(values) is "need" && !IsSet(KnownOptions.HttpTlsTrust))
+        {
+            yield return new Finding(
+                "admin.needClientAuth",
+                "the HTTP port trusts no authority. Set ssl.quorum.trustStore.location or --http-tls-trust");
+        }
     }
 
     private IEnumerable<Finding> OfQuorum()

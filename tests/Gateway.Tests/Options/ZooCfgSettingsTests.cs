@@ -35,6 +35,7 @@ public sealed class ZooCfgSettingsTests : IDisposable
     [InlineData(Secure + "ssl.context.supplier.class=a.B", "ssl.context.supplier.class")]
     [InlineData(Secure + "clientPort=0", "secureClientPort")]
     [InlineData("admin.forceHttps=true", "admin.forceHttps")]
+    [InlineData(Secure + "admin.forceHttps=true\nadmin.needClientAuth=true", "admin.needClientAuth")]
     [InlineData(Servers + "sslQuorum=true", "sslQuorum")]
     [InlineData(Servers + "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true", "quorum.auth.learnerRequireSasl")]
     [InlineData(Servers + "sslQuorum=true\nssl.quorum.crl=true", "ssl.quorum.crl")]
