@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Coordination.Client.Recipes;
 using Coordination.Inspection.Trees;
@@ -49,6 +50,12 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
         if (znodes.Find(znode => IsEphemeral(znode) && (isRename || znode.Depth == 0)) is { } ephemeral)
             throw new ConsoleException(StatusCodes.Status409Conflict, $"{ephemeral.Path} is ephemeral and belongs to its session.");
         int ephemerals = znodes.RemoveAll(IsEphemeral);
+        List<string> warnings = ephemerals == 0 ? [] : [$"Ephemeral znodes are left out: {ephemerals:N0}."];
+        if (FindResetCounter(znodes) is { } queue)
+        {
+            warnings.Add(
+                $"The copy of {queue} repeats sequential numbers, so new children can fail or sort first. {command} keeps them.");
+        }
         var copies = znodes.Select(znode => new PlannedChange(PlannedChange.Create, target + znode.Path[source.Length..])
         {
             Data = znode.Data,
@@ -59,8 +66,20 @@ internal sealed class SubtreePlans(ConsoleRequest request, ICoordinationClient c
             $"{(isRename ? "Move" : "Copy")} {Count(znodes.Count)} from {source} to {target}.",
             [.. await single.CreateParentsAsync(target), .. copies, .. await PlanDeletionAsync(isRename ? znodes : [])], target)
         {
-            Warnings = ephemerals == 0 ? [] : [$"Ephemeral znodes are left out: {ephemerals:N0}."],
+            Warnings = warnings,
         };
+    }
+
+    // The next sequential number of a copy is its number of children.
+    private static string? FindResetCounter(List<TreeZnode> znodes)
+    {
+        const int digits = 10;
+        return znodes.Where(static znode => znode.Depth > 0).GroupBy(static znode => Paths.Parent(znode.Path)!)
+            .FirstOrDefault(static children => HasUsed(children, children.Count()))?.Key;
+
+        static bool HasUsed(IEnumerable<TreeZnode> children, int next) => children.Any(child => child.Name.Length >= digits
+            && int.TryParse(child.Name.AsSpan(^digits), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            && number >= next);
     }
 
     private async Task<List<TreeZnode>> ListAsync(string root, bool withData, string command) =>

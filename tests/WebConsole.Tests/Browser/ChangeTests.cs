@@ -32,16 +32,18 @@ public sealed class ChangeTests(SharedServers servers)
         await tab.ShowsAsync("digest:editor: all permissions");
 
         await client.CreateAsync($"{root}/app/alive", "", CreateOptions.Ephemeral);
+        await client.CreateAsync($"{root}/app/item-0000000002", "");
         await tab.FollowAsync("app");
         await tab.FollowAsync("Copy");
         await tab.Field("New path").FillAsync($"{root}/copy");
         await tab.PressAsync("Review");
         await tab.ShowsAsync("Ephemeral znodes are left out: 1.");
+        await tab.ShowsAsync($"The copy of {root}/app repeats sequential numbers");
         await tab.PressAsync("Copy");
         await tab.FollowAsync("Rename");
         await tab.Field("New path").FillAsync($"{root}/moved");
         await tab.PressAsync("Review");
-        await tab.ShowsAsync($"Move 2 znodes from {root}/copy to {root}/moved.");
+        await tab.ShowsAsync($"Move 3 znodes from {root}/copy to {root}/moved.");
         await tab.PressAsync("Rename");
         Assert.Equal("\nhost=db1", (await client.GetDataAsync($"{root}/moved/db")).Text);
         Assert.Equal(DigestOf("editor"), Assert.Single((await client.GetAclAsync($"{root}/moved/db")).Entries).Identity);
@@ -51,11 +53,11 @@ public sealed class ChangeTests(SharedServers servers)
         await tab.Field("Select app").CheckAsync();
         await tab.Field("Select moved").CheckAsync();
         await tab.PressAsync("Delete selected");
-        await tab.ShowsAsync("Delete 5 znodes.");
+        await tab.ShowsAsync("Delete 7 znodes.");
         await client.CreateAsync($"{root}/moved/late", "");
         await tab.PressAsync("Delete");
         await Expect(tab.Alert).ToContainTextAsync("Nothing was changed");
-        await tab.ShowsAsync("Delete 6 znodes.");
+        await tab.ShowsAsync("Delete 8 znodes.");
         await tab.PressAsync("Delete");
         Assert.Equal(["kept"], (await client.GetChildrenAsync(root)).Names);
         await tab.PressAsync("Delete selected");
