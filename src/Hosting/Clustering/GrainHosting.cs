@@ -63,6 +63,8 @@ internal static class GrainHosting
     private static void Tune(ClusterMembershipOptions membership, TimeSpan lease)
     {
         membership.ProbeTimeout = TimeSpan.FromSeconds(1);
+        // Orleans would halve the timeout on a fast network, and probe twice as often.
+        membership.MinProbeTimeout = membership.ProbeTimeout;
         membership.MaxProbeTimeout = TimeSpan.FromSeconds(1.3);
         membership.NumMissedProbesLimit = Math.Max(3, (int)Math.Ceiling(lease.TotalSeconds * 3 / 10));
         membership.NumVotesForDeathDeclaration = 2;
