@@ -65,7 +65,10 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     private static async Task AssertNoneDiedAsync(Membership membership, long since)
     {
-        bool areAlive = !membership.Cluster.Silos.Any(static silo => silo.HasExited) && await membership.DeadAsync(0) is [];
+        // A silo of an ensemble does not exit. It starts again, and serves no table meanwhile.
+        bool areAlive = !membership.Cluster.Silos.Any(static silo => silo.HasExited)
+            && !membership.Cluster.Output.Contains("have declared it dead", StringComparison.Ordinal)
+            && await membership.DeadAsync(0) is [];
         // A stall of a second, together with the pause, is as long as three probes.
         if (!areAlive)
             Timing.ThrowIfStalled(TimeSpan.FromSeconds(3), since);
