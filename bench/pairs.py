@@ -96,8 +96,6 @@ def measure_throughput(zkload, silos, load, root, warm_up):
         if any(generator.returncode for generator in generators):
             sys.exit(f"{load} has failed")
         results = [json.loads(generator.stdout.read().splitlines()[-1]) for generator in generators]
-    if any(result["errors"] for result in results):
-        sys.exit(f"{load} had errors")
     return [2 * result["ops"] / LOADS[load] for result in results]
 
 

@@ -4,538 +4,234 @@
 //   ./zkload -h 127.0.0.1:2181 -o set -c 50 -d 16 -t 10 -p SERVER_PID
 //
 //   -h IP:PORT[,IP:PORT...]  servers (IPv4); sessions are spread over them in turn
-//   -o OP     get | exists | children | set | create | delete | mix (90% get, 10% set) | fanout | hold
-//   -c N      sessions (default 10)            -d N  requests in flight per session (default 16)
-//   -k N      keys per session (default 100)   -s N  value size in bytes (default 128)
+//   -o LOAD   get | exists | children | set | mix | create | delete | missing | duplicate | multi | locks | handoff | queue |
+//             register | fanout | hold. README.md describes them
+//   -c N      sessions (default 10)            -d N   operations in flight per session (default 16)
+//   -k N      keys per session (default 100)   -s N   value size in bytes (default 128)
 //   -t SEC    measured seconds (default 10)    -w SEC warm-up seconds (default 3)
 //   -p PID[,PID...]  server processes: their CPU time per operation and RSS are printed
-//   -n N      create: nodes in all, instead of -t;  fanout: rounds;  hold: seconds to hold
+//   -n N      operations in all, instead of -t and -w;  fanout: rounds;  hold: seconds to hold
 //   -T MS     session timeout asked for (default 30000)
-//   -R NAME   root node of this run (default zkload)
+//   -R NAME   root znode of this run (default zkload)
 //
-// fanout: every session sets a data watch on one node, one session sets it; prints the time from the write
-// to the last notification, per round. hold: opens the sessions and pings them, prints server RSS.
-// SIGTERM ends the measured seconds early. The last line is one JSON object.
+// It prints "running" when the load begins, and the result as one JSON object in the last line. An unexpected response ends it
+// with the exit code 1 and without a result. SIGTERM ends the measured seconds early.
 #define _GNU_SOURCE
-#include <arpa/inet.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <netdb.h>
-#include <netinet/tcp.h>
 #include <signal.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/epoll.h>
-#include <sys/socket.h>
-#include <time.h>
-#include <unistd.h>
 
-enum { OP_CREATE = 1, OP_DELETE = 2, OP_EXISTS = 3, OP_GET = 4, OP_SET = 5, OP_CHILDREN = 8, OP_PING = 11 };
-#define RING 4096
-#define BUF (1 << 20)
+#include "zkload/loads.h"
+
+// A latency is counted in one of 2^FRACTION_BITS buckets between two powers of two.
+enum { FRACTION_BITS = 8, FRACTIONS = 1 << FRACTION_BITS, MAX_PROCESSES = 64 };
 
 typedef struct {
-  int fd, inflight, head, tail, connected;
-  uint32_t xid, seq;
-  uint64_t sent[RING];
-  uint8_t *out;
-  int outlen, outoff;
-  uint8_t *in;
-  int inlen;
-  int wantw;
-} Session;
+  double cpu_seconds, resident_mb;
+} Usage;
 
-static Session *sessions;
-static int nsess = 10, depth = 16, keys = 100, vsize = 128, secs = 10, warm = 3, timeoutms = 30000;
-static long ntotal = 0;
-static char *op = "get", *root = "zkload";
-static int pids[64], npids;
-static int ep;
-static uint64_t done, errs, measured, started;
-static int measuring, issuing = 1;
-static long issued;
-static uint64_t hist[64][16];
-static int watch_left;
-static uint64_t fan_last;
-static int lasterr;
-static uint8_t *value;
-static struct sockaddr_in servers[64];
-static int nservers;
-static volatile sig_atomic_t terminated;
+static const Load *load;
+static double seconds = 10, warm_up_seconds = 3;
+static long count_option, begun, completed, measured, busy_workers, missing_events;
+static int is_measuring, is_stopping, processes[MAX_PROCESSES], process_count;
+static uint64_t latencies[64 * FRACTIONS], last_completion;
+static volatile sig_atomic_t is_terminated;
 
-static void on_terminate(int number) { terminated = number; }
+static void on_terminate(int number) { is_terminated = 1; }
 
-static uint64_t now(void) {
-  struct timespec t;
-  clock_gettime(CLOCK_MONOTONIC, &t);
-  return t.tv_sec * 1000000000ull + t.tv_nsec;
+static void record_latency(uint64_t nanoseconds) {
+  if (nanoseconds < FRACTIONS) nanoseconds = FRACTIONS;
+  int exponent = 63 - __builtin_clzll(nanoseconds) - FRACTION_BITS;
+  latencies[exponent * FRACTIONS + (nanoseconds >> exponent) - FRACTIONS]++;
+  measured++;
 }
 
-static void die(const char *m) {
-  perror(m);
-  exit(2);
+static double percentile_ms(double fraction) {
+  uint64_t count = 0;
+  int bucket = 0;
+  while ((count += latencies[bucket]) < fraction * measured) bucket++;
+  return (FRACTIONS + bucket % FRACTIONS + 0.5) * (1ull << bucket / FRACTIONS) / 1e6;
 }
 
-static void record_latency(uint64_t ns) {
-  uint64_t v = ns ? ns : 1;
-  int e = 63 - __builtin_clzll(v);
-  int f = e >= 4 ? (v >> (e - 4)) & 15 : 0;
-  hist[e][f]++;
-}
-
-static double percentile(double p) {
-  uint64_t t = 0, n = 0;
-  for (int e = 0; e < 64; e++)
-    for (int f = 0; f < 16; f++) t += hist[e][f];
-  for (int e = 0; e < 64; e++)
-    for (int f = 0; f < 16; f++) {
-      n += hist[e][f];
-      if (n && n >= p * t) return ((double)(16 + f) / 16.0) * (double)(1ull << e) / 1e6;
+static Usage read_usage(void) {
+  Usage usage = {0};
+  for (int i = 0; i < process_count; i++) {
+    char path[64];
+    long user, system, pages;
+    snprintf(path, sizeof path, "/proc/%d/stat", processes[i]);
+    FILE *file = fopen(path, "r");
+    if (!file) continue;
+    if (fscanf(file, "%*[^)]) %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %ld %ld %*s %*s %*s %*s %*s %*s %*s %*s %ld", &user,
+               &system, &pages) == 3) {
+      usage.cpu_seconds += (double)(user + system) / sysconf(_SC_CLK_TCK);
+      usage.resident_mb += (double)pages * sysconf(_SC_PAGESIZE) / (1 << 20);
     }
-  return 0;
+    fclose(file);
+  }
+  return usage;
 }
 
-static uint8_t *put_int(uint8_t *p, uint32_t v) {
-  v = htonl(v);
-  memcpy(p, &v, 4);
-  return p + 4;
+static void announce_start(void) {
+  puts("running");
+  fflush(stdout);
 }
 
-static uint8_t *put_long(uint8_t *p, uint64_t v) {
-  p = put_int(p, v >> 32);
-  return put_int(p, (uint32_t)v);
+static void begin(Worker *worker, uint64_t time) {
+  if (is_stopping || (count_option && begun == count_option)) return;
+  begun++;
+  busy_workers++;
+  worker->began = time;
+  load->begin(worker);
 }
 
-static uint8_t *put_bytes(uint8_t *p, const void *b, int n) {
-  p = put_int(p, n);
-  memcpy(p, b, n);
-  return p + n;
+static void complete(Worker *worker) {
+  last_completion = now();
+  completed++;
+  busy_workers--;
+  if (is_measuring) record_latency(last_completion - worker->began);
+  begin(worker, last_completion);
 }
 
-static uint32_t get_int(const uint8_t *p) {
-  uint32_t v;
-  memcpy(&v, p, 4);
-  return ntohl(v);
-}
-
-static void read_cpu(double *sec, double *rssmb) {
-  *sec = 0;
-  *rssmb = 0;
-  for (int i = 0; i < npids; i++) {
-    char f[64], b[4096];
-    snprintf(f, sizeof f, "/proc/%d/stat", pids[i]);
-    FILE *h = fopen(f, "r");
-    if (!h) continue;
-    size_t n = fread(b, 1, sizeof b - 1, h);
-    fclose(h);
-    b[n] = 0;
-    char *q = strrchr(b, ')');
-    if (!q) continue;
-    unsigned long ut, st;
-    long rss;
-    if (sscanf(q + 2, "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu %*d %*d %*d %*d %*d %*d %*u %*u %ld", &ut,
-               &st, &rss) == 3) {
-      *sec += (double)(ut + st) / sysconf(_SC_CLK_TCK);
-      *rssmb += rss * (double)sysconf(_SC_PAGESIZE) / 1048576.0;
-    }
+static void run_for(double length) {
+  for (uint64_t start = now(); busy_workers && !is_terminated && now() - start < length * SECOND;) {
+    poll_sessions();
+    if (now() - last_completion > MAX_SILENT_SECONDS * SECOND) fail("no operation has completed in %d s", MAX_SILENT_SECONDS);
   }
-}
-
-static void flush_session(Session *s) {
-  while (s->outoff < s->outlen) {
-    ssize_t n = write(s->fd, s->out + s->outoff, s->outlen - s->outoff);
-    if (n < 0) {
-      if (errno == EAGAIN) break;
-      die("write");
-    }
-    s->outoff += n;
-  }
-  if (s->outoff == s->outlen) s->outoff = s->outlen = 0;
-  int w = s->outlen > s->outoff;
-  if (w != s->wantw) {
-    struct epoll_event e = {.events = EPOLLIN | (w ? EPOLLOUT : 0), .data.ptr = s};
-    epoll_ctl(ep, EPOLL_CTL_MOD, s->fd, &e);
-    s->wantw = w;
-  }
-}
-
-static void send_request(Session *s, int type, const char *path, int watch, int version, int flags) {
-  if (s->outlen + vsize + 512 > BUF) return;
-  uint8_t *start = s->out + s->outlen, *p = start + 4;
-  p = put_int(p, type == OP_PING ? (uint32_t)-2 : ++s->xid);
-  p = put_int(p, type);
-  if (type != OP_PING) p = put_bytes(p, path, strlen(path));
-  switch (type) {
-  case OP_GET:
-  case OP_EXISTS:
-  case OP_CHILDREN: *p++ = watch; break;
-  case OP_SET:
-    p = put_bytes(p, value, vsize);
-    p = put_int(p, version);
-    break;
-  case OP_DELETE: p = put_int(p, version); break;
-  case OP_CREATE:
-    p = put_bytes(p, value, vsize);
-    p = put_int(p, 1);
-    p = put_int(p, 31);
-    p = put_bytes(p, "world", 5);
-    p = put_bytes(p, "anyone", 6);
-    p = put_int(p, flags);
-    break;
-  }
-  put_int(start, p - start - 4);
-  s->outlen += p - start;
-  if (type != OP_PING) {
-    s->sent[s->head++ % RING] = now();
-    s->inflight++;
-  }
-}
-
-static void create_znode(Session *s, const char *path) {
-  send_request(s, OP_CREATE, path, 0, 0, 0);
-  flush_session(s);
-}
-
-static void issue_next(Session *s) {
-  char path[256];
-  int id = s - sessions;
-  if (!issuing) return;
-  if (ntotal && !strcmp(op, "create") && issued >= ntotal) return;
-  uint32_t q = s->seq++;
-  issued++;
-  if (!strcmp(op, "create")) {
-    snprintf(path, sizeof path, "/%s/%d/c%u", root, id, q);
-    send_request(s, OP_CREATE, path, 0, 0, 0);
-    return;
-  }
-  if (!strcmp(op, "delete")) {
-    snprintf(path, sizeof path, "/%s/%d/d%u", root, id, q / 2);
-    if (q & 1)
-      send_request(s, OP_DELETE, path, 0, -1, 0);
-    else
-      send_request(s, OP_CREATE, path, 0, 0, 0);
-    return;
-  }
-  snprintf(path, sizeof path, "/%s/%d/k%u", root, id, (q * 7919u) % keys);
-  if (!strcmp(op, "get"))
-    send_request(s, OP_GET, path, 0, 0, 0);
-  else if (!strcmp(op, "exists"))
-    send_request(s, OP_EXISTS, path, 0, 0, 0);
-  else if (!strcmp(op, "set"))
-    send_request(s, OP_SET, path, 0, -1, 0);
-  else if (!strcmp(op, "mix")) {
-    if (q % 10 == 3)
-      send_request(s, OP_SET, path, 0, -1, 0);
-    else
-      send_request(s, OP_GET, path, 0, 0, 0);
-  } else if (!strcmp(op, "children")) {
-    snprintf(path, sizeof path, "/%s/%d", root, id);
-    send_request(s, OP_CHILDREN, path, 0, 0, 0);
-  } else {
-    fprintf(stderr, "unknown op %s\n", op);
-    exit(2);
-  }
-}
-
-static void on_frame(Session *s, const uint8_t *p, int n, int loop) {
-  if (!s->connected) {
-    s->connected = 1;
-    if (n < 36 || get_int(p + 4) == 0) {
-      fprintf(stderr, "the server rejected a session\n");
-      exit(2);
-    }
-    return;
-  }
-  int32_t xid = get_int(p);
-  if (xid == -1) {
-    watch_left--;
-    fan_last = now();
-    return;
-  }
-  if (xid == -2) return;
-  int err = get_int(p + 12);
-  if (err) {
-    errs++;
-    lasterr = err;
-  }
-  uint64_t t = s->sent[s->tail++ % RING];
-  s->inflight--;
-  done++;
-  if (measuring) {
-    measured++;
-    record_latency(now() - t);
-  }
-  if (loop) issue_next(s);
-}
-
-static void poll_sessions(int ms, int loop) {
-  struct epoll_event ev[256];
-  int n = epoll_wait(ep, ev, 256, ms);
-  for (int i = 0; i < n; i++) {
-    Session *s = ev[i].data.ptr;
-    if (ev[i].events & EPOLLIN) {
-      for (;;) {
-        ssize_t r = read(s->fd, s->in + s->inlen, BUF - s->inlen);
-        if (r == 0) {
-          fprintf(stderr, "server closed a session\n");
-          exit(3);
-        }
-        if (r < 0) {
-          if (errno == EAGAIN) break;
-          die("read");
-        }
-        s->inlen += r;
-        int off = 0;
-        while (s->inlen - off >= 4) {
-          int len = get_int(s->in + off);
-          if (s->inlen - off - 4 < len) break;
-          on_frame(s, s->in + off + 4, len, loop);
-          off += 4 + len;
-        }
-        memmove(s->in, s->in + off, s->inlen - off);
-        s->inlen -= off;
-        if (r < 4096) break;
-      }
-    }
-    flush_session(s);
-  }
-}
-
-static void drain(void) {
-  uint64_t end = now() + 60000000000ull;
-  for (;;) {
-    int any = 0;
-    for (int i = 0; i < nsess; i++) any += sessions[i].inflight;
-    if (!any) return;
-    if (now() > end) {
-      fprintf(stderr, "no response in 60 s\n");
-      exit(3);
-    }
-    poll_sessions(50, 0);
-  }
-}
-
-static void parse_servers(char *list) {
-  for (char *h = strtok(list, ","); h; h = strtok(NULL, ",")) {
-    char *port = strrchr(h, ':');
-    if (port) *port++ = 0;
-    if (!port || nservers == 64 || inet_pton(AF_INET, h, &servers[nservers].sin_addr) != 1) {
-      fprintf(stderr, "-h takes up to 64 IPv4 addresses with ports, such as 127.0.0.1:2181\n");
-      exit(2);
-    }
-    servers[nservers].sin_family = AF_INET;
-    servers[nservers++].sin_port = htons(atoi(port));
-  }
-}
-
-static int count_connected(void) {
-  int n = 0;
-  for (int i = 0; i < nsess; i++) n += sessions[i].connected;
-  return n;
-}
-
-// Returns how long it took, in ms.
-static double open_sessions(void) {
-  uint64_t t0 = now();
-  for (int i = 0; i < nsess; i++) {
-    Session *s = &sessions[i];
-    s->out = malloc(BUF);
-    s->in = malloc(BUF);
-    s->fd = socket(AF_INET, SOCK_STREAM, 0);
-    int one = 1;
-    setsockopt(s->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-    if (connect(s->fd, (void *)&servers[i % nservers], sizeof servers[0])) die("connect");
-    uint8_t b[64], *p = b + 4;
-    p = put_int(p, 0);
-    p = put_long(p, 0);
-    p = put_int(p, timeoutms);
-    p = put_long(p, 0);
-    uint8_t z[16] = {0};
-    p = put_bytes(p, z, 16);
-    *p++ = 0;
-    put_int(b, p - b - 4);
-    if (write(s->fd, b, p - b) != p - b) die("write");
-    fcntl(s->fd, F_SETFL, O_NONBLOCK);
-    struct epoll_event e = {.events = EPOLLIN, .data.ptr = s};
-    epoll_ctl(ep, EPOLL_CTL_ADD, s->fd, &e);
-    if (i % 200 == 199)
-      for (;;) {
-        int k = count_connected();
-        if (k == i + 1) break;
-        poll_sessions(20, 0);
-      }
-  }
-  for (;;) {
-    int k = count_connected();
-    if (k == nsess) break;
-    poll_sessions(50, 0);
-    if (now() - t0 > 120000000000ull) {
-      fprintf(stderr, "%d of %d sessions in 120 s\n", k, nsess);
-      exit(3);
-    }
-  }
-  return (now() - t0) / 1e6;
-}
-
-static void hold_sessions(double openms) {
-  double cpu0, cpu1, rss;
-  read_cpu(&cpu0, &rss);
-  uint64_t end = now() + (ntotal ? ntotal : 10) * 1000000000ull;
-  uint64_t nextp = 0;
-  while (now() < end) {
-    if (now() > nextp) {
-      for (int i = 0; i < nsess; i++) {
-        send_request(&sessions[i], OP_PING, "", 0, 0, 0);
-        flush_session(&sessions[i]);
-      }
-      nextp = now() + timeoutms / 3 * 1000000ull;
-    }
-    poll_sessions(50, 0);
-  }
-  read_cpu(&cpu1, &rss);
-  printf("{\"op\":\"hold\",\"sessions\":%d,\"open_ms\":%.0f,\"server_rss_mb\":%.1f,\"server_cpu_s\":%.2f}\n", nsess,
-         openms, rss, cpu1 - cpu0);
-}
-
-static void measure_fanout(void) {
-  char path[256];
-  snprintf(path, sizeof path, "/%s/fan", root);
-  create_znode(&sessions[0], path);
-  drain();
-  int rounds = ntotal ? ntotal : 20;
-  double cpu0, cpu1, rss, sum = 0, max = 0, min = 1e9;
-  read_cpu(&cpu0, &rss);
-  for (int r = 0; r < rounds; r++) {
-    for (int i = 0; i < nsess; i++) {
-      send_request(&sessions[i], OP_GET, path, 1, 0, 0);
-      flush_session(&sessions[i]);
-    }
-    drain();
-    watch_left = nsess;
-    uint64_t w0 = now();
-    send_request(&sessions[0], OP_SET, path, 0, -1, 0);
-    flush_session(&sessions[0]);
-    while (watch_left > 0) {
-      poll_sessions(50, 0);
-      if (now() - w0 > 30000000000ull) {
-        fprintf(stderr, "%d notifications missing after 30 s\n", watch_left);
-        exit(3);
-      }
-    }
-    double ms = (fan_last - w0) / 1e6;
-    sum += ms;
-    if (ms > max) max = ms;
-    if (ms < min) min = ms;
-    drain();
-  }
-  read_cpu(&cpu1, &rss);
-  printf("{\"op\":\"fanout\",\"watchers\":%d,\"rounds\":%d,\"mean_ms\":%.2f,\"min_ms\":%.2f,\"max_ms\":%.2f,"
-         "\"server_cpu_us_per_event\":%.2f}\n",
-         nsess, rounds, sum / rounds, min, max, (cpu1 - cpu0) * 1e6 / ((double)rounds * nsess));
 }
 
 static void measure_load(void) {
-  char path[256];
-  for (int i = 0; i < nsess; i++) {
-    snprintf(path, sizeof path, "/%s/%d", root, i);
-    create_znode(&sessions[i], path);
-  }
+  load->prepare();
   drain();
-  int setup = strcmp(op, "create") && strcmp(op, "delete");
-  if (setup)
-    for (int k = 0; k < keys; k++) {
-      for (int i = 0; i < nsess; i++) {
-        snprintf(path, sizeof path, "/%s/%d/k%d", root, i, k);
-        create_znode(&sessions[i], path);
-      }
-      if (k % 8 == 7) drain();
-    }
+  announce_start();
+  if (!count_option) signal(SIGTERM, on_terminate);
+  last_completion = now();
+  for (int i = 0; i < session_count * depth; i++) begin(&workers[i], now());
+  for (int i = 0; i < session_count; i++) flush(&sessions[i]);
+  if (!count_option) run_for(warm_up_seconds);
+  Usage before = read_usage();
+  uint64_t start = now();
+  is_measuring = 1;
+  run_for(count_option ? 1e9 : seconds);
+  double elapsed = (double)(now() - start) / SECOND;
+  Usage after = read_usage();
+  is_measuring = 0;
+  is_stopping = 1;
+  wait_for_zero(&busy_workers, "operations");
+  if (load->finish) load->finish();
   drain();
-  errs = 0;
-  done = 0;
-  for (int i = 0; i < nsess; i++) {
-    for (int d = 0; d < depth; d++) issue_next(&sessions[i]);
-    flush_session(&sessions[i]);
-  }
-  started = now();
-  int counted = ntotal && !strcmp(op, "create");
-  if (!counted) signal(SIGTERM, on_terminate);
-  uint64_t m0 = 0;
-  double cpu0 = 0, cpu1, rss;
-  if (counted) {
-    warm = 0;
-    measuring = 1;
-    m0 = now();
-    read_cpu(&cpu0, &rss);
-  }
-  for (;;) {
-    poll_sessions(20, 1);
-    uint64_t t = now();
-    if (counted) {
-      if ((long)done >= ntotal) break;
-      continue;
-    }
-    if (!measuring && t - started > warm * 1000000000ull) {
-      measuring = 1;
-      m0 = t;
-      read_cpu(&cpu0, &rss);
-    }
-    if (measuring && (terminated || t - m0 > secs * 1000000000ull)) break;
-  }
-  double el = (now() - m0) / 1e9;
-  measuring = 0;
-  issuing = 0;
-  read_cpu(&cpu1, &rss);
-  uint64_t n = measured;
-  drain();
-  printf("{\"op\":\"%s\",\"sessions\":%d,\"depth\":%d,\"value\":%d,\"ops\":%lu,\"seconds\":%.2f,\"ops_per_s\":%.0f,"
-         "\"p50_ms\":%.3f,\"p99_ms\":%.3f,\"p999_ms\":%.3f,\"max_ms\":%.3f,\"errors\":%lu,\"last_error\":%d,"
-         "\"server_cpu_us_per_op\":%.2f,\"server_rss_mb\":%.1f}\n",
-         op, nsess, depth, vsize, n, el, n / el, percentile(0.5), percentile(0.99), percentile(0.999), percentile(1), errs,
-         lasterr, n ? (cpu1 - cpu0) * 1e6 / n : 0, rss);
+  close_sessions();
+  if (!measured) fail("no operation has completed in the measured time");
+  printf("{\"op\":\"%s\",\"sessions\":%d,\"depth\":%d,\"value\":%d,\"ops\":%ld,\"all_ops\":%ld,\"seconds\":%.2f,\"ops_per_s\":%.1f,"
+         "\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"p999_ms\":%.4f,\"max_ms\":%.3f,\"server_cpu_us_per_op\":%.2f,\"server_rss_mb\":%.1f}\n",
+         load->name, session_count, depth, value_size, measured, completed, elapsed, measured / elapsed, percentile_ms(0.5),
+         percentile_ms(0.99), percentile_ms(0.999), percentile_ms(1), (after.cpu_seconds - before.cpu_seconds) * 1e6 / measured,
+         after.resident_mb);
 }
 
-int main(int argc, char **argv) {
-  char hosts[1024] = "127.0.0.1:2181";
-  int c;
-  signal(SIGPIPE, SIG_IGN);
-  while ((c = getopt(argc, argv, "h:o:c:d:k:s:t:w:p:n:T:R:")) > 0) switch (c) {
-    case 'h': snprintf(hosts, sizeof hosts, "%s", optarg); break;
-    case 'o': op = optarg; break;
-    case 'c': nsess = atoi(optarg); break;
+static void count_event(Session *session) {
+  if (--missing_events < 0) fail("a watch has fired twice");
+  last_completion = now();
+}
+
+static void measure_fanout(void) {
+  create_for_each_session("/fan", 0);
+  drain();
+  announce_start();
+  on_event = count_event;
+  int rounds = count_option ? count_option : 20;
+  double sum = 0, min = 1e9, max = 0;
+  Usage before = read_usage();
+  for (int round = 0; round < rounds; round++) {
+    for (int i = 0; i < session_count; i++) request(&workers[i * depth], OP_GET, 1, expect_success);
+    drain();
+    missing_events = session_count;
+    uint64_t start = now();
+    request(workers, OP_SET, 0, expect_success);
+    wait_for_zero(&missing_events, "events");
+    double milliseconds = (last_completion - start) / 1e6;
+    sum += milliseconds;
+    if (milliseconds < min) min = milliseconds;
+    if (milliseconds > max) max = milliseconds;
+    drain();
+  }
+  double cpu_seconds = read_usage().cpu_seconds - before.cpu_seconds;
+  close_sessions();
+  printf("{\"op\":\"fanout\",\"watchers\":%d,\"rounds\":%d,\"mean_ms\":%.2f,\"min_ms\":%.2f,\"max_ms\":%.2f,"
+         "\"server_cpu_us_per_event\":%.2f}\n", session_count, rounds, sum / rounds, min, max,
+         cpu_seconds * 1e6 / rounds / session_count);
+}
+
+static void hold_sessions(double open_ms) {
+  announce_start();
+  Usage before = read_usage();
+  for (uint64_t end = now() + (count_option ? count_option : 10) * SECOND; now() < end;) poll_sessions();
+  Usage after = read_usage();
+  close_sessions();
+  printf("{\"op\":\"hold\",\"sessions\":%d,\"open_ms\":%.0f,\"server_rss_mb\":%.1f,\"server_cpu_s\":%.2f}\n", session_count, open_ms,
+         after.resident_mb, after.cpu_seconds - before.cpu_seconds);
+}
+
+static void parse_servers(char *list) {
+  for (char *host = strtok(list, ","); host; host = strtok(NULL, ",")) {
+    char *port = strrchr(host, ':');
+    if (port) *port++ = 0;
+    if (!port || server_count == MAX_SERVERS || inet_pton(AF_INET, host, &servers[server_count].sin_addr) != 1)
+      fail("-h takes up to %d IPv4 addresses with ports, such as 127.0.0.1:2181", MAX_SERVERS);
+    servers[server_count].sin_family = AF_INET;
+    servers[server_count++].sin_port = htons(atoi(port));
+  }
+  if (!server_count) fail("-h needs a server");
+}
+
+// Returns the name of the load.
+static const char *parse_options(int count, char **arguments) {
+  const char *name = "get", *hosts = "127.0.0.1:2181";
+  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:")) > 0;) switch (option) {
+    case 'h': hosts = optarg; break;
+    case 'o': name = optarg; break;
+    case 'c': session_count = atoi(optarg); break;
     case 'd': depth = atoi(optarg); break;
-    case 'k': keys = atoi(optarg); break;
-    case 's': vsize = atoi(optarg); break;
-    case 't': secs = atoi(optarg); break;
-    case 'w': warm = atoi(optarg); break;
-    case 'n': ntotal = atol(optarg); break;
-    case 'T': timeoutms = atoi(optarg); break;
+    case 'k': key_count = atoi(optarg); break;
+    case 's': value_size = atoi(optarg); break;
+    case 't': seconds = atof(optarg); break;
+    case 'w': warm_up_seconds = atof(optarg); break;
+    case 'n': count_option = atol(optarg); break;
+    case 'T': session_timeout_ms = atoi(optarg); break;
     case 'R': root = optarg; break;
     case 'p':
-      for (char *q = strtok(optarg, ","); q && npids < 64; q = strtok(NULL, ",")) pids[npids++] = atoi(q);
+      for (char *id = strtok(optarg, ","); id && process_count < MAX_PROCESSES; id = strtok(NULL, ","))
+        processes[process_count++] = atoi(id);
       break;
-    default: return 2;
+    default: exit(2);
     }
-  if (depth >= RING) depth = RING - 1;
-  value = malloc(vsize + 1);
-  for (int i = 0; i < vsize; i++) value[i] = 'a' + (i * 31 % 26);
-  parse_servers(hosts);
-  sessions = calloc(nsess, sizeof *sessions);
-  ep = epoll_create1(0);
-  double openms = open_sessions();
-  if (!strcmp(op, "hold")) {
-    hold_sessions(openms);
+  if (session_count < 1 || depth < 1 || key_count < 1) fail("-c, -d and -k must be at least 1");
+  if (value_size < 0 || count_option < 0) fail("-s and -n must not be negative");
+  if (strlen(root) > MAX_PATH / 2) fail("-R has more than %d characters", MAX_PATH / 2);
+  parse_servers(strdup(hosts));
+  for (size_t i = 0; i < sizeof loads / sizeof *loads; i++)
+    if (!strcmp(name, loads[i].name)) load = &loads[i];
+  if (!load && strcmp(name, "fanout") && strcmp(name, "hold")) fail("unknown load %s", name);
+  if (!load || load->needs_depth_one) depth = 1;
+  return name;
+}
+
+int main(int count, char **arguments) {
+  const char *name = parse_options(count, arguments);
+  value = malloc(value_size + 1);
+  for (int i = 0; i < value_size; i++) value[i] = 'a' + i % 26 * 31 % 26;
+  uint64_t start = now();
+  // The preparation has up to 17 requests in flight.
+  open_sessions(depth + 17);
+  if (!strcmp(name, "hold")) {
+    hold_sessions((now() - start) / 1e6);
     return 0;
   }
-  char path[256];
-  snprintf(path, sizeof path, "/%s", root);
-  create_znode(&sessions[0], path);
+  operation_counts = calloc(session_count, sizeof *operation_counts);
+  workers = calloc(session_count * depth, sizeof *workers);
+  for (int i = 0; i < session_count * depth; i++) workers[i] = (Worker){.session = &sessions[i / depth], .id = i};
+  SET_PATH(workers, "");
+  ensure_znode(workers);
   drain();
-  if (!strcmp(op, "fanout"))
-    measure_fanout();
-  else
+  if (load)
     measure_load();
-  return 0;
+  else
+    measure_fanout();
 }

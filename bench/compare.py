@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""Compares silos with Apache ZooKeeper under the same loads, on simulated disks and links. See bench/README.md."""
+import argparse
+import itertools
+import json
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+
+from comparison.loads import CLIENT, DEFAULT_LOADS, Series, group_by_servers, parse_loads
+from comparison.machine import PROFILES, ROOT, Failure, Machine, compile_tools
+from comparison.report import Result, print_report
+from comparison.servers import JARS, SERVER_COUNTS, SILO, Silos, ZooKeepers, find_postgres
+
+ZOOKEEPER = "ZooKeeper"
+
+
+def list_of(choices):
+    def parse(text):
+        if not set(text.split(",")) <= set(choices):
+            raise argparse.ArgumentTypeError(f"choose from {','.join(choices)}")
+        return text.split(",")
+    return {"type": parse, "default": [*choices], "metavar": ",".join(choices)}
+
+
+def positive(text):
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("must be at least 1")
+    return int(text)
+
+
+def parse_options():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--modes", **list_of(SERVER_COUNTS), help="default: all")
+    parser.add_argument("--profiles", **list_of(PROFILES), help="default: all")
+    parser.add_argument("--loads", type=parse_loads, default=DEFAULT_LOADS, help="default: %(default)s")
+    parser.add_argument("--runs", type=positive, default=3, help="default: 3")
+    parser.add_argument("--seconds", type=positive, default=4, help="the measured time of a load; default: 4")
+    parser.add_argument("--warm-up", type=positive, default=12, metavar="SECONDS", help="the warm-up of new servers; default: 12")
+    parser.add_argument("--quick", action="store_true", help="one run of 2 s after a warm-up of 3 s, and no waiting for idle servers")
+    parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="a built checkout instead of this one; can be repeated")
+    parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
+    parser.add_argument("--record", type=argparse.FileType("a"), metavar="FILE", help="appends each measurement as a line of JSON")
+    if parser.parse_args().quick:
+        parser.set_defaults(runs=1, seconds=2, warm_up=3)
+    options = parser.parse_args()
+    options.silos = {name: pathlib.Path(name, SILO).resolve() for name in options.silo or ()} or {"silos": ROOT / SILO}
+    return options
+
+
+def check_prerequisites(options):
+    builds = [*options.silos.values(), *([CLIENT] if any(load.is_orleans for load in options.loads) else [])]
+    for assembly in builds:
+        if not assembly.exists():
+            sys.exit(f"{assembly} is missing: run dotnet build -c Release")
+    for is_present, what in ((shutil.which("gcc"), "gcc"),
+                             (options.no_zookeeper or shutil.which("java"), "default-jre-headless"),
+                             (options.no_zookeeper or JARS[0].exists(), "libzookeeper-java"),
+                             ("postgres" not in options.modes or find_postgres(), "postgresql")):
+        if not is_present:
+            sys.exit(f"A package is missing: run apt-get install {what}")
+
+
+def measure_series(options, tools, mode, profile, name, loads):
+    """Starts new servers, and yields the row, the transport and the figures of each measurement. None stands for a failure."""
+    remaining = [*loads]
+    while remaining:
+        with Machine(tools, PROFILES[profile]) as machine:
+            is_measuring = False
+            try:
+                servers = (ZooKeepers(machine, mode, loads[0].znodes) if name == ZOOKEEPER
+                           else Silos(machine, mode, options.silos[name]))
+                servers.start()
+                series = Series(servers, options)
+                series.warm_up(remaining)
+                is_measuring = True
+                while remaining:
+                    yield from series.measure(remaining[0])
+                    del remaining[0]
+            except Failure as failure:
+                # The other loads get new servers, since the sessions of the failed one are still open.
+                failed = remaining[:1] if is_measuring else remaining[:]
+                print(f"{name} failed under {remaining[0].name if is_measuring else 'the warm-up'}: {failure}", file=sys.stderr)
+                yield from ((load.name, "", None) for load in failed)
+                del remaining[:len(failed)]
+
+
+def compare(options, tools, mode, profile):
+    """Prints the tables of a mode and a profile, and returns whether all measurements have succeeded."""
+    results = []
+    loads = [load for load in options.loads if not (load.is_at_leader and mode == "standalone")]
+    for run, group in itertools.product(range(1, options.runs + 1), group_by_servers(loads)):
+        names = [*options.silos] if options.no_zookeeper or group[0].is_orleans else [ZOOKEEPER, *options.silos]
+        # Alternates, so that no side always follows the other.
+        for name in names if run % 2 else reversed(names):
+            print(f"{mode}, {profile}, run {run}: {name}", file=sys.stderr)
+            for row, transport, figures in measure_series(options, tools, mode, profile, name, group):
+                results.append(Result(row, f"{name}, {transport}" if transport else name, run, figures))
+                if options.record:
+                    print(json.dumps({"mode": mode, "profile": profile, **results[-1]._asdict()}), file=options.record, flush=True)
+    flush, round_trip = (microseconds / 1000 for microseconds in PROFILES[profile])
+    title = f"{mode}, {profile} (flush +{flush:g} ms, round trip +{round_trip:g} ms), "
+    title += f"median of {options.runs} runs" if options.runs > 1 else "one run"
+    print_report(title + (", quick" if options.quick else ""), results, options.runs)
+    return all(result.figures for result in results)
+
+
+def main():
+    options = parse_options()
+    check_prerequisites(options)
+    # An exception stops the servers and removes their data.
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda number, _: sys.exit(128 + number))
+    with tempfile.TemporaryDirectory(prefix="coordination-bench-") as folder:
+        compile_tools(pathlib.Path(folder))
+        successes = [compare(options, pathlib.Path(folder), *pair) for pair in itertools.product(options.modes, options.profiles)]
+    sys.exit(0 if all(successes) else 1)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,168 @@
+"""Starts ZooKeeper servers or silos, and observes them."""
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import time
+
+from .machine import Failure, children_of, usage_of
+
+SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3}
+SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
+JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
+    netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
+MAX_START_SECONDS = 600
+MAX_BUSY_SECONDS = 1800
+# A silo begins its checkpoint up to 1.25 s after the last write.
+CHECKPOINT_DELAY_SECONDS = 1.5
+# In one second, for each server. The bytes reveal a checkpoint that gets little CPU time because it waits for the disk.
+MAX_IDLE_CPU_SECONDS = 0.15
+MAX_IDLE_WRITTEN_BYTES = 1 << 20
+
+
+def find_postgres():
+    """Returns the folder of PostgreSQL's programs, or None."""
+    debian = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))
+    program = debian[-1] if debian else shutil.which("initdb")
+    return program and pathlib.Path(program).resolve().parent
+
+
+def status_of(port):
+    """Returns the lines of srvr as a dictionary, which has no Mode unless the server serves clients."""
+    try:
+        with socket.create_connection(("127.0.0.1", port), timeout=5) as connection:
+            connection.sendall(b"srvr")
+            return dict(line.strip().partition(": ")[::2] for line in connection.makefile())
+    except OSError:
+        return {}
+
+
+class Servers:
+    def __init__(self, machine, mode):
+        self.machine = machine
+        self.ports = machine.take_ports(SERVER_COUNTS[mode])
+        self.commands = []
+        self.processes = []
+        self.databases = []
+
+    def start(self):
+        self.processes = [self.machine.start_server(f"server{id}", command) for id, command in enumerate(self.commands, 1)]
+        self.wait_until(self.roles)
+
+    def kill(self):
+        for process in self.processes:
+            process.kill()
+        for process in self.processes:
+            process.wait()
+
+    def wait_until(self, condition):
+        deadline = time.monotonic() + MAX_START_SECONDS
+        while not (result := condition()):
+            self.verify_running()
+            if time.monotonic() > deadline:
+                raise Failure(f"the servers do not serve after {MAX_START_SECONDS} s{self.machine.end_of_logs()}")
+            time.sleep(0.02)
+        return result
+
+    def verify_running(self):
+        if any(process.poll() is not None for process in self.databases + self.processes):
+            raise Failure(f"a server has ended{self.machine.end_of_logs()}")
+
+    def roles(self):
+        """Returns the role of each port, or None unless all servers serve and one of them leads."""
+        roles = {port: status_of(port).get("Mode") for port in self.ports}
+        return roles if all(roles.values()) and (len(roles) == 1 or [*roles.values()].count("leader") == 1) else None
+
+    def hosts(self, leader_only=False):
+        """The leader is last, so that a single session has the same role in each run."""
+        roles = self.wait_until(self.roles)
+        ports = sorted(self.ports, key=lambda port: roles[port] == "leader")
+        return ",".join(f"127.0.0.1:{port}" for port in (ports[-1:] if leader_only else ports))
+
+    def znode_counts(self):
+        return [int(status_of(port).get("Node count", 0)) for port in self.ports]
+
+    def process_ids(self):
+        ids = [process.pid for process in self.processes + self.databases]
+        return ids + [child for id in ids for child in children_of(id)]
+
+    def usages(self):
+        """Returns the usage of each server, and then that of the database."""
+        usages = [usage_of(process.pid) for process in self.processes + self.databases]
+        self.verify_running()
+        if not all(usages):
+            raise Failure("cannot read the servers' files stat, io and children in /proc")
+        return usages
+
+    def cpu_seconds(self):
+        return sum(usage.cpu_seconds for usage in self.usages())
+
+    def wait_until_idle(self):
+        """Returns the time until the first idle second began."""
+        began = time.monotonic()
+        time.sleep(CHECKPOINT_DELAY_SECONDS)
+        while (waited := time.monotonic() - began) < MAX_BUSY_SECONDS:
+            before = self.usages()
+            time.sleep(1)
+            if all(new.cpu_seconds - old.cpu_seconds < MAX_IDLE_CPU_SECONDS
+                   and new.written_bytes - old.written_bytes < MAX_IDLE_WRITTEN_BYTES for old, new in zip(before, self.usages())):
+                return waited
+        raise Failure(f"the servers are not idle after {MAX_BUSY_SECONDS} s")
+
+
+class ZooKeepers(Servers):
+    def __init__(self, machine, mode, znodes):
+        super().__init__(machine, mode)
+        # An initLimit of five minutes lets followers load large trees.
+        settings = ["tickTime=2000", "initLimit=150", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
+        if mode != "standalone":
+            peers = machine.take_delayed_ports(6)
+            settings += [f"server.{id}=127.0.0.1:{peers[id - 1]}:{peers[id + 2]}" for id in (1, 2, 3)]
+        for id, port in enumerate(self.ports, 1):
+            folder = machine.folder / f"data{id}"
+            folder.mkdir()
+            (folder / "myid").write_text(str(id))
+            own = [f"dataDir={folder}", f"clientPort={port}", "clientPortAddress=127.0.0.1"]
+            (folder / "zoo.cfg").write_text("\n".join(settings + own))
+            self.commands.append([
+                "java", f"-Xmx{max(2048, znodes // 1000)}m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+                "-cp", ":".join(map(str, JARS)), "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder / "zoo.cfg"])
+
+
+class Silos(Servers):
+    def __init__(self, machine, mode, assembly):
+        super().__init__(machine, mode)
+        self.gateway_ports = machine.take_ports(len(self.ports))
+        silo_ports = [0] if mode == "standalone" else machine.take_delayed_ports(3)
+        shared = ["--http-port", 0]
+        if mode == "postgres":
+            shared += ["--database", self.start_database()]
+        if mode == "ensemble":
+            shared += ["--ensemble", ",".join(f"{id}=127.0.0.1:{port}" for id, port in enumerate(machine.take_delayed_ports(3), 1))]
+        for id, (port, gateway_port, silo_port) in enumerate(zip(self.ports, self.gateway_ports, silo_ports), 1):
+            own = ["--client-port", port, "--gateway-port", gateway_port, "--silo-port", silo_port]
+            if mode != "postgres":
+                own += ["--data-dir", machine.folder / f"data{id}"]
+            if mode == "ensemble":
+                own += ["--server-id", id]
+            self.commands.append(["dotnet", assembly, *shared, *own])
+
+    def start_database(self):
+        """Returns the connection string."""
+        programs, data = find_postgres(), self.machine.folder / "postgres"
+        [port] = self.machine.take_delayed_ports(1)
+        data.mkdir()
+        # PostgreSQL does not run as root.
+        user = "nobody" if os.geteuid() == 0 else None
+        if user:
+            shutil.chown(data, user)
+        initialize = [programs / "initdb", "-D", data, "-U", "coordination", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"]
+        if self.machine.start_server("initdb", initialize, user=user).wait():
+            raise Failure(f"initdb has failed{self.machine.end_of_logs()}")
+        command = [programs / "postgres", "-D", data, "-p", port, "-h", "127.0.0.1", "-k", "", "-c", "max_connections=150"]
+        # Unlike SIGKILL, this signal also ends the processes of the connections.
+        self.databases.append(self.machine.start_server("postgres", command, user=user, stop_signal=signal.SIGQUIT))
+        self.wait_until(lambda: subprocess.call([programs / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)]) == 0)
+        return f"Host=127.0.0.1;Port={port};Username=coordination;Database=postgres"
