@@ -1,55 +1,58 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 using Coordination.Client;
 using Coordination.Client.Benchmark;
-using Coordination.Client.Recipes;
 
-// Usage: HOST:PORT|grains get|set|lock IN-FLIGHT SECONDS
-// Measures the throughput and the CPU time per operation on one connection with a fixed number of requests in flight. With "grains",
-// the client uses the grains of a silo in this process. Load.java is the equivalent with ZooKeeper's client.
+// Usage: SERVERS|orleans:GATEWAYS|grains get|set|lock [SESSIONSx]IN-FLIGHT SECONDS [json]
+// Measures the throughput and the CPU time per operation with a fixed number of requests in flight in each session. Sessions are
+// spread over the servers, or over the gateways of an Orleans client. With "grains", they use the grains of a silo in this process.
+// With "json", the output is that of zkload, for compare.py. Load.java is the equivalent with ZooKeeper's client.
+const string orleansPrefix = "orleans:";
 string operation = args[1];
-int inFlight = int.Parse(args[2], CultureInfo.InvariantCulture);
+int[] shape = [.. args[2].Split('x').Select(static number => int.Parse(number, CultureInfo.InvariantCulture))];
 var duration = TimeSpan.FromSeconds(int.Parse(args[3], CultureInfo.InvariantCulture));
+bool printsJson = args is [_, _, _, _, "json"];
 await using var silo = args[0] == "grains" ? await LocalSilo.StartAsync() : null;
-var options = new CoordinationClientOptions { ConnectionString = silo is null ? args[0] : "/" };
-await using var client = await CoordinationClient.ConnectAsync(silo is null ? options : options.UseOrleans(silo.Grains));
-const string path = "/bench-client";
-await client.EnsurePathAsync(path);
-byte[] data = new byte[100];
-await client.SetDataAsync(path, data);
+await using var remote = args[0].StartsWith(orleansPrefix, StringComparison.Ordinal)
+    ? await RemoteSilos.ConnectAsync(args[0][orleansPrefix.Length..].Split(','))
+    : null;
+var grains = silo?.Grains ?? remote?.Grains;
+string[] servers = args[0].Split(',');
+await using var load = await ClientLoad.ConnectAsync(
+    Enumerable.Range(0, shape.Length > 1 ? shape[0] : 1).Select(session => grains is null
+        ? new CoordinationClientOptions { ConnectionString = servers[session % servers.Length] }
+        : new CoordinationClientOptions { ConnectionString = "/" }.UseOrleans(grains)),
+    operation, inFlight: shape[^1], recordsLatency: printsJson);
 
 // Excludes JIT compilation from the measurement.
-await LoadAsync(TimeSpan.FromSeconds(2));
-using var process = Process.GetCurrentProcess();
-var cpu = process.TotalProcessorTime;
+await load.RunAsync(duration > TimeSpan.FromSeconds(2) ? duration : TimeSpan.FromSeconds(2));
+if (printsJson)
+    Console.WriteLine("running");
+var cpu = Environment.CpuUsage.TotalTime;
 long allocated = GC.GetTotalAllocatedBytes();
 var clock = Stopwatch.StartNew();
-long done = await LoadAsync(duration);
+var workers = await load.RunAsync(duration);
 double seconds = clock.Elapsed.TotalSeconds;
-process.Refresh();
-cpu = process.TotalProcessorTime - cpu;
+cpu = Environment.CpuUsage.TotalTime - cpu;
 allocated = GC.GetTotalAllocatedBytes() - allocated;
-Console.WriteLine(string.Create(
-    CultureInfo.InvariantCulture,
-    $".NET {operation} {inFlight} in flight{(silo is null ? "" : " through grains")}: {done / seconds:0} op/s, {cpu.TotalMicroseconds / done:0.00} us CPU/op, {allocated / done} B/op"));
-
-async Task<long> LoadAsync(TimeSpan length)
+long done = workers.Sum(static worker => worker.Count);
+if (printsJson)
 {
-    var over = Stopwatch.StartNew();
-    var counts = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(async i =>
+    float[] latencies = [.. workers.SelectMany(static worker => worker.LatenciesMs)];
+    Array.Sort(latencies);
+    Console.WriteLine(JsonSerializer.Serialize(new Dictionary<string, double>
     {
-        long count = 0;
-        var mutex = new DistributedLock(client, $"{path}/lock-{i}");
-        for (; over.Elapsed < length; count++)
-        {
-            if (operation == "get")
-                await client.GetDataAsync(path);
-            else if (operation == "set")
-                await client.SetDataAsync(path, data);
-            else
-                await (await mutex.AcquireAsync()).DisposeAsync();
-        }
-        return count;
+        ["all_ops"] = done,
+        ["ops_per_s"] = done / seconds,
+        ["p50_ms"] = latencies[done / 2],
+        ["p99_ms"] = latencies[done * 99 / 100],
     }));
-    return counts.Sum();
+}
+else
+{
+    Console.WriteLine(string.Create(
+        CultureInfo.InvariantCulture,
+        $".NET {operation} {args[2]} in flight{(grains is null ? "" : " through grains")}: {done / seconds:0} op/s, "
+        + $"{cpu.TotalMicroseconds / done:0.00} us CPU/op, {allocated / done} B/op"));
 }
