@@ -39,7 +39,7 @@ def parse_options():
     parser.add_argument("--runs", type=positive, default=3, help="default: 3")
     parser.add_argument("--seconds", type=positive, default=4, help="the measured time of a load; default: 4")
     parser.add_argument("--warm-up", type=positive, default=12, metavar="SECONDS", help="the warm-up of new servers; default: 12")
-    parser.add_argument("--quick", action="store_true", help="one run of 2 s after a warm-up of 3 s, and no waiting for idle servers")
+    parser.add_argument("--quick", action="store_true", help="one run of 2 s, a warm-up of 3 s, and no wait for idle servers")
     parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="a built checkout instead of this one; can be repeated")
     parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
     parser.add_argument("--record", type=argparse.FileType("a"), metavar="FILE", help="appends each measurement as a line of JSON")

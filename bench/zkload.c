@@ -165,8 +165,8 @@ static void hold_sessions(double open_ms) {
   for (uint64_t end = now() + (count_option ? count_option : 10) * SECOND; now() < end;) poll_sessions();
   Usage after = read_usage();
   close_sessions();
-  printf("{\"op\":\"hold\",\"sessions\":%d,\"open_ms\":%.0f,\"server_rss_mb\":%.1f,\"server_cpu_s\":%.2f}\n", session_count, open_ms,
-         after.resident_mb, after.cpu_seconds - before.cpu_seconds);
+  printf("{\"op\":\"hold\",\"sessions\":%d,\"open_ms\":%.0f,\"server_rss_mb\":%.1f,\"server_cpu_s\":%.2f}\n", session_count,
+         open_ms, after.resident_mb, after.cpu_seconds - before.cpu_seconds);
 }
 
 static void parse_servers(char *list) {
@@ -219,7 +219,7 @@ int main(int count, char **arguments) {
   for (int i = 0; i < value_size; i++) value[i] = 'a' + i % 26 * 31 % 26;
   uint64_t start = now();
   // The preparation has up to 17 requests in flight.
-  open_sessions(depth + 17);
+  open_sessions(2 * depth + 17);
   if (!strcmp(name, "hold")) {
     hold_sessions((now() - start) / 1e6);
     return 0;

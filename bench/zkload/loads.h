@@ -1,4 +1,4 @@
-// The loads. A worker runs one operation after the other, and has at most one request in flight. An operation is a chain of
+// The loads. A worker runs one operation after the other, and has at most two requests in flight. An operation is a chain of
 // handlers, each of which verifies a response and sends the next request.
 #pragma once
 #include "sessions.h"
@@ -207,12 +207,13 @@ static void list_contenders(Worker *worker) {
 static void on_contender_created(Worker *worker, Response *response) {
   expect(response, 0);
   worker->number = take_suffix(&response->body);
-  list_contenders(worker);
 }
 
+// Like the .NET client, it does not wait between the two requests. That puts reads between the writes of a session.
 static void begin_lock(Worker *worker) {
   SET_PATH(worker, "/l%d/n", lock_of(worker));
   request(worker, OP_CREATE, EPHEMERAL | SEQUENTIAL, on_contender_created);
+  list_contenders(worker);
 }
 
 static void create_locks(void) {

@@ -124,7 +124,7 @@ static void disconnect(Session *session) {
 }
 
 static void expect(const Response *response, int error) {
-  if (response->error != error) fail("operation %d returned the error code %d instead of %d", response->type, response->error, error);
+  if (response->error != error) fail("operation %d returned the code %d instead of %d", response->type, response->error, error);
 }
 
 static void expect_success(Worker *worker, Response *response) { expect(response, 0); }

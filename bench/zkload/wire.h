@@ -88,7 +88,7 @@ static int take_suffix(Reader *reader) {
 }
 
 static void verify_bytes(Reader *reader, const void *expected, int length) {
-  if (take_int(reader) != length || memcmp(take(reader, length), expected, length)) fail("a response has wrong data or a wrong path");
+  if (take_int(reader) != length || memcmp(take(reader, length), expected, length)) fail("a response has the wrong data or path");
 }
 
 static void verify_stat(Reader *reader) {
