@@ -12,7 +12,7 @@ internal sealed partial class GatewayLog(ILogger<GatewayLog> logger)
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "Closing the connection of session 0x{Session:x}: the client does not read its responses (over {Bytes} bytes)")]
-    public partial void ClientNotReading(long session, int bytes);
+    public partial void ClientNotReading(long session, long bytes);
 
     [LoggerMessage(
         Level = LogLevel.Information,

@@ -36,7 +36,8 @@ internal sealed record GatewayOptions
     /// <summary>Whether read-only clients are served while the silo serves no others; <c>readonlymode.enabled</c>.</summary>
     public bool AcceptsReadOnlySessions { get; init; } = true;
 
-    /// <summary>The number of a connection's writes in flight at which the silo stops reading it.</summary>
+    /// <summary>The number of a connection's writes in flight, or of its reads that are queued between them, at which the silo
+    /// stops reading it.</summary>
     public int MaxWritesInFlight { get; init; } = 1000;
 
     /// <summary>The number of unsent bytes of a connection above which the silo stops reading it.</summary>
@@ -45,6 +46,10 @@ internal sealed record GatewayOptions
     /// <summary>The number of unsent bytes of a connection above which it is closed. At least two responses of the maximum length
     /// fit.</summary>
     public int MaxUnsentBytes => Math.Max(64 << 20, 2 * MaxFrameLength);
+
+    /// <summary>The memory that the snapshots of a connection's unsent responses may retain, in bytes; above it, the connection is
+    /// closed. It is shared with the tree until the znodes change.</summary>
+    public long MaxRetainedBytes => 4L * MaxUnsentBytes;
 
     /// <summary>The allowed four-letter words; <c>4lw.commands.whitelist</c>.</summary>
     public IReadOnlySet<string> FourLetterWords { get; init; } =

@@ -36,7 +36,11 @@ internal sealed class ClientChannel(
 
     /// <summary>Whether the client reads its responses fast enough for more to be written. The caller holds the outbox's gate, or
     /// accepts a value that is out of date.</summary>
-    public bool HasRoom => outbox.Unsent <= options.ReadPauseThreshold;
+    public bool HasRoom => outbox.Unsent <= options.ReadPauseThreshold && !outbox.HasDeferred;
+
+    /// <summary>Whether updates can be written as they are applied. Responses to queued reads do not count: they fill the outbox
+    /// before the client can read, and updates must precede them. The caller holds the outbox's gate.</summary>
+    public bool HasRoomForUpdates => outbox.Unsent - outbox.UnsentOfQueuedReads <= options.ReadPauseThreshold;
 
     /// <summary>Set while requests are answered on the thread that reads them, which flushes the outbox afterwards. Guarded by
     /// the outbox's gate.</summary>
@@ -96,14 +100,17 @@ internal sealed class ClientChannel(
     public void AfterApply()
     {
         TaskCompletionSource? writesAnswered = null;
-        int added, unsent;
+        int added;
+        long? exceededLimit;
         bool hasWriteResponses;
         lock (outbox.Gate)
         {
             _isFlushScheduled = false;
             (hasWriteResponses, _hasWriteResponses) = (_hasWriteResponses, false);
             (added, _addedFrames) = (_addedFrames, 0);
-            unsent = outbox.Unsent;
+            exceededLimit = outbox.Unsent > options.MaxUnsentBytes ? options.MaxUnsentBytes
+                : outbox.Retained > options.MaxRetainedBytes ? options.MaxRetainedBytes
+                : null;
             if (_writesInFlight == 0)
                 (writesAnswered, _writesAnswered) = (_writesAnswered, null);
         }
@@ -115,9 +122,9 @@ internal sealed class ClientChannel(
         if (writesAnswered is null || _isEnding)
             outbox.Flush();
         writesAnswered?.SetResult();
-        if (unsent > options.MaxUnsentBytes)
+        if (exceededLimit is { } limit)
         {
-            log.ClientNotReading(session.Tracked.Id, options.MaxUnsentBytes);
+            log.ClientNotReading(session.Tracked.Id, limit);
             _isEnding = true;
             abort();
         }

@@ -26,7 +26,7 @@ internal sealed class ClientConnectionFactory(
         var watcher = new ConnectionWatcher(channel, authentication, replica);
         var updates = updatesFactory.Create(channel, watcher);
         var reads = readsFactory.Create(channel, authentication, watcher, updates);
-        var writes = writesFactory.Create(channel, authentication, reads);
+        var writes = writesFactory.Create(channel, authentication, new QueuedReads(channel, reads, replica, options));
         var reader = new RequestReader(channel, authentication, reads, writes, options, statistics);
         var executor = executorFactory.Create(channel, authentication, reads, watcher);
         return new(channel, input, abort, client.Traffic, watcher, updates, writes, reader, executor, replica, tracker, statistics);

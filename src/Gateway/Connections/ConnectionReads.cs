@@ -8,8 +8,8 @@ using Coordination.Server;
 namespace Coordination.Gateway.Connections;
 
 /// <summary>Answers getData, exists, getChildren and all other requests that only need the state, without the log.</summary>
-/// <remarks>Requests that arrived together are answered under one lock. The caller of <see cref="Answer"/> holds the replica's
-/// lock and the outbox's gate, so that looking up a znode, setting a watch and writing the response are one step.</remarks>
+/// <remarks>The replica's lock and the outbox's gate make looking up a znode, setting a watch and writing the response one step.
+/// Requests that arrived together are answered under one lock.</remarks>
 internal sealed class ConnectionReads(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionWatcher watcher, UpdateWatches updateWatches,
     Replica replica, LogTailReader tail, ChildListCache childLists, GatewayOptions options, ServerStatistics statistics)
@@ -48,8 +48,10 @@ internal sealed class ConnectionReads(
                         break;
                     }
                     int start = _outbox.Buffer.Length;
-                    step = Answer(header, ref record);
-                    if (step.Kind == RequestStepKind.Continue && tail.IsShared && !_hasCaughtUp
+                    step = Answer(header, ref record, maxCopiedBytes: int.MaxValue);
+                    // A deferred response can only be this one, since the outbox had room.
+                    bool isWritten = step.Kind == RequestStepKind.Continue && !_outbox.HasDeferred;
+                    if (isWritten && tail.IsShared && !_hasCaughtUp
                         && IsMissingZnode(header.Operation, start) && !channel.Session.IsReadOnly)
                     {
                         _outbox.Buffer.Truncate(start);
@@ -58,7 +60,7 @@ internal sealed class ConnectionReads(
                     }
                     _hasCaughtUp = false;
                     // The size of a response that is completed later is not known.
-                    if (step.Kind == RequestStepKind.Continue)
+                    if (isWritten)
                         sizes.Add(_outbox.Buffer.Length - start);
                     frames.Take(frame.Length);
                     last = header;
@@ -76,9 +78,25 @@ internal sealed class ConnectionReads(
         return step;
     }
 
-    /// <summary>Answers one request.</summary>
-    /// <exception cref="MalformedRecordException">The record cannot be decoded; nothing was written.</exception>
-    public RequestStep Answer(RequestHeader header, ref JuteReader record)
+    /// <summary>Answers a queued read in one step, since the next entry cannot wait. The caller holds the replica's lock and the
+    /// outbox's gate, and no entry is applied in part.</summary>
+    /// <exception cref="MalformedRecordException">The response would be too long; nothing was written.</exception>
+    public void AnswerQueued(RequestHeader header, ref JuteReader record)
+    {
+        var step = Answer(header, ref record, ReadReservation.MaxCopiedBytes);
+        while (step.Kind == RequestStepKind.CompleteRead)
+            step = Begin(step.Read, replica.State);
+    }
+
+    /// <summary>Applies the log up to its tail, before a read of a missing znode is answered.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellationToken)
+    {
+        await tail.TrySyncAsync(_catchUpTimeout, cancellationToken);
+        _hasCaughtUp = true;
+    }
+
+    // Throws a MalformedRecordException, and writes nothing, if the record cannot be decoded.
+    private RequestStep Answer(RequestHeader header, ref JuteReader record, int maxCopiedBytes)
     {
         var state = replica.State;
         var buffer = _outbox.Buffer;
@@ -91,7 +109,7 @@ internal sealed class ConnectionReads(
             return Respond(header, state, channel.Session.ReadOnlyError);
         var identities = authentication.Caller.Identities;
         if (ReadResponse.IsRead(header.Operation))
-            return Complete(ReadResponse.WriteFrame(buffer, header, ref record, state, identities, watcher));
+            return Complete(ReadResponse.WriteFrame(buffer, header, ref record, state, identities, watcher, maxCopiedBytes));
         if (WatchRequest.IsWatchRequest(header.Operation))
         {
             WatchRequest.WriteFrame(buffer, header, ref record, state, watcher);
@@ -116,7 +134,7 @@ internal sealed class ConnectionReads(
                 authentication.AnswerWhoAmI(buffer, header.Xid, state.LastZxid);
                 return RequestStepKind.Continue;
             case OperationCode.MultiRead:
-                return MultiRead.Decode(header, ref record, options.MaxUnsentBytes) is { } read
+                return MultiRead.Decode(header, ref record, options.MaxUnsentBytes, maxCopiedBytes) is { } read
                     ? Begin(read, state) : Respond(header, state, ErrorCode.MarshallingError);
             case OperationCode.GetAllChildrenNumber:
                 return CountDescendants(header, ref record, state);
@@ -129,13 +147,6 @@ internal sealed class ConnectionReads(
                 Respond(header, state, ErrorCode.Unimplemented);
                 return Close($"unknown operation {(int)header.Operation}");
         }
-    }
-
-    /// <summary>Applies the log up to its tail, before a read of a missing znode is answered.</summary>
-    public async Task CatchUpAsync(CancellationToken cancellationToken)
-    {
-        await tail.TrySyncAsync(_catchUpTimeout, cancellationToken);
-        _hasCaughtUp = true;
     }
 
     // Requests that must wait for earlier writes, or are not answered from the state.
@@ -183,10 +194,9 @@ internal sealed class ConnectionReads(
 
     private RequestStep Complete(DeferredResponse? response)
     {
-        if (response is null)
-            return RequestStepKind.Continue;
-        _outbox.Hold();
-        return RequestStep.Complete(response);
+        if (response is not null)
+            _outbox.Defer(response);
+        return RequestStepKind.Continue;
     }
 
     private RequestStep Respond(RequestHeader header, CoordinationState state, ErrorCode error)

@@ -10,21 +10,18 @@ namespace Coordination.Gateway.Connections;
 
 /// <summary>The writes of a connection: writes that arrived together are submitted together, and each is answered by the thread
 /// that applies entries.</summary>
-/// <remarks>A small read that follows a write does not wait for it on the socket's thread: it is queued, and answered right
-/// after the write.</remarks>
+/// <remarks>A read that follows a write does not keep later writes from being submitted: see <see cref="QueuedReads"/>.</remarks>
 internal sealed class ConnectionWrites(
-    ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, WritePipeline pipeline,
+    ClientChannel channel, ConnectionAuthentication authentication, QueuedReads reads, WritePipeline pipeline,
     LargeRequests largeRequests, GatewayOptions options, ServerStatistics statistics, IWriteAudit? audit)
 {
     private readonly Outbox _outbox = channel.Outbox;
     private readonly List<WriteRequest> _received = [];
-    // The responses to queued reads, of any size, must fit into the outbox: nothing can wait for the client between them.
-    private readonly int _maxQueuedReads = Math.Min(options.MaxWritesInFlight, options.MaxUnsentBytes / 2 / options.MaxFrameLength);
     private ConnectionWrite? _last;
-    private int _queuedReads;
-    private bool _isConnectionLost;
 
-    public bool HasRoom => channel.WritesInFlight + _received.Count < options.MaxWritesInFlight && pipeline.HasRoom;
+    // Behind deferred responses, which may take long to send, responses to further writes would pile up to the outbox's limit.
+    public bool HasRoom =>
+        channel.WritesInFlight + _received.Count < options.MaxWritesInFlight && pipeline.HasRoom && !_outbox.HasDeferred;
 
     public bool AreAnswered => _received.Count == 0 && channel.WritesInFlight == 0;
 
@@ -69,24 +66,9 @@ internal sealed class ConnectionWrites(
         return true;
     }
 
-    /// <summary>Queues a small read to be answered right after the last write.</summary>
-    /// <returns>False, if the write is answered already, if the read is not small, or if too many are queued.</returns>
-    public bool TryQueueRead(ReadOnlySpan<byte> frame, OperationCode operation, ref JuteReader record)
-    {
-        if (_last is null || operation is not (OperationCode.GetData or OperationCode.Exists or OperationCode.Ping))
-            return false;
-        lock (_outbox.Gate)
-        {
-            if (_last.IsAnswered || _queuedReads >= _maxQueuedReads || !channel.HasRoom)
-                return false;
-            // A malformed record must be found now, since the requests after it must not be carried out.
-            if (operation != OperationCode.Ping)
-                ReadResponse.Skip(ref record);
-            _last.QueueRead(frame);
-            _queuedReads++;
-            return true;
-        }
-    }
+    /// <summary>Queues a read after the last write. There must be one.</summary>
+    /// <inheritdoc cref="QueuedReads.TryAdd"/>
+    public bool TryQueueRead(ReadOnlySpan<byte> frame, long readAt) => reads.TryAdd(_last!, frame, readAt);
 
     public void Submit()
     {
@@ -112,11 +94,13 @@ internal sealed class ConnectionWrites(
             // Before the write stops counting as in flight: until then, no other thread measures requests of this connection.
             channel.MeasureWrite(write.ReadAt, sizes, write.Header, outcome.Zxid);
             write.IsAnswered = true;
-            if (!_isConnectionLost)
-                AnswerQueuedReads(write);
             // As in ZooKeeper, a connection ends when its session has ended or moved.
             if (outcome.Error is ErrorCode.SessionMoved or ErrorCode.SessionExpired or ErrorCode.ConnectionLoss)
+            {
+                reads.RejectAll(outcome.Error);
                 channel.End();
+            }
+            reads.AnswerAfter(write);
             channel.WriteAnswered();
         }
         if (!outcome.IsRepeat)
@@ -124,28 +108,14 @@ internal sealed class ConnectionWrites(
     }
 
     /// <summary>Answers no more queued reads, which could set watches. The caller holds the replica's lock.</summary>
-    public void ConnectionLost() => _isConnectionLost = true;
-
-    private void AnswerQueuedReads(ConnectionWrite write)
-    {
-        int position = 0;
-        // A connection with more unsent bytes is closed anyway.
-        while (_outbox.Unsent <= options.MaxUnsentBytes && write.TryTakeRead(ref position, out var frame))
-        {
-            var record = new JuteReader(frame);
-            var header = RequestHeader.Read(ref record);
-            reads.Answer(header, ref record);
-            _queuedReads--;
-            channel.FrameAdded();
-        }
-    }
+    public void ConnectionLost() => reads.RejectAll(ErrorCode.ConnectionLoss);
 
     /// <remarks>There is no audit if the audit log is disabled.</remarks>
     public sealed class Factory(
         WritePipeline pipeline, LargeRequests largeRequests, GatewayOptions options, ServerStatistics statistics,
         IWriteAudit? audit = null)
     {
-        public ConnectionWrites Create(ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads) =>
+        public ConnectionWrites Create(ClientChannel channel, ConnectionAuthentication authentication, QueuedReads reads) =>
             new(channel, authentication, reads, pipeline, largeRequests, options, statistics, audit);
     }
 }

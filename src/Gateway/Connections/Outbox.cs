@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
+using Coordination.Gateway.Requests;
 using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
@@ -22,7 +24,13 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     private Socket? _socket = socket;
     private JuteBuffer _filling = new();
     private JuteBuffer _sending = new();
-    private JuteBuffer? _held;
+    // Buffers that precede _filling, each with the response whose header is at its end.
+    private Queue<(JuteBuffer Buffer, DeferredResponse Response)>? _deferred;
+    private int _deferredLength;
+    // The response that is to be completed in _sending.
+    private DeferredResponse? _incomplete;
+    private Exception? _failure;
+    private TaskCompletionSource? _progressed;
     private TaskCompletionSource? _emptied;
     private bool _isSending;
     private bool _isClosed;
@@ -30,11 +38,22 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     /// <summary>Guards the buffer, and the order of its frames.</summary>
     public Lock Gate { get; } = new();
 
-    /// <summary>The buffer for the next frame. The caller holds <see cref="Gate"/>.</summary>
+    /// <summary>The buffer for the next frame; another one after <see cref="Defer"/>. The caller holds <see cref="Gate"/>.
+    /// </summary>
     public JuteBuffer Buffer => _filling;
 
-    /// <summary>The number of bytes that wait until the client has received earlier ones.</summary>
-    public int Unsent => _filling.Length;
+    /// <summary>The number of bytes that wait until the client has received earlier ones, without the records of deferred
+    /// responses.</summary>
+    public int Unsent => _deferredLength + _filling.Length;
+
+    /// <summary>How many of the unsent bytes can be responses to queued reads. Guarded by <see cref="Gate"/>.</summary>
+    public int UnsentOfQueuedReads { get; set; }
+
+    /// <summary>Whether a deferred response waits until the client has received earlier frames.</summary>
+    public bool HasDeferred => _deferredLength > 0;
+
+    /// <summary>The memory that the snapshots of those responses retain, in bytes. Guarded by <see cref="Gate"/>.</summary>
+    public long Retained { get; private set; }
 
     /// <summary>Sends the buffer, unless another thread is sending, which then sends this buffer too. After the connection is
     /// closed, the buffer is emptied, so that the remaining requests have room for their responses.</summary>
@@ -42,85 +61,38 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     {
         lock (Gate)
         {
-            if (_isSending || _held is not null || _filling.Length == 0)
+            if (_isSending || !TryTakeBuffer())
                 return;
-            if (_isClosed)
-            {
-                _filling.Clear(KeptCapacity);
-                return;
-            }
             _isSending = true;
-            (_filling, _sending) = (_sending, _filling);
         }
-        while (true)
-        {
-            ValueTask<FlushResult> sent;
-            try
-            {
-                int accepted = SendToSocket();
-                sent = accepted == _sending.Length ? default : _transport.WriteAsync(_sending.WrittenMemory[accepted..]);
-            }
-            catch (InvalidOperationException)
-            {
-                // The transport is completed: the connection is closing.
-                StopSending();
-                return;
-            }
-            if (!sent.IsCompletedSuccessfully)
-            {
-                _ = CompleteAsync(sent);
-                return;
-            }
-            if (!TryTakeNextBuffer(sent.Result))
-                return;
-        }
+        Send();
     }
 
-    /// <summary>Sets the buffer aside, so that a long response at its end can be completed without the gate. Frames that are
-    /// written in the meantime follow it. The caller holds <see cref="Gate"/>.</summary>
-    public void Hold()
+    /// <summary>Completes the response at the end of the buffer when it is the next to be sent, on a thread of the pool and without
+    /// any lock. So only one large response at a time is encoded. The caller holds <see cref="Gate"/>.</summary>
+    public void Defer(DeferredResponse response)
     {
-        _held = _filling;
+        (_deferred ??= new()).Enqueue((_filling, response));
+        _deferredLength += _filling.Length;
+        Retained += response.RetainedBytes;
         _filling = new JuteBuffer();
     }
 
-    /// <summary>The buffer that <see cref="Hold"/> has set aside, for the thread that completes it.</summary>
-    public JuteBuffer Held => _held!;
-
-    /// <summary>Lets the buffer that was set aside be sent. The caller flushes.</summary>
-    public void Release()
-    {
-        lock (Gate)
-        {
-            _held!.WriteRaw(_filling.WrittenSpan);
-            _filling.Dispose();
-            (_filling, _held) = (_held, null);
-        }
-    }
-
     /// <summary>Waits until everything is sent, or the connection is closed.</summary>
-    public Task WaitUntilSentAsync()
-    {
-        lock (Gate)
-        {
-            if (!_isSending && (_isClosed || _filling.Length == 0))
-                return Task.CompletedTask;
-            _emptied ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _emptied.Task;
-        }
-    }
+    public Task WaitUntilSentAsync() => WaitAsync(ref _emptied);
+
+    /// <summary>Waits until one buffer is sent, or the connection is closed.</summary>
+    public Task WaitForProgressAsync() => WaitAsync(ref _progressed);
 
     /// <summary>Sends nothing more.</summary>
     public void Close()
     {
-        TaskCompletionSource? emptied = null;
         lock (Gate)
         {
             _isClosed = true;
             if (!_isSending)
-                (emptied, _emptied) = (_emptied, null);
+                EndSending();
         }
-        emptied?.TrySetResult();
     }
 
     /// <summary>Sends the buffer if the client receives it in time. Afterwards, only the connection's own task uses the transport:
@@ -140,6 +112,46 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
         }
         Close();
         await WaitUntilSentAsync().WaitAsync(_closeTimeout);
+        if (_failure is not null)
+            ExceptionDispatchInfo.Throw(_failure);
+    }
+
+    private Task WaitAsync(ref TaskCompletionSource? signal)
+    {
+        lock (Gate)
+        {
+            if (!_isSending && (_isClosed || Unsent == 0))
+                return Task.CompletedTask;
+            signal ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return signal.Task;
+        }
+    }
+
+    private void Send()
+    {
+        while (_incomplete is null)
+        {
+            ValueTask<FlushResult> sent;
+            try
+            {
+                int accepted = SendToSocket();
+                sent = accepted == _sending.Length ? default : _transport.WriteAsync(_sending.WrittenMemory[accepted..]);
+            }
+            catch (InvalidOperationException)
+            {
+                // The transport is completed: the connection is closing.
+                StopSending();
+                return;
+            }
+            if (!sent.IsCompletedSuccessfully)
+            {
+                _ = SendAfterAsync(sent);
+                return;
+            }
+            if (!TryTakeNextBuffer(sent.Result))
+                return;
+        }
+        _ = EncodeAndSendAsync(_incomplete);
     }
 
     // Returns the number of bytes that the socket has accepted. Once it does not accept all, the transport sends the rest and
@@ -164,16 +176,12 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
         return sent;
     }
 
-    private async Task CompleteAsync(ValueTask<FlushResult> sent)
+    private async Task SendAfterAsync(ValueTask<FlushResult> sent)
     {
         try
         {
-            while (true)
-            {
-                if (!TryTakeNextBuffer(await sent))
-                    return;
-                sent = _transport.WriteAsync(_sending.WrittenMemory);
-            }
+            if (TryTakeNextBuffer(await sent))
+                Send();
         }
         catch (Exception e) when (e is InvalidOperationException or IOException or OperationCanceledException)
         {
@@ -181,30 +189,89 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
         }
     }
 
+    private async Task EncodeAndSendAsync(DeferredResponse response)
+    {
+        // The caller's thread applies entries or polls sockets.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            _incomplete = null;
+            response.WriteRest(_sending);
+            Send();
+        }
+        catch (Exception e)
+        {
+            // For example, the response does not fit into memory. The connection's task reports it.
+            _failure = e;
+            _abort();
+            StopSending();
+        }
+    }
+
     private void StopSending()
     {
         lock (Gate)
-            _isSending = false;
-        Close();
+        {
+            _isClosed = true;
+            EndSending();
+        }
     }
 
     private bool TryTakeNextBuffer(FlushResult result)
     {
-        TaskCompletionSource? emptied = null;
         lock (Gate)
         {
             _sending.Clear(KeptCapacity);
             if (result.IsCompleted || result.IsCanceled)
                 _isClosed = true;
-            if (_filling.Length > 0 && !_isClosed && _held is null)
-            {
-                (_filling, _sending) = (_sending, _filling);
-                return true;
-            }
-            _isSending = false;
-            (emptied, _emptied) = (_emptied, null);
+            bool isTaken = TryTakeBuffer();
+            if (isTaken)
+                Signal(ref _progressed);
+            else
+                EndSending();
+            return isTaken;
         }
-        emptied?.TrySetResult();
-        return false;
+    }
+
+    // The caller holds the gate, and _sending is empty.
+    private bool TryTakeBuffer()
+    {
+        if (_isClosed)
+            Discard();
+        if (Unsent == 0)
+            return false;
+        if (HasDeferred)
+        {
+            _sending.Dispose();
+            (_sending, _incomplete) = _deferred!.Dequeue();
+            _deferredLength -= _sending.Length;
+            Retained -= _incomplete.RetainedBytes;
+        }
+        else
+        {
+            (_filling, _sending) = (_sending, _filling);
+        }
+        UnsentOfQueuedReads = Math.Min(UnsentOfQueuedReads, Unsent);
+        return true;
+    }
+
+    private void Discard()
+    {
+        _filling.Clear(KeptCapacity);
+        (_deferred, _deferredLength, Retained) = (null, 0, 0);
+    }
+
+    private void EndSending()
+    {
+        _isSending = false;
+        Signal(ref _progressed);
+        Signal(ref _emptied);
+    }
+
+    // The continuations run asynchronously, and so not under the gate.
+    private static void Signal(ref TaskCompletionSource? signal)
+    {
+        signal?.SetResult();
+        signal = null;
     }
 }

@@ -28,7 +28,6 @@ internal sealed class RequestExecutor(
         RequestStepKind.Control => ControlAsync(step.Xid, step.ControlRequest, cancellationToken),
         RequestStepKind.SetWatches => SetWatchesAsync(step.Watches, cancellationToken),
         RequestStepKind.CompleteRead => CompleteAsync(step.Read, cancellationToken),
-        RequestStepKind.CompleteResponse => CompleteAsync(step.Response),
         _ => throw new UnreachableException(),
     };
 
@@ -53,10 +52,11 @@ internal sealed class RequestExecutor(
         }
     }
 
+    // Returns after each buffer that the client has received: its pings are not read meanwhile, and the caller touches its session.
     private async ValueTask WaitForClientAsync(CancellationToken cancellationToken)
     {
         if (!channel.HasRoom)
-            await _outbox.WaitUntilSentAsync().WaitAsync(cancellationToken);
+            await _outbox.WaitForProgressAsync().WaitAsync(cancellationToken);
     }
 
     private async Task SyncAsync(int xid, byte[] record, CancellationToken cancellationToken)
@@ -168,10 +168,9 @@ internal sealed class RequestExecutor(
     private async Task CompleteAsync(IncrementalRead read, CancellationToken cancellationToken)
     {
         await Task.Yield();
-        DeferredResponse? response = null;
         try
         {
-            while (!channel.IsEnding && !TryComplete(read, out response))
+            while (!channel.IsEnding && !TryComplete(read))
             {
                 replica.Lock.YieldToWriter();
                 await replica.WhenSettledAsync(cancellationToken);
@@ -182,14 +181,11 @@ internal sealed class RequestExecutor(
             channel.LogClosing(e.Message);
             channel.End();
         }
-        if (response is not null)
-            WriteRest(response);
         _outbox.Flush();
     }
 
-    private bool TryComplete(IncrementalRead read, out DeferredResponse? response)
+    private bool TryComplete(IncrementalRead read)
     {
-        response = null;
         using (replica.Lock.EnterRead())
         {
             var state = replica.State;
@@ -198,25 +194,11 @@ internal sealed class RequestExecutor(
                 return false;
             lock (_outbox.Gate)
             {
-                response = read.Respond(_outbox.Buffer, state, identities);
-                if (response is not null)
-                    _outbox.Hold();
+                if (read.Respond(_outbox.Buffer, state, identities) is { } rest)
+                    _outbox.Defer(rest);
             }
             return true;
         }
-    }
-
-    private async Task CompleteAsync(DeferredResponse response)
-    {
-        await Task.Yield();
-        WriteRest(response);
-        _outbox.Flush();
-    }
-
-    private void WriteRest(DeferredResponse response)
-    {
-        response.WriteRest(_outbox.Held);
-        _outbox.Release();
     }
 
     /// <remarks>There is a follower only during a migration, and an ensemble only without a database.</remarks>

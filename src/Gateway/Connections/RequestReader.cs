@@ -6,8 +6,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
 
-/// <summary>Goes through the requests that have arrived on a connection, in their order: writes are submitted, reads are answered,
-/// and for any other request it returns what must be done before the next one.</summary>
+/// <summary>Goes through the requests that have arrived on a connection, in their order: writes are submitted, reads are answered
+/// or queued, and for any other request it returns what must be done before the next one.</summary>
 internal sealed class RequestReader(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWrites writes,
     GatewayOptions options, ServerStatistics statistics)
@@ -67,16 +67,16 @@ internal sealed class RequestReader(
                 return RequestStepKind.Continue;
             }
         }
-        else if (writes.TryQueueRead(frame, header.Operation, ref record))
+        if (!channel.HasRoom)
+            return RequestStepKind.Throttle;
+        // Any other request must see the writes before it, or be answered after them.
+        if (!writes.AreAnswered)
         {
+            if (!writes.TryQueueRead(frame, readAt))
+                return RequestStepKind.AwaitWrites;
             frames.Take(frame.Length);
             return RequestStepKind.Continue;
         }
-        // Any other request must see the writes before it, or be answered after them.
-        if (!writes.AreAnswered)
-            return RequestStepKind.AwaitWrites;
-        if (!channel.HasRoom)
-            return RequestStepKind.Throttle;
         RequestStep step;
         if (header.Operation == OperationCode.Sync)
             step = RequestStep.Sync(header.Xid, record.Take(record.Remaining).ToArray());

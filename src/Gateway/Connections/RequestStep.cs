@@ -42,9 +42,6 @@ internal enum RequestStepKind
     /// <summary>Complete a read that is too long to hold the replica's lock throughout.</summary>
     CompleteRead,
 
-    /// <summary>Write the rest of a long response.</summary>
-    CompleteResponse,
-
     /// <summary>Close the session, then the connection.</summary>
     CloseSession,
 
@@ -84,9 +81,6 @@ internal readonly struct RequestStep
     /// <summary>The read that is to be completed.</summary>
     public IncrementalRead Read => (IncrementalRead)_data!;
 
-    /// <summary>The response that is to be completed.</summary>
-    public DeferredResponse Response => (DeferredResponse)_data!;
-
     public static implicit operator RequestStep(RequestStepKind kind) => new(kind);
 
     public static RequestStep Sync(int xid, byte[] record) => new(RequestStepKind.Sync, xid, record);
@@ -101,6 +95,4 @@ internal readonly struct RequestStep
     public static RequestStep SetWatches(WatchRenewal watches) => new(RequestStepKind.SetWatches, data: watches);
 
     public static RequestStep Complete(IncrementalRead read) => new(RequestStepKind.CompleteRead, data: read);
-
-    public static RequestStep Complete(DeferredResponse response) => new(RequestStepKind.CompleteResponse, data: response);
 }

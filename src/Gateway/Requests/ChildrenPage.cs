@@ -9,8 +9,10 @@ namespace Coordination.Gateway.Requests;
 /// <remarks>The caller holds the replica's lock, and no entry is applied in part.</remarks>
 internal static class ChildrenPage
 {
+    /// <summary>The length of a page after which no further child is added.</summary>
+    public const int MaxBytes = 256 * 1024;
+
     private const int MaxChildren = 1024;
-    private const int MaxBytes = 256 * 1024;
     private const int LatestZxid = -1;
     private const int WithData = 1;
     private const int WithStat = 2;

@@ -12,7 +12,7 @@ internal sealed class EphemeralsResponse : DeferredResponse
     private readonly byte[] _prefix;
 
     private EphemeralsResponse(int start, OwnedZnodes.Snapshot? ephemerals, byte[] prefix)
-        : base(start)
+        : base(start, RetainedByList(ephemerals?.Count ?? 0) + prefix.Length)
     {
         _ephemerals = ephemerals;
         _prefix = prefix;

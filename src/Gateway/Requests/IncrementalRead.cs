@@ -25,6 +25,11 @@ internal sealed class DescendantCountRead(int xid, Znode node) : IncrementalRead
 
     private readonly DescendantCount _count = new(node);
 
+    /// <summary>Whether the descendants of a znode are counted without releasing the replica's lock, which the caller holds.
+    /// </summary>
+    public static bool IsShort(Znode node) =>
+        node.ChildCount < MaxZnodesPerLock && new DescendantCount(node).Advance(MaxZnodesPerLock);
+
     /// <inheritdoc/>
     public override bool TryComplete(CoordinationState state, ReadOnlySpan<Identity> identities) =>
         _count.Advance(MaxZnodesPerLock);

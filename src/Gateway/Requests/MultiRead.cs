@@ -19,6 +19,7 @@ internal sealed class MultiRead : IncrementalRead
     private readonly RequestHeader _header;
     private readonly byte[] _operations;
     private readonly int _maxBytes;
+    private readonly int _maxCopiedBytes;
     private readonly List<Read> _reads = [];
     private readonly JuteBuffer _results = new();
     private Dictionary<int, DeferredPart>? _deferredParts;
@@ -26,26 +27,34 @@ internal sealed class MultiRead : IncrementalRead
     private long _bytes;
     private long _zxid;
 
-    private MultiRead(RequestHeader header, byte[] operations, int maxBytes)
+    private MultiRead(RequestHeader header, byte[] operations, int maxBytes, int maxCopiedBytes)
     {
         _header = header;
         _operations = operations;
         _maxBytes = maxBytes;
+        _maxCopiedBytes = maxCopiedBytes;
     }
 
     /// <summary>Decodes a request.</summary>
     /// <param name="maxBytes">The maximum length of the response.</param>
+    /// <param name="maxCopiedBytes">The length above which a list is written without the lock.</param>
     /// <returns>Null if the request contains any other operation, or a null path.</returns>
     /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
-    public static MultiRead? Decode(RequestHeader header, ref JuteReader record, int maxBytes)
+    public static MultiRead? Decode(RequestHeader header, ref JuteReader record, int maxBytes, int maxCopiedBytes) =>
+        CountReads(record) is null ? null : new(header, record.Take(record.Remaining).ToArray(), maxBytes, maxCopiedBytes);
+
+    /// <summary>Counts the reads of a request.</summary>
+    /// <returns>Null if the request contains any other operation, or a null path.</returns>
+    /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
+    public static int? CountReads(JuteReader record)
     {
-        var rest = record;
-        while (TryReadOperation(ref rest, out var operation, out _, out bool isNull))
+        int count = 0;
+        for (; TryReadOperation(ref record, out var operation, out _, out bool isNull); count++)
         {
             if (isNull || operation is not (OperationCode.GetData or OperationCode.GetChildren))
                 return null;
         }
-        return new MultiRead(header, record.Take(record.Remaining).ToArray(), maxBytes);
+        return count;
     }
 
     /// <inheritdoc/>
@@ -72,12 +81,15 @@ internal sealed class MultiRead : IncrementalRead
         if (_zxid != state.LastZxid)
             ReadChangedZnodes(state, identities);
         int start = ResponseFrame.Begin(buffer, _header.Xid, state.LastZxid, ErrorCode.Ok);
-        var response = new Response(start, this);
+        var response = new Response(start, this, RetainedBytes());
         if (_deferredParts is { Count: > 0 } || _reads.Count > MaxReadsPerLock)
             return response;
         response.WriteRest(buffer);
         return null;
     }
+
+    private long RetainedBytes() =>
+        _operations.Length + _results.Length + (_deferredParts?.Values.Sum(static part => part.RetainedBytes) ?? 0);
 
     private void ReadChangedZnodes(CoordinationState state, ReadOnlySpan<Identity> identities)
     {
@@ -134,7 +146,7 @@ internal sealed class MultiRead : IncrementalRead
     }
 
     // Returns the part of the result that is written later; null for none.
-    private static DeferredPart? WriteResult(JuteBuffer buffer, OperationCode operation, Znode? node, ErrorCode error)
+    private DeferredPart? WriteResult(JuteBuffer buffer, OperationCode operation, Znode? node, ErrorCode error)
     {
         if (error != ErrorCode.Ok)
         {
@@ -151,10 +163,8 @@ internal sealed class MultiRead : IncrementalRead
             node.Stat.Write(buffer);
             return null;
         }
-        if (ReadResponse.HasManyChildren(node!))
-            return new DeferredPart(node!.Children.TakeSnapshot(), default);
-        ReadResponse.WriteChildren(buffer, node!);
-        return null;
+        return ReadResponse.TryWriteChildren(buffer, node!, _maxCopiedBytes)
+            ? null : new DeferredPart(node!.Children.TakeSnapshot(), default);
     }
 
     private static bool TryReadOperation(
@@ -181,6 +191,8 @@ internal sealed class MultiRead : IncrementalRead
     {
         public long MinLength => Children is null ? Data.Length : 4L * Children.Count;
 
+        public long RetainedBytes => Children is null ? Data.Length : DeferredResponse.RetainedByList(Children.Count);
+
         public void Write(JuteBuffer buffer)
         {
             if (Children is null)
@@ -190,7 +202,7 @@ internal sealed class MultiRead : IncrementalRead
         }
     }
 
-    private sealed class Response(int start, MultiRead read) : DeferredResponse(start)
+    private sealed class Response(int start, MultiRead read, long retainedBytes) : DeferredResponse(start, retainedBytes)
     {
         protected override void WriteRecord(JuteBuffer buffer) => read.WriteRecord(buffer);
     }

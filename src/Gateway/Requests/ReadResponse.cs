@@ -17,11 +17,12 @@ internal static class ReadResponse
         or OperationCode.GetAcl or OperationCode.GetChildren or OperationCode.GetChildren2;
 
     /// <summary>Answers one read.</summary>
+    /// <param name="maxCopiedBytes">The length above which data, an ACL or a list is written without the lock.</param>
     /// <returns>The part of the response that is to be written without the lock; null for none.</returns>
     /// <exception cref="MalformedRecordException">The record cannot be decoded; nothing was written.</exception>
     public static DeferredResponse? WriteFrame(
         JuteBuffer buffer, RequestHeader header, ref JuteReader record, CoordinationState state,
-        ReadOnlySpan<Identity> identities, Watcher watcher)
+        ReadOnlySpan<Identity> identities, Watcher watcher, int maxCopiedBytes)
     {
         var path = record.ReadUtf8(out bool isNull);
         bool watch = header.Operation != OperationCode.GetAcl && record.ReadBool();
@@ -30,7 +31,7 @@ internal static class ReadResponse
         int start = ResponseFrame.Begin(buffer, header.Xid, state.LastZxid, error);
         DeferredResponse? rest = null;
         if (error == ErrorCode.Ok)
-            rest = WriteResult(buffer, header.Operation, node!, state, identities, start);
+            rest = WriteResult(buffer, header.Operation, node!, state, identities, start, maxCopiedBytes);
         // Only exists can watch a missing znode, for its creation.
         if (watch && (error == ErrorCode.Ok || (error == ErrorCode.NoNode && header.Operation == OperationCode.Exists)))
             state.Watches.Add(KindOf(header.Operation), path, watcher);
@@ -38,14 +39,25 @@ internal static class ReadResponse
         return rest;
     }
 
-    /// <summary>Whether a list of children is to be written without the replica's lock.</summary>
-    public static bool HasManyChildren(Znode node) => node.ChildCount > MaxChildrenPerLock;
-
-    public static void WriteChildren(JuteBuffer buffer, Znode node)
+    /// <summary>Writes a list of children.</summary>
+    /// <returns>False, and writes nothing, if the list is to be written without the replica's lock.</returns>
+    public static bool TryWriteChildren(JuteBuffer buffer, Znode node, int maxCopiedBytes)
     {
+        if (node.ChildCount > MaxChildrenPerLock)
+            return false;
+        int start = buffer.Length;
         buffer.WriteInt(node.ChildCount);
         foreach (var child in node.Children)
-            buffer.WriteBuffer(child.Name);
+        {
+            var name = child.Name;
+            if (buffer.Length - start + name.Length > maxCopiedBytes)
+            {
+                buffer.Truncate(start);
+                return false;
+            }
+            buffer.WriteBuffer(name);
+        }
+        return true;
     }
 
     public static void WriteData(JuteBuffer buffer, Znode node)
@@ -59,14 +71,6 @@ internal static class ReadResponse
     /// <summary>Checks that a znode exists and that its data may be read.</summary>
     public static ErrorCode CheckRead(Znode? node, CoordinationState state, ReadOnlySpan<Identity> identities) =>
         Check(OperationCode.GetData, default, node, state, identities);
-
-    /// <summary>Checks that the record of a getData or an exists can be decoded.</summary>
-    /// <exception cref="MalformedRecordException">It cannot.</exception>
-    public static void Skip(ref JuteReader record)
-    {
-        record.ReadUtf8();
-        record.ReadBool();
-    }
 
     private static ErrorCode Check(
         OperationCode operation, ReadOnlySpan<byte> path, Znode? node, CoordinationState state,
@@ -82,26 +86,30 @@ internal static class ReadResponse
         return AccessRules.Allows(state.Tree.Acls[node.AclId], needed, identities) ? ErrorCode.Ok : ErrorCode.NoAuth;
     }
 
-    private static ChildrenResponse? WriteResult(
+    private static DeferredResponse? WriteResult(
         JuteBuffer buffer, OperationCode operation, Znode node, CoordinationState state, ReadOnlySpan<Identity> identities,
-        int start)
+        int start, int maxCopiedBytes)
     {
         switch (operation)
         {
             case OperationCode.GetData:
+                if (node.Data.Length > maxCopiedBytes)
+                    return new DataResponse(start, node.ShareData(), node.Stat);
                 WriteData(buffer, node);
                 break;
             case OperationCode.GetAcl:
-                var acl = state.Tree.Acls[node.AclId];
+                var acl = state.Tree.Acls.ArrayOf(node.AclId);
                 bool maySet = AccessRules.Allows(acl, Permissions.Admin, identities);
-                AclVector.Write(buffer, maySet ? acl : AccessRules.Mask(acl));
+                int length = state.Tree.Acls.EncodedOf(node.AclId).Length;
+                if (length > maxCopiedBytes)
+                    return new AclResponse(start, acl, length, maySet, node.Stat);
+                AclResponse.WriteAcl(buffer, acl, maySet);
                 break;
-            case OperationCode.GetChildren or OperationCode.GetChildren2 when HasManyChildren(node):
+            case OperationCode.GetChildren or OperationCode.GetChildren2:
+                if (TryWriteChildren(buffer, node, maxCopiedBytes))
+                    break;
                 Stat? stat = operation == OperationCode.GetChildren2 ? node.Stat : null;
                 return new ChildrenResponse(start, node.Children.TakeSnapshot(), stat);
-            case OperationCode.GetChildren or OperationCode.GetChildren2:
-                WriteChildren(buffer, node);
-                break;
         }
         if (operation != OperationCode.GetChildren)
             node.Stat.Write(buffer);

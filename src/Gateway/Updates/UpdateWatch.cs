@@ -96,7 +96,7 @@ internal sealed class UpdateWatch(
     {
         lock (_outbox.Gate)
         {
-            if (_stage == Stage.Live && channel.HasRoom)
+            if (_stage == Stage.Live && channel.HasRoomForUpdates)
             {
                 Write(_outbox.Buffer, updates);
                 _sentThrough = updates[0].Zxid;
