@@ -16,7 +16,8 @@ internal sealed record LoadedState(IDataStore Store, Replica Replica, SessionTra
         var permission = new ServingPermission(tick, TimeProvider.System);
         var tracker = new SessionTracker(identity, tick, permission) { MaxHandover = mode.SyncLimit ?? TimeSpan.Zero };
         long began = permission.Now;
-        var replica = await ReplicaLoader.LoadAsync(identity, store.Log, store.Checkpoint, tracker, cancellationToken);
+        var log = new ReadAheadLog(store.Log);
+        var replica = await ReplicaLoader.LoadAsync(identity, log, store.Checkpoint, tracker, cancellationToken);
         var (level, maxLevel) = (replica.State.FormatLevel, mode.Options[KnownOptions.FormatLevel]);
         if (level > maxLevel)
             throw new OptionException($"the log has format level {level}, which is above --format-level {maxLevel}");

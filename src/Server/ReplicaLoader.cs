@@ -17,6 +17,7 @@ internal static class ReplicaLoader
         CancellationToken cancellationToken)
     {
         var state = new CoordinationState(listener);
+        state.Tree.BeginLoad();
         var loader = new StateLoader(state);
         var loaded = await LoadAsync(checkpoint, loader, cancellationToken);
         var tail = new LogTail(loaded.Position, loaded.Zxid, loaded.Checksum);
@@ -26,6 +27,7 @@ internal static class ReplicaLoader
             Apply(state, row, results);
             tail = row.AsTail();
         }
+        state.Tree.EndLoad();
         return new Replica(identity, state, tail);
     }
 

@@ -19,8 +19,14 @@ internal interface ICheckpointSource
 /// silo must stop.</remarks>
 internal interface ICheckpoint : ICheckpointSource, IAsyncDisposable
 {
+    /// <summary>A smaller delta writes the same pages for fewer znodes.</summary>
+    const int MinCreatesPerAdvance = 3072;
+
+    /// <summary>How many created znodes the next delta should have, if the log has enough.</summary>
+    int CreatesPerAdvance => MinCreatesPerAdvance;
+
     /// <summary>Applies a delta in one transaction, which moves the checkpoint from the delta's base to its target.</summary>
-    /// <param name="delta">The changes. A thousand per call leave enough CPU time to other work.</param>
+    /// <param name="delta">The changes. They are valid only until the call has succeeded.</param>
     /// <param name="cancellationToken">Checked before the transaction begins.</param>
     /// <returns>False, without a change, if the checkpoint is not at the delta's base: another silo has moved it, or an earlier
     /// call with this delta has. In a shared database also if the log does not contain the last row of the delta, or the row that

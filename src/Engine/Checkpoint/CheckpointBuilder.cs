@@ -17,7 +17,7 @@ internal sealed class CheckpointBuilder
     private readonly Dictionary<long, SessionRecord?> _sessions = [];
     private readonly HashSet<long> _answered = [];
     private readonly Dictionary<string, long> _counters = [];
-    private readonly CheckpointState _base;
+    private CheckpointState _base;
     private CheckpointState _target;
 
     public CheckpointBuilder(CheckpointState start)
@@ -38,6 +38,18 @@ internal sealed class CheckpointBuilder
 
     /// <summary>The number of created znodes, whose data this object holds.</summary>
     public int CreatedCount { get; private set; }
+
+    /// <summary>Starts the next delta, and invalidates the previous one. It keeps the capacity of the tables, since the allocation
+    /// of large arrays causes full garbage collections.</summary>
+    public void Reset(CheckpointState start)
+    {
+        _base = _target = start;
+        _znodes.Clear();
+        _sessions.Clear();
+        _answered.Clear();
+        _counters.Clear();
+        CreatedCount = 0;
+    }
 
     /// <summary>Adds the next log row.</summary>
     /// <param name="position">Its position.</param>
@@ -154,11 +166,11 @@ internal sealed class CheckpointBuilder
     {
         byte[] path = change.Path.ToArray();
         // After a deletion in the same delta, the row of the deleted znode may still exist.
-        var kind = _znodes.ContainsKey(path) ? ZnodeChangeKind.Put : ZnodeChangeKind.Add;
-        _znodes[path] = new ZnodeChange
+        ref var created = ref CollectionsMarshal.GetValueRefOrAddDefault(_znodes, path, out bool wasDeleted);
+        created = new ZnodeChange
         {
             Path = path,
-            Kind = kind,
+            Kind = wasDeleted ? ZnodeChangeKind.Put : ZnodeChangeKind.Add,
             DataSet = true,
             Data = DataOf(change),
             AclSet = true,

@@ -7,14 +7,15 @@ internal sealed class ZnodeChildren
 {
     private const int MinChunk = 4;
     private const int MaxChunk = 256;
+    private const int MaxSkipped = 3;
 
     internal static readonly ZnodeChildren None = new();
 
     private Chunk[] _chunks = [];
     private int _chunkCount;
 
-    // The position after the last removed child: chunk * MaxChunk + index.
-    private int _afterRemoved;
+    // The position after the last change, except additions at the end: chunk * MaxChunk + index. It is only a hint.
+    private int _afterChanged;
 
     internal ZnodeChildren()
     {
@@ -42,30 +43,27 @@ internal sealed class ZnodeChildren
 
     internal void Add(Znode child)
     {
-        Count++;
         if (_chunkCount == 0)
-        {
             InsertChunk(0, new Chunk(new Znode[MinChunk], 0));
-        }
-        int at = FindChunk(child.Name);
-        ref Chunk chunk = ref _chunks[at];
-        int index = ~IndexIn(chunk, child.Name);
-        if (index < 0)
-            throw new InvalidOperationException("a child with this name already exists");
-        if (chunk.Count == MaxChunk)
+        var (at, index) = FindPlace(child.Name);
+        if (_chunks[at].Count == MaxChunk)
         {
             Split(at, index);
-            at = FindChunk(child.Name);
-            chunk = ref _chunks[at];
-            index = ~IndexIn(chunk, child.Name);
+            (at, index) = FindPlace(child.Name);
         }
+        ref Chunk chunk = ref _chunks[at];
         if (chunk.Count == chunk.Items.Length)
             chunk.Resize(Math.Min(MaxChunk, chunk.Items.Length * 2));
         else
             chunk.Own();
-        Array.Copy(chunk.Items, index, chunk.Items, index + 1, chunk.Count - index);
+        if (index < chunk.Count)
+        {
+            Array.Copy(chunk.Items, index, chunk.Items, index + 1, chunk.Count - index);
+            _afterChanged = (at * MaxChunk) + index + 1;
+        }
         chunk.Items[index] = child;
         chunk.Count++;
+        Count++;
     }
 
     internal void Remove(Znode child)
@@ -83,7 +81,7 @@ internal sealed class ZnodeChildren
         chunk.Count--;
         Array.Copy(chunk.Items, index + 1, chunk.Items, index, chunk.Count - index);
         chunk.Items[chunk.Count] = null!;
-        _afterRemoved = chunk.Count == 0 || index < chunk.Count ? (at * MaxChunk) + index : (at + 1) * MaxChunk;
+        _afterChanged = chunk.Count == 0 || index < chunk.Count ? (at * MaxChunk) + index : (at + 1) * MaxChunk;
         if (chunk.Count == 0)
             RemoveChunk(at);
         else if (chunk.Items.Length > MinChunk && chunk.Count <= chunk.Items.Length / 4)
@@ -93,9 +91,34 @@ internal sealed class ZnodeChildren
     // Children are often deleted in the order of their names: those of a queue, and the ephemerals of a closed session.
     private bool IsAfterRemoved(Znode child, out int at, out int index)
     {
-        at = _afterRemoved / MaxChunk;
-        index = _afterRemoved % MaxChunk;
+        at = _afterChanged / MaxChunk;
+        index = _afterChanged % MaxChunk;
         return at < _chunkCount && index < _chunks[at].Count && ReferenceEquals(_chunks[at].Items[index], child);
+    }
+
+    // Each comparison of a binary search misses the cache. But a load and sequential names add at the end, and numbers without
+    // leading zeros add shortly after the previous child.
+    private (int At, int Index) FindPlace(ReadOnlySpan<byte> name)
+    {
+        var last = _chunks[_chunkCount - 1];
+        if (last.Count == 0 || last.Items[last.Count - 1].Name.SequenceCompareTo(name) < 0)
+            return (_chunkCount - 1, last.Count);
+        var (at, index) = Math.DivRem(_afterChanged, MaxChunk);
+        if (at < _chunkCount && index > 0)
+        {
+            var chunk = _chunks[at];
+            for (int i = index - 1; i < Math.Min(chunk.Count, index + MaxSkipped); i++)
+            {
+                int order = chunk.Items[i].Name.SequenceCompareTo(name);
+                if (order > 0 && i >= index)
+                    return (at, i);
+                if (order >= 0)
+                    break;
+            }
+        }
+        at = FindChunk(name);
+        index = ~IndexIn(_chunks[at], name);
+        return index >= 0 ? (at, index) : throw new InvalidOperationException("a child with this name already exists");
     }
 
     // The last chunk that starts at or before the name, or the first chunk if there is none.
@@ -115,9 +138,6 @@ internal sealed class ZnodeChildren
 
     private static int IndexIn(in Chunk chunk, ReadOnlySpan<byte> name)
     {
-        // Sequential names are added in order, so compare with the last one first.
-        if (chunk.Count == 0 || chunk.Items[chunk.Count - 1].Name.SequenceCompareTo(name) < 0)
-            return ~chunk.Count;
         int low = 0, high = chunk.Count - 1;
         while (low <= high)
         {

@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Coordination.Engine.Tree;
 
 /// <summary>Finds znodes by path.</summary>
@@ -15,30 +17,49 @@ internal sealed class ZnodeIndex
     private SegmentedList<Bucket> _buckets;
     private SegmentedList<Slot> _slots;
     private uint _mask;
+    private bool _isLoading;
+    // The number of slots at the end that are in no chain yet. It is 0 except during a load.
+    private int _unlinked;
 
     public ZnodeIndex() => _buckets.Add(default);
 
     public int Count => _slots.Count;
 
+    /// <summary>Until <see cref="EndLoad"/>, added znodes are linked only when they are needed, many at once, so that the cache
+    /// misses overlap. Meanwhile only one thread may use the index, also for searches, and a call can take long.</summary>
+    public void BeginLoad() => _isLoading = true;
+
+    public void EndLoad()
+    {
+        LinkAll();
+        _isLoading = false;
+    }
+
     public Znode? Find(ReadOnlySpan<byte> path)
     {
         uint hash = PathHash.Of(path);
         var bucket = BucketOf(hash);
-        if ((bucket.Filter & BitOf(hash)) == 0)
-            return null;
-        for (int link = bucket.First; link != End;)
+        for (int link = (bucket.Filter & BitOf(hash)) == 0 ? End : bucket.First; link != End;)
         {
             ref var slot = ref _slots[link - 1];
             if (slot.Hash == hash && slot.Node.HasPath(path))
                 return slot.Node;
             link = slot.Next;
         }
-        return null;
+        if (_unlinked == 0)
+            return null;
+        LinkAll();
+        return Find(path);
     }
 
     public void Add(Znode node, ReadOnlySpan<byte> path)
     {
         _slots.Add(new Slot { Node = node, Hash = PathHash.Of(path) });
+        if (_isLoading)
+        {
+            _unlinked++;
+            return;
+        }
         Insert(_slots.Count);
         if (_slots.Count > _buckets.Count)
             SplitBucket();
@@ -46,6 +67,7 @@ internal sealed class ZnodeIndex
 
     public void Remove(Znode node, ReadOnlySpan<byte> path)
     {
+        LinkAll();
         ref var bucket = ref BucketOf(PathHash.Of(path));
         ref int link = ref bucket.First;
         while (_slots[link - 1].Node != node)
@@ -67,8 +89,10 @@ internal sealed class ZnodeIndex
 
     private ref Bucket BucketOf(uint hash)
     {
-        uint index = hash & _mask;
-        return ref _buckets[(int)(index < _buckets.Count ? index : index & (_mask >> 1))];
+        // Buckets that do not exist yet are part of those in the lower half. Without a branch, which could not be predicted.
+        int index = (int)(hash & _mask);
+        int ifMissing = (_buckets.Count - 1 - index) >> 31;
+        return ref _buckets[index - ((int)((_mask >> 1) + 1) & ifMissing)];
     }
 
     private void Insert(int link)
@@ -78,6 +102,26 @@ internal sealed class ZnodeIndex
         slot.Next = bucket.First;
         bucket.First = link;
         bucket.Filter |= BitOf(slot.Hash);
+    }
+
+    private void LinkAll()
+    {
+        if (_unlinked == 0)
+            return;
+        if (_slots.Count > _buckets.Count)
+        {
+            // Doubling, so that a znode is linked only a few times.
+            int buckets = Math.Max(_slots.Count, 2 * _buckets.Count);
+            for (int i = 0; i < _buckets.Count; i++)
+                _buckets[i] = default;
+            while (_buckets.Count < buckets)
+                _buckets.Add(default);
+            _mask = BitOperations.RoundUpToPowerOf2((uint)buckets) - 1;
+            _unlinked = _slots.Count;
+        }
+        for (int link = _slots.Count - _unlinked + 1; link <= _slots.Count; link++)
+            Insert(link);
+        _unlinked = 0;
     }
 
     private void InsertChain(int link)

@@ -28,6 +28,11 @@ internal sealed class ZnodeTree
     /// <summary>Finds a znode by its path in UTF-8. An invalid path is not found.</summary>
     public Znode? Find(ReadOnlySpan<byte> path) => ZnodePath.IsRoot(path) ? Root : _index.Find(path);
 
+    /// <inheritdoc cref="ZnodeIndex.BeginLoad"/>
+    internal void BeginLoad() => _index.BeginLoad();
+
+    internal void EndLoad() => _index.EndLoad();
+
     internal Znode Create(
         ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, bool hasData, ReadOnlySpan<byte> acl, long owner,
         long zxid, long time, int parentCreated)

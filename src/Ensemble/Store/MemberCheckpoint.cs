@@ -10,6 +10,8 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
+    public int CreatesPerAdvance => files.Folder.Checkpoint.CreatesPerAdvance;
+
     public ValueTask<CheckpointState> ReadStateAsync(CancellationToken cancellationToken) =>
         UseAsync(checkpoint => checkpoint.ReadStateAsync(cancellationToken));
 

@@ -18,14 +18,15 @@ internal sealed partial class Checkpointer(
     // The maximum pause after failures, in poll intervals. It grows with each failure, since each attempt reads a part of the log
     // again.
     private const int MaxRetryPolls = 120;
-    // Large, because a znode that is set repeatedly costs one row per step.
+    // Not counting created znodes. Large, because a znode that is set repeatedly costs one row per step.
     private const int MaxRows = 8192;
-    // A smaller step writes the same pages for fewer znodes. The objects of a larger one reach generation 2.
-    private const int MaxCreated = 3072;
+    private const int MaxSpareRows = 32 << 10;
     private const long MaxBytes = 16 << 20;
 
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get("checkpoint");
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
+    // The empty builder of the previous step.
+    private CheckpointBuilder? _spare;
     private CheckpointState? _state;
     private long _lastAdvance;
     private long _lastPosition;
@@ -132,10 +133,11 @@ internal sealed partial class Checkpointer(
         }
     }
 
-    // A burst of writes gets the CPU first, and the checkpoint follows afterwards. From half of the maximum lag on, the pauses get
-    // shorter.
-    private double PausePerWork(bool isLogGrowing) =>
-        (isLogGrowing ? 3 : 1) * Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
+    // A burst of writes gets the CPU first, and the checkpoint follows afterwards. The pauses get shorter if the log has grown by
+    // less than an eighth of the step, and from half of the maximum lag on.
+    private double PausePerWork(long grownBytes, long stepBytes) =>
+        3 * Math.Min(1, 8d * grownBytes / Math.Max(1, stepBytes))
+        * Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
 
     private async Task<CheckpointState> CatchUpAsync(
         CheckpointState state, LogTail target, CancellationToken cancellationToken)
@@ -144,10 +146,11 @@ internal sealed partial class Checkpointer(
         while (state.Position < target.Position)
         {
             long started = time.GetTimestamp();
-            long tail = replica.Tail.Position;
+            var (appliedBefore, foldedBefore) = (replica.AppliedBytes, _foldedBytes);
             state = await AdvanceOrFollowAsync(state, target.Position, cancellationToken);
             Volatile.Write(ref _lag, Math.Max(0, replica.Tail.Position - state.Position));
-            var pause = time.GetElapsedTime(started) * PausePerWork(isLogGrowing: replica.Tail.Position > tail);
+            double pausePerWork = PausePerWork(replica.AppliedBytes - appliedBefore, _foldedBytes - foldedBefore);
+            var pause = time.GetElapsedTime(started) * pausePerWork;
             if (pause > TimeSpan.Zero)
                 await Task.Delay(pause, time, cancellationToken);
         }
@@ -176,13 +179,17 @@ internal sealed partial class Checkpointer(
     private async Task<CheckpointState> AdvanceAsync(
         CheckpointState state, long through, CancellationToken cancellationToken)
     {
-        var builder = new CheckpointBuilder(state);
+        var builder = _spare ?? new CheckpointBuilder(state);
+        _spare = null;
+        builder.Reset(state);
+        int maxCreated = checkpoint.CreatesPerAdvance;
         long bytes = 0;
         await foreach (var row in log.ReadAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
         {
             builder.Fold(row.Position, row.Checksum, row.Body);
             bytes += row.Body.Length;
-            if (row.Position >= through || builder.RowCount >= MaxRows || builder.CreatedCount >= MaxCreated || bytes >= MaxBytes)
+            int created = builder.CreatedCount;
+            if (row.Position >= through || builder.RowCount - created >= MaxRows || created >= maxCreated || bytes >= MaxBytes)
                 break;
         }
         _foldedBytes += bytes;
@@ -192,7 +199,12 @@ internal sealed partial class Checkpointer(
         var delta = builder.ToDelta(
             ReadResponses(builder.Answered, builder.Zxid), new AppliedRow(applied.Position, applied.Checksum), formatLevel);
         if (await checkpoint.AdvanceAsync(delta, cancellationToken))
+        {
+            // One row of the log can change any number of znodes.
+            _spare = builder.RowCount <= MaxSpareRows ? builder : null;
+            builder.Reset(delta.Target);
             return delta.Target;
+        }
         var current = await checkpoint.ReadStateAsync(cancellationToken);
         return current != state
             ? current

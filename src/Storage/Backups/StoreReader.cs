@@ -117,7 +117,7 @@ internal sealed class StoreReader : IAsyncDisposable
         public ValueTask<CheckpointState> LoadAsync(ICheckpointReceiver receiver, CancellationToken cancellationToken)
         {
             using var reader = OpenReader();
-            return ValueTask.FromResult(reader.Load(receiver, cancellationToken));
+            return ValueTask.FromResult(reader.Load(receiver, cores: 1, cancellationToken));
         }
 
         private CheckpointReader OpenReader()

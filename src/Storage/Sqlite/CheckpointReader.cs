@@ -7,6 +7,11 @@ namespace Coordination.Storage.Sqlite;
 /// state.</summary>
 internal sealed class CheckpointReader : IDisposable
 {
+    // A thread that builds the tree cannot keep up with more.
+    private const int MaxThreads = 4;
+    // Enough for the pages of a range of znodes, which are read twice.
+    private const int LoadCacheKilobytes = 2048;
+
     private readonly SqliteDatabase _database;
     private readonly SqliteStatement _state;
     private readonly bool _isFormat1;
@@ -41,29 +46,54 @@ internal sealed class CheckpointReader : IDisposable
         }
     }
 
-    /// <summary>Reads all rows in one transaction: sessions first, since znodes refer to them.</summary>
+    /// <summary>Reads all rows in one transaction: sessions first, since znodes refer to them. Up to
+    /// <paramref name="cores"/> threads read the znodes.</summary>
     /// <exception cref="LogCorruptException">A row is damaged or missing.</exception>
-    public CheckpointState Load(ICheckpointReceiver receiver, CancellationToken cancellationToken)
+    public CheckpointState Load(ICheckpointReceiver receiver, int cores, CancellationToken cancellationToken)
     {
-        _database.Execute("BEGIN");
+        List<SqliteDatabase> others = [];
+        _database.Execute($"PRAGMA cache_size = -{LoadCacheKilobytes}; BEGIN");
         try
         {
-            var (state, _, expected) = ReadState();
+            var row = ReadState();
+            var (state, _, expected) = row;
             receiver.Begin(state);
             var (sessions, answers) = LoadSessions(receiver);
             CheckCount("session", sessions, expected.Sessions);
             CheckCount("session_answers", answers, expected.Answers);
             CheckCount("counter", LoadCounters(receiver), expected.Counters);
-            CheckCount("znode", ZnodeReadAhead.Load(_database, receiver, cancellationToken), expected.Znodes);
+            long threads = Math.Min(Math.Min(cores, MaxThreads), expected.Znodes / ZnodeReadAhead.RangeRows);
+            while (others.Count + 1 < threads && TryOpenAt(row) is { } other)
+                others.Add(other);
+            CheckCount("znode", ZnodeReadAhead.Load([_database, .. others], receiver, cancellationToken), expected.Znodes);
             return state;
         }
         finally
         {
+            others.ForEach(static other => other.Dispose());
             _database.Execute("COMMIT");
         }
     }
 
     public void Dispose() => _database.Dispose();
+
+    // Begins a transaction on another connection. Returns null if the checkpoint has advanced, so that it has other rows.
+    private SqliteDatabase? TryOpenAt(CheckpointStateRow row)
+    {
+        var other = SqliteDatabase.Open(_database.Path, SqliteAccess.Read, LoadCacheKilobytes);
+        bool isSame = false;
+        try
+        {
+            other.Execute("BEGIN");
+            isSame = new CheckpointReader(other).ReadState() == row;
+            return isSame ? other : null;
+        }
+        finally
+        {
+            if (!isSame)
+                other.Dispose();
+        }
+    }
 
     private (long Sessions, long Answers) LoadSessions(ICheckpointReceiver receiver)
     {

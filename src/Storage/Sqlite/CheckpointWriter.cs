@@ -80,7 +80,7 @@ internal sealed class CheckpointWriter
             throw new LogCorruptException($"{_database.Path}: the row of the table state is missing");
     }
 
-    public void Write(ZnodeChange change) => _znodes.Write(change);
+    public void Write(params ReadOnlySpan<ZnodeChange> changes) => _znodes.Write(changes);
 
     public void Write(long id, SessionRecord? session)
     {

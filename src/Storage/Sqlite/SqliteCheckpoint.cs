@@ -1,3 +1,4 @@
+using System.Buffers;
 using Coordination.Engine.Checkpoint;
 using static SQLitePCL.raw;
 
@@ -11,7 +12,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     private const int WriterCacheKilobytes = 4096;
     private const int ReaderCacheKilobytes = 1024;
     private const int WalLimitPages = 4096;
-    private const int RowsBetweenPauses = 256;
+    private const int RowsBetweenPauses = 512;
+    private const int MaxCreatesPerAdvance = 16 << 10;
 
     private readonly string _path;
     private readonly FailureLatch _latch = new();
@@ -56,6 +58,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     /// <summary>The incarnation of the log that the checkpoint belongs to.</summary>
     public Guid Incarnation { get; }
 
+    public int CreatesPerAdvance { get; private set; } = ICheckpoint.MinCreatesPerAdvance;
+
     /// <inheritdoc cref="CheckpointFile.Create"/>
     public static void Create(
         string path, Guid incarnation, CheckpointState state, IEnumerable<ZnodeChange> znodes) =>
@@ -82,7 +86,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                 MigrateIfNeeded();
             }
             using var reader = new CheckpointReader(SqliteDatabase.Open(_path, SqliteAccess.Read, ReaderCacheKilobytes));
-            var state = reader.Load(receiver, cancellationToken);
+            // Clients wait for a start, but need the other cores during a backup.
+            var state = reader.Load(receiver, receiver is StateLoader ? Environment.ProcessorCount : 1, cancellationToken);
             _isLoaded = true;
             return ValueTask.FromResult(state);
         }
@@ -97,9 +102,26 @@ internal sealed class SqliteCheckpoint : ICheckpoint
 
     public ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
     {
-        // In the order of the primary key, each page changes once.
-        var znodes = delta.Znodes.ToArray();
-        Array.Sort(znodes, static (one, other) => one.Path.Span.SequenceCompareTo(other.Path.Span));
+        // Pooled, since the allocation of large arrays causes full garbage collections.
+        var pooled = ArrayPool<ZnodeChange>.Shared.Rent(delta.Znodes.Count);
+        try
+        {
+            int count = 0;
+            foreach (var znode in delta.Znodes)
+                pooled[count++] = znode;
+            // In the order of the primary key, each page changes once.
+            var znodes = pooled.AsSpan(0, count);
+            znodes.Sort(static (one, other) => one.Path.Span.SequenceCompareTo(other.Path.Span));
+            return ValueTask.FromResult(Advance(delta, znodes, cancellationToken));
+        }
+        finally
+        {
+            ArrayPool<ZnodeChange>.Shared.Return(pooled, clearArray: true);
+        }
+    }
+
+    private bool Advance(CheckpointDelta delta, ReadOnlySpan<ZnodeChange> znodes, CancellationToken cancellationToken)
+    {
         cancellationToken.ThrowIfCancellationRequested();
         lock (_writeGate)
         {
@@ -112,15 +134,15 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                 if (!IsAt(delta.Base, row.State))
                 {
                     RollBack();
-                    return ValueTask.FromResult(false);
+                    return false;
                 }
                 writer.Begin(row);
-                for (int i = 0; i < znodes.Length; i++)
+                for (int i = 0; i < znodes.Length; i += RowsBetweenPauses)
                 {
-                    writer.Write(znodes[i]);
                     // No client waits for the checkpoint, so it leaves CPU time to requests.
-                    if (i % RowsBetweenPauses == RowsBetweenPauses - 1)
+                    if (i > 0)
                         Thread.Sleep(1);
+                    writer.Write(znodes.Slice(i, Math.Min(RowsBetweenPauses, znodes.Length - i)));
                 }
                 foreach (var (id, session) in delta.Sessions)
                     writer.Write(id, session);
@@ -138,9 +160,14 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                     _latch.Set(failure);
                 throw;
             }
-            _walPages += _database.TakePagesWritten();
+            int pages = _database.TakePagesWritten();
+            _walPages += pages;
+            // Neighbouring znodes share pages, so a large transaction writes fewer for each. Scattered ones need a page each, and
+            // the sync of a long WAL would delay the log.
+            long fitting = (long)znodes.Length * (WalLimitPages / 2) / Math.Max(1, pages);
+            CreatesPerAdvance = (int)Math.Clamp(fitting, ICheckpoint.MinCreatesPerAdvance, MaxCreatesPerAdvance);
             CopyWalIfLong();
-            return ValueTask.FromResult(true);
+            return true;
         }
     }
 

@@ -36,6 +36,23 @@ public sealed class ZnodeChildrenTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Numbers_without_leading_zeros_are_sorted_and_unique()
+    {
+        var model = new ChildrenModel();
+        for (int number = 1; number < 3000; number++)
+        {
+            model.Add(Encoding.UTF8.GetBytes($"c{number}"));
+            // The neighbours of the new child.
+            foreach (int existing in new[] { number, number - 1, (number / 10) + 1 }.Where(existing => existing > 0))
+            {
+                var again = ChildrenModel.Named(Encoding.UTF8.GetBytes($"c{existing}"));
+                Assert.Throws<InvalidOperationException>(() => model.Children.Add(again));
+            }
+        }
+        model.Check();
+    }
+
+    [Fact]
     public void Random_changes_keep_order_and_snapshots()
     {
         var random = new Random(Effort.Seed(output));

@@ -71,6 +71,30 @@ public sealed class ZnodeIndexTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Index_matches_dictionary_during_and_after_loads()
+    {
+        var random = new Random(Effort.Seed(output));
+        for (int wave = 0; wave < 24; wave++)
+        {
+            if (wave % 3 != 2)
+                _index.BeginLoad();
+            string[] paths = [.. Enumerable.Range(0, random.Next(wave * wave * 4)).Select(number => $"/{wave}/{number}")];
+            foreach (string path in paths)
+            {
+                var node = Add(path);
+                if (random.Next(300) == 0)
+                    Assert.Same(node, _index.Find(Encoding.UTF8.GetBytes(path)));
+                if (random.Next(300) == 0)
+                    Remove(path);
+            }
+            _index.EndLoad();
+            Check(random);
+            if (wave % 5 == 0)
+                _expected.Keys.Where(_ => random.Next(4) > 0).ToList().ForEach(Remove);
+        }
+    }
+
+    [Fact]
     public void Find_compares_the_whole_path()
     {
         Add("/a");

@@ -192,17 +192,20 @@ public sealed class CheckpointerTests : CheckpointTest
     }
 
     [Theory]
-    [InlineData(1L << 40, false, 10)]
-    [InlineData(1L << 40, true, 30)]
-    [InlineData(1, true, 0)]
-    public async Task Pause_after_a_step_depends_on_lag_and_writes(long mostBytesBehind, bool isLogGrowing, int milliseconds)
+    [InlineData(1L << 40, 0, 0, 0)]
+    [InlineData(1L << 40, 5, 1, 15)]
+    [InlineData(1L << 40, 60, 30, 30)]
+    [InlineData(1, 60, 0, 0)]
+    public async Task Pause_after_a_step_depends_on_lag_and_writes(long mostBytesBehind, int writes, int minPause, int maxPause)
     {
         for (int row = 0; row < 6; row++)
         {
             var creations = Enumerable.Range(0, 1800).Select(i => Writes.Create($"/n{row}-{i}"));
             await _silo.Writer.WriteAsync(Caller.Service, Writes.Multi([.. creations]));
         }
-        await AppliedAsync();
+        // The replica counts the bytes of a row after it has updated its tail.
+        long bytes = (await _silo.Log.ReadAsync(default, default).ToListAsync()).Sum(static row => row.Body.Length);
+        await Wait.UntilAsync(() => _silo.Replica.AppliedBytes == bytes, "the whole log is applied");
         var time = new PauseRecordingTimeProvider(_eager.PollInterval);
         int steps = 0;
         TimeSpan? firstPause = null;
@@ -213,8 +216,8 @@ public sealed class CheckpointerTests : CheckpointTest
                 time.Advance(TimeSpan.FromMilliseconds(10));
                 if (steps++ > 0)
                     firstPause ??= time.Pauses.FirstOrDefault();
-                else if (isLogGrowing)
-                    await SetAsync(1);
+                else
+                    await SetAsync(writes);
                 await AppliedAsync();
             },
         };
@@ -226,7 +229,7 @@ public sealed class CheckpointerTests : CheckpointTest
         await CheckpointedAsync();
         await stopping.CancelAsync();
         await Wait.ForAsync(running);
-        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), firstPause);
+        Assert.InRange(firstPause!.Value.TotalMilliseconds, minPause, maxPause);
     }
 
     [Fact]
