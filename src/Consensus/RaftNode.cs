@@ -40,7 +40,7 @@ internal sealed class RaftNode
         _store = store;
         _log = new RaftLog(store, state);
         _timer = new ElectionTimer(options);
-        _receiver = new LogReceiver(id, _log, _outbox);
+        _receiver = new LogReceiver(id, _log, _outbox, options.Rules);
         _written = state;
         // The folder of a standalone silo has entries, but no term yet.
         Term = Math.Max(state.Term, _log.Last.Term);
@@ -62,8 +62,11 @@ internal sealed class RaftNode
     /// <summary>The last entry that is known to be committed.</summary>
     public EntryId Committed => _log.Committed;
 
-    /// <summary>The index up to which entries are committed and on the disk of this member, so that they can be applied.</summary>
+    /// <summary>The index up to which entries are committed and on the disk of this member.</summary>
     public long DurableCommitIndex => Math.Min(_log.Commit, _log.Flushed);
+
+    /// <summary>The index up to which entries can be applied. A majority has them on disk, so this member need not.</summary>
+    public long CommitIndex => _log.IsInstalling ? 0 : _log.Commit;
 
     /// <summary>The members as of the last entry, which may not be committed.</summary>
     public Membership Membership => _log.Membership;
@@ -183,6 +186,7 @@ internal sealed class RaftNode
         if (Role == NodeRole.Candidate && write.State.Term == Term)
             CountVote(Id, isGranted: true);
         _leadership?.OnFlushed();
+        _receiver.CommitFlushed(Term);
         StepDownIfRemoved();
     }
 
@@ -257,6 +261,9 @@ internal sealed class RaftNode
             case CheckpointRequest request:
                 Follow(request.From);
                 _receiver.Receive(request);
+                break;
+            case FlushReport report:
+                _receiver.Receive(report);
                 break;
             case AppendResponse response:
                 _leadership?.Receive(response);

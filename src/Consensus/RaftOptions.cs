@@ -28,6 +28,9 @@ internal sealed record RaftOptions
     /// <summary>The maximum number of read-index requests that wait for their confirmation.</summary>
     public int MaxPendingReads { get; init; } = 10_000;
 
+    /// <summary>Whether the leader sends <see cref="Messages.FlushReport"/>s.</summary>
+    public bool ReportsFlushes { get; init; }
+
     public SafetyRules Rules { get; init; } = new();
 
     /// <exception cref="ArgumentException">A setting is out of range; the message names it.</exception>

@@ -16,6 +16,19 @@ internal class SafetyRules
     /// could replace it, although a majority has it.</summary>
     public virtual bool CanCommit(EntryId entry, long term) => entry.Term == term;
 
+    /// <summary>A follower can commit an entry that it and the leader have flushed, if these two are a majority. They are among
+    /// three voters, but not among five, and a learner counts for nothing.</summary>
+    public virtual bool AreMajority(Membership membership, MemberId leader, MemberId follower) =>
+        membership.Quorum <= 2 && membership.IsVoter(leader) && membership.IsVoter(follower);
+
+    /// <summary>A follower commits only what is on both disks. Otherwise a crash of one and an election by the other two voters
+    /// could replace the entry.</summary>
+    public virtual long FindFlushedByBoth(long leader, long follower) => Math.Min(leader, follower);
+
+    /// <summary>A follower may have committed, and acknowledged to a client, everything that the leader has reported as flushed. So
+    /// a read includes that, too, although the leader does not know yet that it is committed.</summary>
+    public virtual long FindReadIndex(long commit, long reported) => Math.Max(commit, reported);
+
     /// <summary>One membership change is in progress at a time, and none before the leader has committed an entry of its term.
     /// Otherwise two majorities without a common member could exist.</summary>
     public virtual bool CanChangeMembership(long lastChange, long commit) => lastChange <= commit;

@@ -9,7 +9,7 @@
 //   Protocol      encodes ZooKeeper's records
 //   Engine        validates writes and applies log entries, without I/O, clocks or threads
 //   Storage       stores the log and the checkpoint in SQLite or PostgreSQL
-//   Replication   appends writes to the log, and applies the log to the state
+//   Server        appends writes to the log, and applies the log to the state
 //   Grains        serves Orleans clients
 //   Gateway       serves ZooKeeper clients
 //   Silo          the executable
@@ -275,7 +275,7 @@ internal sealed class CoordinationState
                 // The checkpoint may have the level of an entry after its position.
                 FormatLevel = Math.Max(FormatLevel, change.Number);
                 break;
-            case EntryKind.Ensemble or EntryKind.SiloBatch or EntryKind.ForgetSilos:
+            case EntryKind.Ensemble or EntryKind.Nothing or EntryKind.SiloBatch or EntryKind.ForgetSilos:
                 break;
             default:
                 throw new InvalidOperationException($"a change of kind {change.Kind} cannot be applied");

@@ -84,7 +84,10 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
                 continue;
             }
             if (_gate.Read(static member => member.Log.CommittedState?.Contains(member.Id) == true && !member.IsRemoved))
-                return new EnsembleStore(_gate, _folder, _folder.Files, new Administration(_gate, _options.Tls is not null));
+            {
+                var administration = new Administration(_gate, _options.Tls is not null);
+                return new EnsembleStore(_gate, _folder, _folder.Files, administration, _options.ElectionTimeout);
+            }
         }
     }
 

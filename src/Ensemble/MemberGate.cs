@@ -20,6 +20,9 @@ internal sealed class MemberGate
 
     public CommitNotices Notices { get; } = new();
 
+    /// <summary>Called when the member has news for its silo, or has stopped. It must not block.</summary>
+    public Action? WakeSilo { get; set; }
+
     /// <param name="flush">Sends the messages that a call has queued. It runs without the lock.</param>
     public void Open(Member member, Action flush) => (_member, _flush) = (member, flush);
 
@@ -62,6 +65,7 @@ internal sealed class MemberGate
             _failure.TrySetResult(reason);
             _member.Stop(Failure(reason));
         }
+        WakeSilo?.Invoke();
     }
 
     private static LogCorruptException Failure(Exception reason) =>
@@ -71,6 +75,7 @@ internal sealed class MemberGate
     {
         result = default!;
         LogTail? committed = null;
+        bool hasNews;
         lock (_lock)
         {
             if (Stopped.IsCompleted)
@@ -78,8 +83,9 @@ internal sealed class MemberGate
             try
             {
                 result = call(_member, argument);
-                if (_member.DurableCommitIndex > _announced)
-                    committed = _member.Log.FindTail(_announced = _member.DurableCommitIndex);
+                hasNews = _member.HasNews;
+                if (!_member.IsPolled && _member.CommitIndex > _announced)
+                    committed = _member.Log.FindTail(_announced = _member.CommitIndex);
             }
             catch (Exception failure)
             {
@@ -88,6 +94,8 @@ internal sealed class MemberGate
             }
         }
         _flush();
+        if (hasNews)
+            WakeSilo?.Invoke();
         if (committed is { } tail)
             Notices.Committed(tail);
         return true;

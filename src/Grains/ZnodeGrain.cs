@@ -132,7 +132,7 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
     }
 
     // A missing znode may have been created on another silo, by a client that has notified this one. So it is looked up again after
-    // a sync, as at the gateway. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
+    // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
     private async Task<T> ReadAsync<T>(
         SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, Identity[], T> read)
     {
@@ -167,6 +167,8 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
     private async Task<WriteReply> WriteAsync(WriteOperation operation, SessionTicket? ticket)
     {
         var reply = await _writer.WriteAsync(await _verifier.VerifyAsync(Path, ticket), operation);
+        if (reply.IsUnknown)
+            throw new TimeoutException($"the ensemble has not decided the write of {Path} in time; it may still be applied");
         return reply.Error == ErrorCode.Ok ? reply : throw new ZnodeException(reply.Error, Path, reply.Zxid);
     }
 }

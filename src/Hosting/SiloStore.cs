@@ -31,7 +31,7 @@ internal static class SiloStore
         ? throw new OptionException(
             $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
             + "Continue with 'coordination migrate follow', then 'migrate takeover'")
-        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options[KnownOptions.FormatLevel]));
+        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options.FirstFormatLevel));
 
     /// <exception cref="OptionException">The log ends before the zxid.</exception>
     public static async Task CheckFirstZxidAsync(IDataStore store, long zxid, CancellationToken cancellationToken)
@@ -41,7 +41,7 @@ internal static class SiloStore
     }
 
     public static CheckpointState GenesisOf(SiloOptions options) =>
-        Genesis.State with { FormatLevel = options[KnownOptions.FormatLevel] };
+        Genesis.State with { FormatLevel = options.FirstFormatLevel };
 
     /// <summary>Lets an empty log begin at a zxid, unless that is 0.</summary>
     public static async Task BeginAtAsync(IDataStore store, long zxid, CancellationToken cancellationToken)

@@ -5,9 +5,13 @@ using Coordination.Storage;
 namespace Coordination.Server;
 
 /// <summary>Applies a row of another writer in steps, between which readers can enter the lock.</summary>
-internal sealed class IncrementalRowApply(Replica replica, LogRow row, List<ChangeResult> results)
+/// <param name="listener">Receives the decisions of the row; null if this silo has forwarded no requests.</param>
+internal sealed class IncrementalRowApply(Replica replica, LogRow row, List<ChangeResult> results, IDecisionListener? listener)
 {
     private BatchReader? _reader;
+    private DecisionReader _decisions;
+    // The decision whose entry is being applied; null if the entry has none.
+    private Decision? _decision;
     // The entry that is partially applied; null if there is none.
     private IncrementalApply? _entry;
 
@@ -44,17 +48,26 @@ internal sealed class IncrementalRowApply(Replica replica, LogRow row, List<Chan
                 return false;
             replica.End(_entry);
             _entry = null;
+            Report(default);
         }
-        var reader = _reader ?? new BatchReader(row.Body);
+        var reader = _reader ?? Begin();
         try
         {
             for (; limit > 0; limit--)
             {
+                _decision = _decisions.TryRead(out var decision) ? decision : null;
+                if (_decision is { Kind: not DecisionKind.Applied })
+                {
+                    results.Clear();
+                    Report(default);
+                    continue;
+                }
                 if (!reader.TryRead(out var entry))
-                    return true;
+                    return _decision is null ? true : throw new InvalidOperationException("an applied request has no entry");
                 _entry = replica.Apply(entry, results);
                 if (_entry is not null)
                     return false;
+                Report(entry.Change);
             }
             return false;
         }
@@ -63,4 +76,26 @@ internal sealed class IncrementalRowApply(Replica replica, LogRow row, List<Chan
             _reader = reader;
         }
     }
+
+    private BatchReader Begin()
+    {
+        var reader = new BatchReader(row.Body);
+        _decisions = new DecisionReader(listener is null ? default : reader.Decisions);
+        return reader;
+    }
+
+    private void Report(in Change change)
+    {
+        if (_decision is { } decision)
+            listener!.Decided(decision, change, results);
+    }
+}
+
+/// <summary>Receives the outcomes of forwarded requests, each at its place between the entries of the row.</summary>
+internal interface IDecisionListener
+{
+    /// <summary>Called under the replica's lock.</summary>
+    /// <param name="change">The change of a request that was applied in one step; otherwise the default value.</param>
+    /// <param name="results">The results of its changes.</param>
+    void Decided(in Decision decision, in Change change, List<ChangeResult> results);
 }

@@ -13,6 +13,10 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     /// <inheritdoc cref="ILog.IsShared"/>
     public bool IsShared => log.IsShared;
 
+    /// <summary>Whether a connection syncs before it reports a missing znode. A database notifies silos late, or not at all. In an
+    /// ensemble each row reaches every server at once, and a sync would cost two round trips.</summary>
+    public bool ConfirmsMissingZnodes { get; } = log.IsShared && log.LeaderLink is null;
+
     /// <inheritdoc cref="ILog.IsCutOff"/>
     public bool IsCutOff => log.IsCutOff;
 

@@ -35,6 +35,9 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <summary>The lock for appends; the same object for the lifetime of the log.</summary>
     IAppendLock AppendLock => new NoAppendLock(this);
 
+    /// <summary>The way to the single writer of the log; null if silos always append their own rows.</summary>
+    ILeaderLink? LeaderLink => null;
+
     /// <summary>Whether the log accepts rows: false after an append that failed with <see cref="LogUnavailableException"/>, until a
     /// write succeeds. Always true for a shared log, whose appends wait for the database.</summary>
     bool IsWritable => true;

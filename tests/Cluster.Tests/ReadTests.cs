@@ -27,9 +27,11 @@ public sealed class ReadTests(SharedCluster shared)
         }
     }
 
-    /// <summary>Before a silo returns NoNode, it checks for up to 100 ms whether it has applied the whole log.</summary>
+    /// <summary>Before a silo on PostgreSQL returns NoNode, it checks for up to 100 ms whether it has applied the whole
+    /// log.</summary>
     [Theory]
-    [AllModes]
+    [InlineData(ClusterMode.Standalone)]
+    [InlineData(ClusterMode.Postgres)]
     public async Task New_znode_is_found_at_every_silo_without_a_sync(ClusterMode mode)
     {
         const int rounds = 40;

@@ -101,6 +101,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
         foreach (var silo in cluster.Silos)
             await ReplaceAsync(silo, SiloVersion.Current);
+        if (cluster is EnsembleCluster ensemble)
+            await ensemble.WaitUntilForwardingAsync();
         output.WriteLine(await load.VerifyAsync());
 
         async Task ReplaceAsync(SiloProcess silo, SiloVersion version)

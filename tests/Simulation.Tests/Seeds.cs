@@ -24,11 +24,15 @@ internal static class Seeds
     /// <returns>The first such seed, and its failure.</returns>
     public static string Find(string finding, int maxSeed, Func<int, string?> play)
     {
+        var others = new SortedSet<string>(StringComparer.Ordinal);
         for (int seed = 1; seed <= maxSeed; seed++)
         {
-            if (play(seed) is { } failure && failure.StartsWith(finding, StringComparison.Ordinal))
+            if (play(seed) is not { } failure)
+                continue;
+            if (failure.StartsWith(finding, StringComparison.Ordinal))
                 return $"seed {seed}: {failure}";
+            others.Add(failure.Split(':')[0]);
         }
-        throw Xunit.Sdk.FailException.ForFailure($"{maxSeed} runs have not found '{finding}'");
+        throw Xunit.Sdk.FailException.ForFailure($"{maxSeed} runs have not found '{finding}', but [{string.Join(", ", others)}]");
     }
 }

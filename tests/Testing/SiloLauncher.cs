@@ -13,7 +13,7 @@ internal sealed class SiloLauncher(ClusterOptions options) : IAsyncDisposable
 
     public IReadOnlyList<IPEndPoint> Gateways => _gateways;
 
-    public SlowHardware Hardware { get; } = new(options.FlushDelay, options.RoundTrip);
+    public SlowHardware Hardware { get; } = new(options.FlushDelay, options.RoundTrip, options.Networks);
 
     /// <summary>Starts the next silo without waiting for it.</summary>
     /// <param name="store">The arguments that select the mode.</param>

@@ -46,7 +46,12 @@ public sealed class SiloNetworks : IAsyncDisposable
     }
 
     /// <summary>Connects the test process to the silos, which an Orleans client needs.</summary>
-    public void JoinTestToSilos() => Run("address", "add", $"{AddressAmongSilos(_silos)}/24", "dev", Bridge);
+    /// <returns>The address at which the silos reach it.</returns>
+    public IPAddress JoinTestToSilos()
+    {
+        Run("address", "add", $"{AddressAmongSilos(_silos)}/24", "dev", Bridge);
+        return IPAddress.Parse(AddressAmongSilos(_silos));
+    }
 
     public string NamespaceOf(int silo) => $"{_name}n{silo}";
 

@@ -4,9 +4,11 @@ namespace Coordination.Testing;
 
 /// <summary>Gives servers slow disks and links, with slow.c. Their options stay the same, and clients reach them without
 /// delay.</summary>
-internal sealed class SlowHardware(TimeSpan flushDelay, TimeSpan roundTrip) : IAsyncDisposable
+internal sealed class SlowHardware(TimeSpan flushDelay, TimeSpan roundTrip, SiloNetworks? networks) : IAsyncDisposable
 {
     private readonly TemporaryDirectory? _links = roundTrip > TimeSpan.Zero ? new() : null;
+    // Where silos in network namespaces reach the proxies.
+    private readonly IPAddress? _host = roundTrip > TimeSpan.Zero ? networks?.JoinTestToSilos() : null;
     private readonly List<TcpProxy> _proxies = [];
 
     /// <summary>Returns the environment of a server.</summary>
@@ -21,6 +23,8 @@ internal sealed class SlowHardware(TimeSpan flushDelay, TimeSpan roundTrip) : IA
         };
         if (_links is not null)
             slow["SLOW_LINKS"] = _links.Path;
+        if (_host is not null)
+            slow["SLOW_HOST"] = _host.ToString();
         return slow;
     }
 
@@ -29,9 +33,7 @@ internal sealed class SlowHardware(TimeSpan flushDelay, TimeSpan roundTrip) : IA
     {
         if (_links is null)
             return;
-        if (!target.Address.Equals(IPAddress.Loopback))
-            throw new NotSupportedException("only links on loopback can be delayed");
-        var proxy = new TcpProxy(target) { Delay = roundTrip / 2 };
+        var proxy = new TcpProxy(target, _host ?? IPAddress.Loopback) { Delay = roundTrip / 2 };
         _proxies.Add(proxy);
         File.CreateSymbolicLink(_links.Combine(SiloLauncher.Text(target.Port)), SiloLauncher.Text(proxy.EndPoint.Port));
     }

@@ -1,7 +1,9 @@
 // Preloaded into a server by SlowHardware.
 //   SLOW_FLUSH_MICROSECONDS  the delay before each flush
 //   SLOW_LINKS               a folder. If it has a symbolic link PORT -> OTHER, connections to PORT go to OTHER on the same host.
+//   SLOW_HOST                an IPv4 address to which those connections go instead
 #define _GNU_SOURCE
+#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <limits.h>
@@ -28,14 +30,18 @@ int fsync(int file) { return flush_late("fsync", file); }
 
 int fdatasync(int file) { return flush_late("fdatasync", file); }
 
-static void redirect(in_port_t *port) {
-    const char *folder = getenv("SLOW_LINKS");
+// The address is an IPv4 address, or the end of an IPv6 address to which one is mapped.
+static void redirect(in_port_t *port, void *address) {
+    const char *folder = getenv("SLOW_LINKS"), *host = getenv("SLOW_HOST");
     char link[PATH_MAX], other[8] = {0};
     if (!folder)
         return;
     snprintf(link, sizeof link, "%s/%d", folder, ntohs(*port));
-    if (readlink(link, other, sizeof other - 1) > 0)
-        *port = htons(atoi(other));
+    if (readlink(link, other, sizeof other - 1) <= 0)
+        return;
+    *port = htons(atoi(other));
+    if (host)
+        inet_pton(AF_INET, host, address);
 }
 
 int connect(int socket, const struct sockaddr *address, socklen_t length) {
@@ -48,6 +54,9 @@ int connect(int socket, const struct sockaddr *address, socklen_t length) {
     if (length > sizeof target || (address->sa_family != AF_INET && address->sa_family != AF_INET6))
         return next(socket, address, length);
     memcpy(&target, address, length);
-    redirect(address->sa_family == AF_INET ? &target.v4.sin_port : &target.v6.sin6_port);
+    if (address->sa_family == AF_INET)
+        redirect(&target.v4.sin_port, &target.v4.sin_addr);
+    else
+        redirect(&target.v6.sin6_port, target.v6.sin6_addr.s6_addr + 12);
     return next(socket, &target.any, length);
 }

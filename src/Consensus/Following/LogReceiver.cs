@@ -4,8 +4,10 @@ using Coordination.Consensus.Messages;
 namespace Coordination.Consensus.Following;
 
 /// <summary>Updates the log of a follower with the messages of the leader.</summary>
-internal sealed class LogReceiver(MemberId id, RaftLog log, Outbox outbox)
+internal sealed class LogReceiver(MemberId id, RaftLog log, Outbox outbox, SafetyRules rules)
 {
+    private FlushReport? _report;
+
     public void Receive(AppendRequest request)
     {
         if (request.Previous.Index < log.Commit)
@@ -45,6 +47,27 @@ internal sealed class LogReceiver(MemberId id, RaftLog log, Outbox outbox)
                 log.Install(request.Checkpoint);
         }
         Confirm(request, log.Commit);
+    }
+
+    public void Receive(FlushReport report)
+    {
+        _report = report;
+        CommitFlushed(report.Term);
+    }
+
+    /// <summary>Commits what is on the disks of the leader and of this member, if that is a majority.</summary>
+    /// <remarks>While a change of the members is uncommitted, only the leader decides what a majority is.</remarks>
+    public void CommitFlushed(long term)
+    {
+        // In a later term, this member may have voted for a leader that lacks the entry, and have received the entry afterwards.
+        if (_report is not { } report || report.Term != term)
+            return;
+        long index = rules.FindFlushedByBoth(report.Flushed.Index, log.Flushed);
+        if (index > log.Commit && !log.IsMembershipChanging && rules.AreMajority(log.Membership, report.From, id)
+            && log.Contains(report.Flushed) && rules.CanCommit(log.Find(index)!.Value, report.Term))
+        {
+            log.CommitTo(index);
+        }
     }
 
     private void Confirm(Message request, long index) =>

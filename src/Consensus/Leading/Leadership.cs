@@ -18,6 +18,8 @@ internal sealed class Leadership
     private readonly List<(MemberId From, long Request)> _earlyReads = [];
     // The last entry that may change the members. At first the start of the term, which follows all entries of earlier leaders.
     private long _lastMembershipChange;
+    // The last entry that followers may have committed by themselves.
+    private long _reported;
     private MemberId _transferTarget;
 
     public Leadership(MemberId id, long term, RaftOptions options, RaftLog log, IEntryStore store, Outbox outbox)
@@ -68,7 +70,19 @@ internal sealed class Leadership
     }
 
     /// <summary>Records that entries of the leader are on disk.</summary>
-    public void OnFlushed() => CommitConfirmed();
+    public void OnFlushed()
+    {
+        CommitConfirmed();
+        if (!_options.ReportsFlushes || _log.Flushed <= Math.Max(_log.Commit, _reported))
+            return;
+        foreach (var member in Members.Keys)
+        {
+            if (!_options.Rules.AreMajority(_log.Membership, _id, member))
+                continue;
+            _reported = _log.Flushed;
+            _outbox.Send(new FlushReport(new Header(_id, member, _term), _log.Find(_reported)!.Value));
+        }
+    }
 
     public void Receive(AppendResponse response)
     {
@@ -170,6 +184,8 @@ internal sealed class Leadership
             StartReads(_earlyReads);
             _earlyReads.Clear();
         }
+        if (_reads.Count > 0)
+            AnswerReads();
         return true;
     }
 
@@ -184,14 +200,14 @@ internal sealed class Leadership
     private void StartReads(IEnumerable<(MemberId From, long Request)> reads)
     {
         foreach (var (from, request) in reads)
-            _reads.Add(new ReadRequest(from, request, _log.Commit));
+            _reads.Add(new ReadRequest(from, request, _options.Rules.FindReadIndex(_log.Commit, _reported)));
         SendHeartbeats();
         AnswerReads();
     }
 
     private void AnswerReads()
     {
-        foreach (var read in _reads.TakeConfirmed(_log.Membership, _id))
+        foreach (var read in _reads.TakeConfirmed(_log.Membership, _id, _log.Commit))
         {
             if (read.From == _id)
                 _outbox.Answer(new ReadIndex(read.Request, read.Index));

@@ -19,18 +19,19 @@ internal sealed class ReadRequests(SafetyRules rules)
     public void Confirm(MemberId member, long number) =>
         _confirmed[member] = Math.Max(_confirmed.GetValueOrDefault(member), number);
 
-    /// <summary>Removes the requests that a majority has confirmed.</summary>
-    public IEnumerable<ReadRequest> TakeConfirmed(Membership membership, MemberId leader)
+    /// <summary>Removes the requests that a majority has confirmed, and whose index is committed.</summary>
+    public IEnumerable<ReadRequest> TakeConfirmed(Membership membership, MemberId leader, long commit)
     {
         long last = Last;
         long acknowledged = membership.FindQuorumValue(
             member => member == leader ? last : _confirmed.GetValueOrDefault(member));
-        for (long confirmed = rules.FindConfirmedRead(acknowledged, last); _answered < confirmed; _answered++)
+        long confirmed = rules.FindConfirmedRead(acknowledged, last);
+        for (; _answered < confirmed && _requests.Peek().Index <= commit; _answered++)
             yield return _requests.Dequeue();
     }
 }
 
 /// <param name="From">The member that asks.</param>
 /// <param name="Request">Its number for the request.</param>
-/// <param name="Index">The commit index when the leader received the request.</param>
+/// <param name="Index">The last entry that could be committed when the leader received the request.</param>
 internal readonly record struct ReadRequest(MemberId From, long Request, long Index);

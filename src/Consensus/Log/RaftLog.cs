@@ -43,6 +43,8 @@ internal sealed class RaftLog
     /// need the vote of a removed one.</summary>
     public Membership Membership => _membershipChanges.Count > 0 ? _membershipChanges[^1].Membership! : CommittedMembership;
 
+    public bool IsMembershipChanging => _membershipChanges.Count > 0;
+
     /// <summary>The index up to which the log is on disk.</summary>
     public long Flushed => IsInstalling ? 0 : _unflushed.First - 1;
 

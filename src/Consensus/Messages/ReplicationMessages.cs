@@ -10,6 +10,9 @@ internal sealed record AppendRequest(Header Header, EntryId Previous, IReadOnlyL
 /// <param name="Conflict">If the request was rejected: an entry of the member up to which the logs may be equal.</param>
 internal sealed record AppendResponse(Header Header, long Index, EntryId? Conflict = null) : Message(Header);
 
+/// <summary>Reports the last entry on the leader's disk, so that a follower can commit without another round trip.</summary>
+internal sealed record FlushReport(Header Header, EntryId Flushed) : Message(Header);
+
 /// <summary>Keeps the followers from starting an election.</summary>
 /// <param name="Commit">The commit index, or the last confirmed index of the recipient if that is lower.</param>
 /// <param name="Read">The number of the last read-index request that the response confirms; 0 if none waits.</param>

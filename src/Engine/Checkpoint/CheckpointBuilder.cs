@@ -151,7 +151,7 @@ internal sealed class CheckpointBuilder
             case EntryKind.FormatLevel:
                 _target = _target with { FormatLevel = Math.Max(_target.FormatLevel, change.Number) };
                 break;
-            case EntryKind.Ensemble or EntryKind.SiloBatch or EntryKind.ForgetSilos:
+            case EntryKind.Ensemble or EntryKind.Nothing or EntryKind.SiloBatch or EntryKind.ForgetSilos:
                 break;
             default:
                 throw new InvalidOperationException($"a change of kind {change.Kind} cannot be written to the checkpoint");

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Coordination.Protocol;
 
 namespace Coordination.Engine.Log;
@@ -13,13 +14,24 @@ internal struct BatchReader
     {
         _reader = new LogReader(body);
         int level = _reader.ReadByte();
-        if (level is < 1 or > LogFormat.CurrentLevel)
+        if (level is < 1 or > LogFormat.MaxLevel)
             throw new MalformedRecordException(
-                $"a batch has format level {level}; this version supports levels up to {LogFormat.CurrentLevel}");
+                $"a batch has format level {level}; this version supports levels up to {LogFormat.MaxLevel}");
         _left = _reader.ReadInt();
         if (_left < 0)
             throw new MalformedRecordException($"a batch has the invalid number of {_left} entries");
+        if (level < LogFormat.ForwardingLevel)
+            return;
+        var rest = _reader.Take(_reader.Remaining);
+        int length = rest.Length < sizeof(int) ? -1 : BinaryPrimitives.ReadInt32BigEndian(rest.Span[^sizeof(int)..]);
+        if (length < 0 || length > rest.Length - sizeof(int))
+            throw new MalformedRecordException($"the decisions of a batch have the invalid length {length}");
+        Decisions = rest[^(length + sizeof(int))..^sizeof(int)];
+        _reader = new LogReader(rest[..^(length + sizeof(int))]);
     }
+
+    /// <summary>The encoded decisions, for a <see cref="DecisionReader"/>; empty if no forwarded request is decided.</summary>
+    public ReadOnlyMemory<byte> Decisions { get; }
 
     /// <summary>The encoded <see cref="Log.Origin"/> of the entry that was read last; empty if it has none.</summary>
     public ReadOnlyMemory<byte> Origin { get; private set; }

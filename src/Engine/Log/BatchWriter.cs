@@ -209,6 +209,27 @@ internal sealed class BatchWriter : IDisposable
         _buffer.WriteInt(level);
     }
 
+    internal void WriteNothing() => _buffer.WriteByte((byte)EntryKind.Nothing);
+
+    /// <summary>Ends the batch with the requests that it decides. No entry may follow.</summary>
+    internal void WriteDecisions(DecisionWriter decisions)
+    {
+        _buffer.WriteByteAt(LevelPosition, _level = LogFormat.ForwardingLevel);
+        int start = _buffer.Length;
+        foreach (var (first, count) in decisions.Runs)
+        {
+            WriteGuid(first.Silo);
+            WriteVariableLong(first.Number);
+            WriteVariableLong(count);
+            _buffer.WriteByte((byte)first.Kind);
+            if (first.Kind != DecisionKind.Rejected)
+                continue;
+            _buffer.WriteInt((int)first.Error);
+            WriteVariableLong(first.FailedOperation);
+        }
+        _buffer.WriteInt(_buffer.Length - start);
+    }
+
     // LEB128: seven bits per byte, the lowest first. The eighth bit is set if more bytes follow.
     private void WriteVariableLong(long value)
     {

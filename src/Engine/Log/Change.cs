@@ -43,6 +43,9 @@ internal enum EntryKind : byte
 
     /// <summary>The servers and silos of an ensemble. Only its store reads them.</summary>
     Ensemble = 16,
+
+    /// <summary>Changes nothing. It gives a zxid to a batch whose <see cref="Decision"/>s have no entry.</summary>
+    Nothing = 17,
 }
 
 /// <summary>A change in the log. It contains the result of a request, so that applying it needs no decision.</summary>
@@ -136,6 +139,8 @@ internal readonly struct Change
                 return new Change { Kind = kind, Number = reader.ReadInt() };
             case EntryKind.Ensemble:
                 return new Change { Kind = kind, Data = reader.ReadBuffer(out _) };
+            case EntryKind.Nothing:
+                return new Change { Kind = kind };
             case EntryKind.SiloBatch:
                 reader.ReadGuid();
                 reader.ReadLong();

@@ -9,8 +9,16 @@ internal static class LogFormat
 {
     public const int FirstLevel = 1;
 
-    /// <summary>The highest level that this version supports.</summary>
+    /// <summary>The level of a new log. Only an ensemble needs a higher one, so other logs stay readable for more
+    /// versions.</summary>
     public const int CurrentLevel = 5;
+
+    /// <summary>The highest level that this version supports.</summary>
+    public const int MaxLevel = ForwardingLevel;
+
+    /// <summary>The level from which on the silos of an ensemble forward their writes to the leader. A batch of this level ends
+    /// with its <see cref="Decision"/>s.</summary>
+    public const int ForwardingLevel = 6;
 
     /// <summary>The level that an ensemble needs: see <see cref="EntryKind.Ensemble"/>.</summary>
     public const int EnsembleLevel = 5;
@@ -28,10 +36,10 @@ internal static class LogFormat
     /// <exception cref="MalformedRecordException">This version does not support the level.</exception>
     internal static void Check(int level)
     {
-        if (level > CurrentLevel)
+        if (level > MaxLevel)
         {
             throw new MalformedRecordException(
-                $"the log has format level {level}; this version supports levels up to {CurrentLevel}. Use a newer version");
+                $"the log has format level {level}; this version supports levels up to {MaxLevel}. Use a newer version");
         }
     }
 }

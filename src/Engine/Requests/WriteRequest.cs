@@ -41,9 +41,18 @@ internal abstract class WriteRequest(Caller caller, WriteOperation operation, in
     /// <summary>The client's number of the write, if the client may repeat it.</summary>
     public OnceNumber Once { get; init; }
 
+    /// <summary>Whether the request should no longer be executed, because its caller has left.</summary>
+    public virtual bool IsWithdrawn => false;
+
     /// <summary>Called once, when everything that the outcome depends on is committed and applied.</summary>
     /// <remarks>Called in the order of requests while the state is locked, so it must not block.</remarks>
     public abstract void Complete(in WriteOutcome outcome);
+
+    /// <summary>Called like <see cref="Complete"/> if an outcome that was <see cref="WriteOutcome.IsUnknown"/> becomes
+    /// known.</summary>
+    public virtual void CompleteLate(in WriteOutcome outcome)
+    {
+    }
 }
 
 /// <summary>The result of validating a write.</summary>
@@ -69,6 +78,10 @@ internal readonly ref struct WriteOutcome
     public ReadOnlySpan<ChangeResult> Results { get; init; }
 
     public bool IsRepeat { get; init; }
+
+    /// <summary>Whether the write may still be applied. No client may receive that as an error, which means that it never
+    /// is.</summary>
+    public bool IsUnknown { get; init; }
 
     public long FirstNumber { get; init; }
 }

@@ -12,6 +12,7 @@ internal sealed class WriteValidator
 {
     private readonly CoordinationState _state;
     private readonly Guid _silo;
+    private readonly QuotaSettings? _quotas;
     // Takes the place of a missing xid, so that each row identifies its writer. A silo recognizes its committed row by the
     // checksum. If two silos built equal rows in one millisecond, both would acknowledge a write that is applied once. A session
     // and an xid already differ between silos, because only one connection of a session can write. Silos of earlier versions write
@@ -32,6 +33,7 @@ internal sealed class WriteValidator
     {
         _state = state;
         _silo = silo;
+        _quotas = quotas;
         _writerMark = silo.GetHashCode() | int.MinValue;
         _context = new ValidationContext(state, quotas ?? new QuotaSettings());
         _creates = new CreateValidator(_context);
@@ -69,6 +71,18 @@ internal sealed class WriteValidator
     /// <summary>Whether the first write of this silo incarnation begins an epoch. An observer begins one only if the log has
     /// none or if the current one is exhausted.</summary>
     public bool BeginsEpoch { get; set; } = true;
+
+    /// <summary>Creates a validator for the requests of all silos. It has the quota settings of this one, because the usage in
+    /// flight is correct only if all requests count.</summary>
+    public WriteValidator CreateForLeader() => new(_state, _silo, _quotas) { BeginsEpoch = false };
+
+    /// <summary>Appends an entry that changes nothing to a batch.</summary>
+    public void AddNothing(long time, BatchWriter batch)
+    {
+        batch.BeginEntry(new EntryHeader(++LastZxid, time, 0, 0));
+        batch.WriteNothing();
+        batch.EndEntry(LastZxid);
+    }
 
     /// <summary>Validates a request and, if it is valid, appends its entry to a batch.</summary>
     /// <param name="request">The request.</param>
@@ -214,7 +228,7 @@ internal sealed class WriteValidator
 
     private ErrorCode RaiseFormatLevel(RaiseFormatLevelOperation raise)
     {
-        if (raise.Level <= _context.Changes.FormatLevel || raise.Level > LogFormat.CurrentLevel)
+        if (raise.Level <= _context.Changes.FormatLevel || raise.Level > LogFormat.MaxLevel)
             return ErrorCode.BadVersion;
         _context.Changes.FormatLevel = raise.Level;
         _context.Batch.WriteFormatLevel(raise.Level);

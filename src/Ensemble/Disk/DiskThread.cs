@@ -6,6 +6,9 @@ namespace Coordination.Ensemble.Disk;
 /// <summary>Writes for the member, so that its ticks and messages do not wait for a flush.</summary>
 internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLogger log) : IMemberDisk
 {
+    // Writes need only a majority of the disks, so their times do not reveal a slow one.
+    private const long SlowMilliseconds = 1000;
+
     private readonly object _lock = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private FolderWrite? _next;
@@ -43,9 +46,12 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
         {
             while (Take() is { } write)
             {
+                long began = Environment.TickCount64;
                 folder.Write(write);
                 if (write.Checkpoint is { } checkpoint)
                     log.CheckpointInstalled(checkpoint.Tail.LastZxid);
+                else if (Environment.TickCount64 - began is > SlowMilliseconds and var milliseconds)
+                    log.SlowFlush(milliseconds);
                 gate.Post(static member => member.CompleteWrite());
             }
         }

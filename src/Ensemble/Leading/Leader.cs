@@ -22,6 +22,7 @@ internal sealed class Leader
         _raft = raft;
         Term = raft.Node.Term;
         Contacts = new Contacts(raft);
+        Writer = new WriterDesk(raft, Contacts);
         var state = new StateWriter(raft);
         _turns = new TurnQueue(raft);
         _silos = new SiloRegistry(state, Term);
@@ -31,6 +32,8 @@ internal sealed class Leader
     public long Term { get; }
 
     public Contacts Contacts { get; }
+
+    public WriterDesk Writer { get; }
 
     public void Tick()
     {
@@ -47,6 +50,9 @@ internal sealed class Leader
     {
         switch (message)
         {
+            case ForwardRequest request:
+                Writer.Receive(request);
+                break;
             case ProposalRequest proposal:
                 _turns.Propose(proposal);
                 break;
@@ -68,6 +74,7 @@ internal sealed class Leader
     public void Disconnected(MemberId member)
     {
         _turns.Release(member, number: null);
+        Writer.Disconnected(member);
         Contacts.Forget(member);
     }
 

@@ -10,7 +10,7 @@ namespace Coordination.Ensemble.Members;
 
 /// <summary>A server of an ensemble as a state machine, without sockets, files, clock or threads.</summary>
 /// <remarks>Calls must not overlap. After an exception the member must stop.</remarks>
-internal sealed class Member
+internal sealed partial class Member
 {
     private readonly IMemberDisk _disk;
     private readonly IPeers _peers;
@@ -42,7 +42,10 @@ internal sealed class Member
     public MemberId Leader => _raft.Leader;
 
     /// <summary>The last row that is committed and on this member's disk.</summary>
-    public long DurableCommitIndex => _raft.DurableCommitIndex;
+    public long DurableCommitIndex => Node.DurableCommitIndex;
+
+    /// <summary>The last row that the silo may read. Those after <see cref="DurableCommitIndex"/> are in memory.</summary>
+    public long CommitIndex => _raft.CommitIndex;
 
     /// <summary>Whether this server has had no leader for several elections, so that its clients should try another.</summary>
     public bool HasLostMajority => _raft.TimeWithoutLeader > _raft.Options.RequestTimeout;
@@ -96,6 +99,8 @@ internal sealed class Member
     /// <summary>Reports that the last connection to a member is closed.</summary>
     public void Disconnected(MemberId member)
     {
+        if (member == Node.Leader)
+            _connection++;
         Node.ReportUnreachable(member);
         _leader?.Disconnected(member);
         _election.Disconnected(member);
@@ -178,7 +183,7 @@ internal sealed class Member
             case CommandResponse response when Find<PendingCommand>(response.Number) is { } command:
                 command.Response = response.Result;
                 break;
-            case ProposalRequest or TurnRequest or TurnRelease or CommandRequest:
+            case ForwardRequest or ProposalRequest or TurnRequest or TurnRelease or CommandRequest:
                 _leader?.Receive(message);
                 break;
             case VoteRequest request when _election.TryPreempt(request):
@@ -219,6 +224,7 @@ internal sealed class Member
             }
             UpdateLeader();
             _leader?.Advance();
+            _leader?.Writer.HandOverIfDue(IsSiloReady);
             _requests.RemoveAll(static request => request.Advance());
         }
         while (_raft.Inbox.Count > 0 || _raft.Reads.Count > 0);

@@ -49,6 +49,9 @@ internal sealed record MemberOptions
     /// <summary>After this time, a request fails although there may be a leader.</summary>
     public int RequestTimeout => ElectionTimeout * 5;
 
+    /// <summary>After this time, a leader whose silo takes no forwarded requests hands over.</summary>
+    public int WriterTimeout => ElectionTimeout * 25;
+
     /// <summary>How long a silo can hold its turn without appending.</summary>
     public int MaxTurn => ElectionTimeout / 4;
 

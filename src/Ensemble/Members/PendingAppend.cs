@@ -10,7 +10,7 @@ internal sealed class PendingAppend(RaftDriver raft, RowEntry entry, LogTail pre
     public override bool Advance()
     {
         long position = entry.Id.Index;
-        if (Raft.DurableCommitIndex >= position)
+        if (Raft.CommitIndex >= position)
         {
             return Raft.Log.FindTail(position) is { } there
                 ? End(there.Checksum == entry.Id.Checksum)

@@ -10,8 +10,8 @@ internal sealed class PendingRead(RaftDriver raft) : LeaderRequest<LogTail>(raft
 
     public override bool Advance()
     {
-        if (Raft.DurableCommitIndex >= Index)
-            return End(Raft.Log.FindTail(Raft.DurableCommitIndex)!.Value);
+        if (Raft.CommitIndex >= Index)
+            return End(Raft.Log.FindTail(Raft.CommitIndex)!.Value);
         if (IsOverdue)
             return End(Unavailable());
         if (Index is null && TakeAttempt())

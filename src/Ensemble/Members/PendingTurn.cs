@@ -16,7 +16,7 @@ internal sealed class PendingTurn(RaftDriver raft) : LeaderRequest<bool>(raft)
         // A new leader knows nothing about the turns of its predecessor.
         if (_term != Raft.Node.Term)
             (_term, Position) = (Raft.Node.Term, null);
-        if (Raft.DurableCommitIndex >= Position)
+        if (Raft.CommitIndex >= Position)
             return End(true);
         if (Raft.Now > _deadline || IsOverdue)
         {

@@ -31,6 +31,7 @@ internal sealed class RaftDriver
             Seed = options.Seed.GetHashCode(),
             ElectionTimeout = options.ElectionTimeout,
             HeartbeatInterval = options.HeartbeatInterval,
+            ReportsFlushes = true,
             Rules = options.Rules,
         };
         var (term, vote, commit, ensemble) = stored.State;
@@ -63,8 +64,10 @@ internal sealed class RaftDriver
     /// <summary>Whether there has been no leader for longer than an election takes.</summary>
     public bool IsLeaderless => TimeWithoutLeader > Options.LeaderTimeout;
 
-    /// <inheritdoc cref="StoreRules.FindDurableCommitIndex"/>
-    public long DurableCommitIndex => Options.StoreRules.FindDurableCommitIndex(Node.DurableCommitIndex, Log.Tail.Position);
+    /// <inheritdoc cref="StoreRules.FindCommitIndex"/>
+    public long CommitIndex => Options.StoreRules.FindCommitIndex(Node.CommitIndex, Log.Tail.Position);
+
+    public bool IsDiskIdle => _writes.IsIdle;
 
     /// <summary>The header of a request to the leader of any term.</summary>
     public Header ToLeader => To(Node.Leader);

@@ -4,9 +4,15 @@ namespace Coordination.Ensemble.Members;
 /// detects the error.</summary>
 internal class StoreRules
 {
-    /// <summary>Only a committed row on the member's own disk decides an append or answers a read. A later leader can replace any
-    /// other row.</summary>
-    public virtual long FindDurableCommitIndex(long durableCommitIndex, long last) => durableCommitIndex;
+    /// <summary>A leader whose silo cannot write hands over, because no other silo can write instead.</summary>
+    public virtual bool HandsOverWithoutWriter => true;
+
+    /// <summary>Only a committed row decides a write or answers a read. A later leader can replace any other row.</summary>
+    public virtual long FindCommitIndex(long commitIndex, long last) => commitIndex;
+
+    /// <summary>The leader accepts only requests that were forwarded in its term. Silos number their requests again in each term,
+    /// so a delayed message of an earlier one would be taken for other requests.</summary>
+    public virtual bool IsForThisTerm(long forwarded, long term) => forwarded == term;
 
     /// <summary>An append fails only if its row has never left the member. Otherwise a leader may still commit the row.</summary>
     public virtual bool CanFail(bool wasSent) => !wasSent;

@@ -22,7 +22,7 @@ internal sealed class WriteQueue(IMemberDisk disk, MemberLog log, StoredState st
 
     public int Count => _waiting.Count;
 
-    private bool IsIdle => _writing is null && _waiting.Count == 0;
+    public bool IsIdle => _writing is null && _waiting.Count == 0;
 
     /// <summary>Adds a write that the log has applied.</summary>
     public void Add(DiskWrite write, ReceivedCheckpoint? checkpoint)

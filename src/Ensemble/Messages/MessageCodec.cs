@@ -34,7 +34,13 @@ internal static class MessageCodec
         ProbeResponse = 15,
         CommandRequest = 16,
         CommandResponse = 17,
+        Forward = 18,
+        FlushReport = 19,
     }
+
+    /// <summary>The first version of the protocol that has a message. A server of an earlier one would close the
+    /// connection.</summary>
+    public static int VersionOf(Message? message) => message is ForwardRequest or FlushReport ? 2 : 1;
 
     public static void Write(JuteBuffer buffer, Message message)
     {
@@ -107,6 +113,14 @@ internal static class MessageCodec
                 Begin(Kind.CommandResponse, response.Number);
                 buffer.WriteBuffer(EnsembleJson.Encode(response.Result));
                 break;
+            case ForwardRequest request:
+                Begin(Kind.Forward);
+                buffer.WriteBuffer(request.Requests);
+                break;
+            case FlushReport report:
+                Begin(Kind.FlushReport);
+                WriteId(buffer, report.Flushed);
+                break;
             default:
                 throw new ArgumentException($"{message.GetType().Name} has no encoding", nameof(message));
         }
@@ -149,6 +163,8 @@ internal static class MessageCodec
             Kind.CommandRequest => new CommandRequest(header, body.ReadLong(), EnsembleJson.Decode<Command>(body.ReadUtf8())),
             Kind.CommandResponse => new CommandResponse(
                 header, body.ReadLong(), EnsembleJson.Decode<CommandResult>(body.ReadUtf8())),
+            Kind.Forward => new ForwardRequest(header, body.ReadBuffer(out _).ToArray()),
+            Kind.FlushReport => new FlushReport(header, ReadId(ref body)),
             _ => throw new MalformedRecordException($"unknown type of message {(byte)kind}"),
         };
     }

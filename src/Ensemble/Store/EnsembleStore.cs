@@ -6,12 +6,12 @@ using Coordination.Storage;
 namespace Coordination.Ensemble.Store;
 
 /// <summary>The data of a member, for one run of its silo. The member continues when the silo ends.</summary>
-internal sealed class EnsembleStore(MemberGate gate, MemberFolder folder, FolderFiles files, Administration administration)
-    : IDataStore
+internal sealed class EnsembleStore(
+    MemberGate gate, MemberFolder folder, FolderFiles files, Administration administration, TimeSpan electionTimeout) : IDataStore
 {
     public string Description => files.Folder.Path;
 
-    public ILog Log { get; } = new ReplicatedLog(gate, folder, files);
+    public ILog Log { get; } = new ReplicatedLog(gate, folder, files, electionTimeout);
 
     public ICheckpoint Checkpoint { get; } = new MemberCheckpoint(gate, folder, files);
 

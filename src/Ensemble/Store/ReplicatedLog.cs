@@ -7,9 +7,10 @@ using Coordination.Storage.Sqlite;
 
 namespace Coordination.Ensemble.Store;
 
-/// <summary>The rows of a member's log that are committed and on its own disk.</summary>
-/// <remarks>Appending and taking turns block the calling thread.</remarks>
-internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, FolderFiles files) : ILog, IAppendLock
+/// <summary>The rows of a member's log that are committed. The last ones may be only in its memory.</summary>
+/// <remarks>Appending and taking turns block the calling thread. Silos do both only until they can forward.</remarks>
+internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, FolderFiles files, TimeSpan electionTimeout)
+    : ILog, IAppendLock, ILeaderLink
 {
     private const int MaxRows = 256;
     private const int MaxBytes = 16 << 20;
@@ -22,9 +23,11 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public IAppendLock AppendLock => this;
 
-    private SqliteLog Local => files.Folder.SqliteLog;
+    public ILeaderLink LeaderLink => this;
 
-    private long DurableCommitIndex => Call(static member => member.DurableCommitIndex);
+    public TimeSpan RequestTimeout { get; } = TimeSpan.FromSeconds(5 * Math.Max(1, electionTimeout.TotalSeconds));
+
+    private SqliteLog Local => files.Folder.SqliteLog;
 
     public async ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken)
     {
@@ -36,7 +39,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     public async IAsyncEnumerable<LogRow> ReadAsync(LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var usage = files.Use();
-        foreach (var row in Local.Read(after, DurableCommitIndex, cancellationToken))
+        var (durable, unflushed) = Call(member => (member.DurableCommitIndex, ReadUnflushed(member, after)));
+        foreach (var row in after.Position > durable ? unflushed : Local.Read(after, durable, cancellationToken).Concat(unflushed))
         {
             files.ThrowIfClosed();
             yield return row;
@@ -51,8 +55,11 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken)
     {
+        var (isDurable, unflushed) = Call(member => position <= member.DurableCommitIndex
+            ? (true, null)
+            : (false, position <= member.CommitIndex ? member.Log.FindTail(position) : null));
         using (files.Use())
-            return position > DurableCommitIndex ? default : Local.ReadTailAtAsync(position, cancellationToken);
+            return isDurable ? Local.ReadTailAtAsync(position, cancellationToken) : new(unflushed);
     }
 
     public ValueTask<long> FindFirstOfLastAsync(long bytes, CancellationToken cancellationToken)
@@ -98,11 +105,43 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
         return ValueTask.CompletedTask;
     }
 
+    public void Attach(Action wake)
+    {
+        gate.WakeSilo = wake;
+        gate.Post(static member => member.AttachSilo());
+    }
+
+    public void Detach() => gate.Post(static member => member.DetachSilo());
+
+    public LinkNews Poll(LogTail applied)
+    {
+        var news = Call(member => member.Poll(applied));
+        return news.Committed.ReachesTail ? news : news with { Committed = ReadCommitted(applied) };
+    }
+
+    public void Forward(long term, byte[] requests) => gate.Post(member => member.Forward(term, requests));
+
+    public Dictionary<Guid, long> ReadNextNumbers() => Call(static member => member.ReadNextNumbers());
+
+    public bool IsRowDue() => Call(static member => member.IsRowDue());
+
+    public bool TryAppend(LogRow row, LogTail previous) => Call(member => member.TryAppend(row, previous));
+
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    // The committed rows after a prefix that the disk lacks.
+    private static IReadOnlyList<LogRow> ReadUnflushed(Member member, LogTail after)
+    {
+        if (after.Position <= member.DurableCommitIndex && member.CommitIndex <= member.DurableCommitIndex)
+            return [];
+        var previous = after.Position > member.DurableCommitIndex ? after : member.Log.FindTail(member.DurableCommitIndex);
+        return (previous?.Position <= member.CommitIndex ? member.Log.TryReadRecent(previous.Value, member.CommitIndex) : null)
+            ?? throw new LogHistoryChangedException($"row {after.Position} is not part of this server's log");
+    }
 
     private LogRange ReadCommitted(LogTail after)
     {
-        var (last, recent) = Call(each => (each.DurableCommitIndex, each.Log.TryReadRecent(after, each.DurableCommitIndex)));
+        var (last, recent) = Call(each => (each.DurableCommitIndex, each.Log.TryReadRecent(after, each.CommitIndex)));
         if (recent is not null)
             return new LogRange(recent, ReachesTail: true);
         using (files.Use())
@@ -110,7 +149,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
             long left = MaxBytes;
             var rows = Local.Read(after, Math.Min(last, after.Position + MaxRows), CancellationToken.None)
                 .TakeWhile((row, i) => (left -= row.Body.Length) >= 0 || i == 0).ToList();
-            return new LogRange(rows, ReachesTail: after.Position + rows.Count >= last);
+            // More rows follow in memory. None can be read while a checkpoint is being installed.
+            return new LogRange(rows, ReachesTail: rows.Count == 0);
         }
     }
 

@@ -15,15 +15,24 @@ internal sealed class CommitDelay(TimeProvider time)
 
     private static readonly TimeSpan _maxInterval = TimeSpan.FromMilliseconds(2);
 
+    private static readonly TimeSpan _maxWriteInterval = TimeSpan.FromSeconds(1);
+
     private long _lastRow;
+    private long? _lastForward;
     // The messages with rows since the last pause, or since the member's last request to append.
     private int _closeRows;
 
     public void Received(Message message)
     {
-        if (message is ProposalRequest or TurnRequest)
+        if (message is ForwardRequest or ProposalRequest or TurnRequest)
             _closeRows = 0;
+        if (message is ForwardRequest)
+            _lastForward = time.GetTimestamp();
     }
+
+    /// <summary>Whether a message is worth its packet. Only a member whose clients write gains by committing rows itself.</summary>
+    public bool IsNeeded(Message? message) =>
+        message is not FlushReport || (_lastForward is { } last && time.GetElapsedTime(last) < _maxWriteInterval);
 
     /// <summary>Records a message to the member.</summary>
     public bool CanWait(Message? message)

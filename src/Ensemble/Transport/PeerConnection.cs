@@ -11,6 +11,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     private const long MaxQueuedBytes = 256 << 20;
     private const int CostOfMessage = 256;
     private const int MaxSilentChecks = 20;
+    private const int MaxForwardedBytesPerWrite = 256 << 10;
 
     private readonly Lock _lock = new();
     private readonly JuteBuffer _buffer = new();
@@ -18,6 +19,9 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     // Null stands for an empty frame, which shows that this side is alive.
     private List<Message?> _queued = [];
     private List<Message?> _sending = [];
+    // They wait behind all other messages. A late vote or response to a heartbeat would cause an election.
+    private readonly Queue<ForwardRequest> _forwarded = [];
+    private long _forwardedBytes;
     private long _queuedBytes;
     // Whether a queued message cannot wait.
     private bool _isDue;
@@ -30,14 +34,27 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
 
     public MemberId Peer => peer;
 
+    /// <summary>The highest version of the protocol that the other member supports. Later messages are dropped.</summary>
+    public int Version { get; init; } = Hello.CurrentVersion;
+
     /// <summary>Queues a message until the next <see cref="Flush"/>.</summary>
     public void Enqueue(Message? message)
     {
         lock (_lock)
         {
-            _hasSent = true;
-            if (_queuedBytes > MaxQueuedBytes)
+            if (_queuedBytes + _forwardedBytes > MaxQueuedBytes || MessageCodec.VersionOf(message) > Version
+                || !_delay.IsNeeded(message))
+            {
                 return;
+            }
+            _hasSent = true;
+            if (message is ForwardRequest forward)
+            {
+                _forwarded.Enqueue(forward);
+                _forwardedBytes += CostOfMessage + forward.Requests.Length;
+                _isDue = true;
+                return;
+            }
             _queued.Add(message);
             if (!_delay.CanWait(message))
                 _isDue = true;
@@ -77,7 +94,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
         _bytesAtCheck = frames.BytesRead;
         if (_silentChecks >= MaxSilentChecks)
             Close("it does not respond");
-        else if (Volatile.Read(ref _queuedBytes) > MaxQueuedBytes)
+        else if (Volatile.Read(ref _queuedBytes) + Volatile.Read(ref _forwardedBytes) > MaxQueuedBytes)
             Close("it does not read its messages");
     }
 
@@ -123,7 +140,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     private void SendDelayed()
     {
         lock (_lock)
-            _isDue = _queued.Count > 0;
+            _isDue |= _queued.Count > 0;
         Flush();
     }
 
@@ -158,9 +175,16 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
         lock (_lock)
         {
             _isWriting = _isDue;
-            if (_isDue)
-                (_queued, _sending, _queuedBytes, _isDue) = (_sending, _queued, 0, false);
-            return _isWriting;
+            if (!_isDue)
+                return false;
+            (_queued, _sending, _queuedBytes) = (_sending, _queued, 0);
+            for (long end = _forwardedBytes - MaxForwardedBytesPerWrite; _forwardedBytes > end && _forwarded.Count > 0;)
+            {
+                _forwardedBytes -= CostOfMessage + _forwarded.Peek().Requests.Length;
+                _sending.Add(_forwarded.Dequeue());
+            }
+            _isDue = _forwarded.Count > 0;
+            return true;
         }
     }
 }

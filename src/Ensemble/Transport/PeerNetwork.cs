@@ -94,7 +94,7 @@ internal sealed class PeerNetwork(
         try
         {
             var (frames, peer) = await handshakes.ConnectAsync(addresses, isTransfer: false, stopping);
-            _ = ServeAsync(frames, peer.From);
+            _ = ServeAsync(frames, peer);
         }
         catch (IOException failure)
         {
@@ -118,7 +118,7 @@ internal sealed class PeerNetwork(
             if (peer.IsTransfer)
                 receiveCheckpoint(frames, peer.From);
             else
-                _ = ServeAsync(frames, peer.From);
+                _ = ServeAsync(frames, peer);
         }
         catch (Exception failure) when (FrameStream.IsConnectionFailure(failure))
         {
@@ -136,9 +136,10 @@ internal sealed class PeerNetwork(
         }
     }
 
-    private async Task ServeAsync(FrameStream frames, MemberId peer)
+    private async Task ServeAsync(FrameStream frames, Hello hello)
     {
-        var connection = new PeerConnection(frames, self, peer, TimeProvider.System);
+        var peer = hello.From;
+        var connection = new PeerConnection(frames, self, peer, TimeProvider.System) { Version = hello.Version };
         ImmutableInterlocked.Update(ref _connections, all => all.Insert(0, connection));
         foreach (var surplus in _connections.Where(other => other.Peer.Server == peer.Server).Skip(MaxConnectionsPerServer))
             surplus.Close("it has opened newer connections");

@@ -55,7 +55,7 @@ internal sealed class ConnectRequestHandler(
             // After the restore of a backup, a session with the client's id is an older state of it, and must not be attached. Some
             // clients, such as kazoo, also send the old zxid when they ask for a new session.
             if (!isDataReplaced || client.Request.SessionId == 0)
-                ticket = await AttachAsync(client.Request);
+                ticket = await AttachAsync(client.Request, client.Connection.ConnectionClosed);
         }
         catch (ZnodeException e) when (e.Code == ErrorCode.SystemError && readOnlySessions.CanWaitForLog)
         {
@@ -130,11 +130,11 @@ internal sealed class ConnectRequestHandler(
     }
 
     // Returns null if the session does not exist, or if the password is wrong.
-    private async Task<SessionTicket?> AttachAsync(ConnectRequest request)
+    private async Task<SessionTicket?> AttachAsync(ConnectRequest request, CancellationToken closed)
     {
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
-            return await sessions.AttachAsync(request.SessionId, request.Password, opening);
+            return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
         return await sessions.OpenAsync(sessionIds.Next, opening);
     }
 

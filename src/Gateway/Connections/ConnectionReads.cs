@@ -51,7 +51,7 @@ internal sealed class ConnectionReads(
                     step = Answer(header, ref record, maxCopiedBytes: int.MaxValue);
                     // A deferred response can only be this one, since the outbox had room.
                     bool isWritten = step.Kind == RequestStepKind.Continue && !_outbox.HasDeferred;
-                    if (isWritten && tail.IsShared && !_hasCaughtUp
+                    if (isWritten && tail.ConfirmsMissingZnodes && !_hasCaughtUp
                         && IsMissingZnode(header.Operation, start) && !channel.Session.IsReadOnly)
                     {
                         _outbox.Buffer.Truncate(start);

@@ -23,4 +23,6 @@ internal sealed class ConnectionWrite(
     public QueuedReads.Group? Reads { get; set; }
 
     public override void Complete(in WriteOutcome outcome) => writes.Complete(this, outcome);
+
+    public override void CompleteLate(in WriteOutcome outcome) => writes.Audit(this, outcome);
 }

@@ -87,6 +87,9 @@ internal sealed class ConnectionWrites(
             largeRequests.Leave(write.LargeBytes);
         lock (_outbox.Gate)
         {
+            // Only a lost connection tells a client that the outcome is unknown. The closed outbox discards all further frames.
+            if (outcome.IsUnknown)
+                channel.Abort();
             int start = _outbox.Buffer.Length;
             WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);
             var sizes = new ResponseSizes();
@@ -103,7 +106,13 @@ internal sealed class ConnectionWrites(
             reads.AnswerAfter(write);
             channel.WriteAnswered();
         }
-        if (!outcome.IsRepeat)
+        Audit(write, outcome);
+    }
+
+    /// <summary>Records the outcome of a write, unless it is not known yet, or was recorded for an earlier attempt.</summary>
+    public void Audit(ConnectionWrite write, in WriteOutcome outcome)
+    {
+        if (!outcome.IsRepeat && !outcome.IsUnknown)
             audit?.Take(write.Caller, write.Operation, outcome);
     }
 

@@ -33,7 +33,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     {
         // Npgsql does not always observe the cancellation token while it connects, hence WaitAsync.
         _database = await PostgresDatabase.OpenAsync(
-            connectionString, Options.Cluster, SiloStore.GenesisOf(Options), Genesis.Znodes(Options[KnownOptions.FormatLevel]),
+            connectionString, Options.Cluster, SiloStore.GenesisOf(Options), Genesis.Znodes(Options.FirstFormatLevel),
             Options[KnownOptions.DatabaseAssumeDurable], cancellationToken).WaitAsync(cancellationToken);
         return await SiloStore.PrepareAsync(_database, async () =>
         {

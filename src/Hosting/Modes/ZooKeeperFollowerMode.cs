@@ -31,7 +31,7 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
     {
         var options = setup.Options;
         if (KnownOptions.IsCluster(options.Values) || options.FirstZxid != 0
-            || options[KnownOptions.FormatLevel] != LogFormat.CurrentLevel)
+            || options[KnownOptions.FormatLevel] < LogFormat.CurrentLevel)
         {
             throw new OptionException("migrate follow cannot be used with --database, --ensemble, --first-zxid or --format-level");
         }

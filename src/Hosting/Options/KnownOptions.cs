@@ -36,7 +36,7 @@ internal static class KnownOptions
     public static readonly MillisecondsOption SiloLease = new("silo-lease", Ticks(5), 100, 600_000);
 
     public static readonly Option PeerType = new("peer-type");
-    public static readonly NumberOption FormatLevel = new("format-level", LogFormat.CurrentLevel, 1, LogFormat.CurrentLevel);
+    public static readonly NumberOption FormatLevel = new("format-level", LogFormat.MaxLevel, 1, LogFormat.MaxLevel);
     public static readonly MillisecondsOption SyncLimit = new("sync-limit", Ticks(5), 100, 600_000);
     public static readonly FlagOption ReadOnlyMode = new("read-only-mode", true) { ZooKeeperName = "readonlymode.enabled" };
     public static readonly Option AdvertisedClientAddress = new("advertised-client-address");

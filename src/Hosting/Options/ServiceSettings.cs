@@ -42,8 +42,8 @@ internal static class ServiceSettings
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });
-        services.AddSingleton(
-            provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, options[KnownOptions.FormatLevel]));
+        int maxLevel = state.Store.Log.LeaderLink is null ? options.FirstFormatLevel : options[KnownOptions.FormatLevel];
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, maxLevel));
         services.AddSingleton(provider => new CommitMetrics(provider.GetRequiredService<IMeterFactory>())
         {
             SlowFlushThreshold = options[KnownOptions.FsyncWarningThreshold],

@@ -1,4 +1,5 @@
 using System.Net;
+using Coordination.Engine.Log;
 using Coordination.Engine.Security;
 using Coordination.Gateway.Tls;
 using Coordination.Storage;
@@ -53,6 +54,9 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     /// <summary>TLS on the silo port and the gateway port; null if they do not use it.</summary>
     public TlsOptions? SiloTls { get; init; } = TlsOptionsReader.ReadForSilos(Values);
+
+    /// <summary>The format level of a new log. An ensemble raises it when it knows the versions of all servers.</summary>
+    public int FirstFormatLevel => Math.Min(this[KnownOptions.FormatLevel], LogFormat.CurrentLevel);
 
     public IPEndPoint ClientEndPoint => new(this[KnownOptions.ClientAddress], this[KnownOptions.ClientPort]);
     public IPEndPoint SecureClientEndPoint => new(this[KnownOptions.SecureClientAddress], this[KnownOptions.SecureClientPort]);

@@ -30,10 +30,10 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
     public async Task<RestoredContent> CreateAsync(CancellationToken cancellationToken)
     {
         var saved = backup.Header.State;
-        if (saved.FormatLevel > LogFormat.CurrentLevel)
+        if (saved.FormatLevel > LogFormat.MaxLevel)
         {
             throw new InvalidBackupException(
-                $"the backup has format level {saved.FormatLevel}; this version supports levels up to {LogFormat.CurrentLevel}");
+                $"the backup has format level {saved.FormatLevel}; this version supports levels up to {LogFormat.MaxLevel}");
         }
         var now = time.GetUtcNow();
         int epoch = NewLog.NextEpoch(Math.Max(saved.Epoch, Zxid.EpochOf(saved.Zxid)), now, backup.Header.Time);

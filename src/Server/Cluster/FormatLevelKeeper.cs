@@ -1,3 +1,4 @@
+using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Server.Background;
 using Coordination.Server.Writing;
@@ -12,21 +13,34 @@ internal sealed partial class FormatLevelKeeper(
     ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, int maxLevel, TimeProvider time,
     ILogger<FormatLevelKeeper> logger, BackgroundTasks? tasks = null)
 {
+    // A new ensemble writes in turns until the level is raised, which is several times slower.
+    private static readonly TimeSpan _untilForwarding = TimeSpan.FromMilliseconds(100);
+
+    private int Current
+    {
+        get
+        {
+            using (replica.Lock.EnterRead())
+                return replica.State.FormatLevel;
+        }
+    }
+
     public Task RunAsync(CancellationToken cancellationToken) =>
-        new LeaderTask(cluster, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("format level")).RunAsync(
-            Due, raise => LogRaised(raise.Level), cancellationToken);
+        new LeaderTask(cluster, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("format level"))
+        {
+            Interval = () =>
+                maxLevel >= LogFormat.ForwardingLevel && Current < maxLevel ? _untilForwarding : lease.HeartbeatInterval,
+        }.RunAsync(Due, raise => LogRaised(raise.Level), cancellationToken);
 
     private RaiseFormatLevelOperation? Due()
     {
-        int current;
-        using (replica.Lock.EnterRead())
-            current = replica.State.FormatLevel;
         // The servers of an ensemble count also while they are down, because the ensemble needs them back.
         int supported = cluster.Silos.Select(silo => silo.Entry.FormatLevel)
             .Concat(cluster.Members.Select(member => member.FormatLevel)).Append(maxLevel).Min();
-        return supported > current ? new RaiseFormatLevelOperation(supported) : null;
+        return supported > Current ? new RaiseFormatLevelOperation(supported) : null;
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Raised the format level of the log to {Level}, which all silos support")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "Raised the format level of the log to {Level}, which all silos support")]
     private partial void LogRaised(int level);
 }

@@ -7,6 +7,9 @@ namespace Coordination.Server.Cluster;
 /// <summary>Repeatedly checks on the leader whether a write is due, and makes it.</summary>
 internal sealed class LeaderTask(ClusterView cluster, SiloWriter writer, SiloLease lease, TimeProvider time, BackgroundTask task)
 {
+    /// <summary>Returns the time until the next check.</summary>
+    public Func<TimeSpan> Interval { get; init; } = () => lease.HeartbeatInterval;
+
     /// <summary>Runs until it is cancelled.</summary>
     /// <param name="due">Creates the write that is due; null if there is none.</param>
     /// <param name="written">Called after a successful write.</param>
@@ -21,7 +24,7 @@ internal sealed class LeaderTask(ClusterView cluster, SiloWriter writer, SiloLea
                     await WriteAsync(write, written, cancellationToken);
                 else
                     task.Succeeded();
-                await Task.Delay(lease.HeartbeatInterval, time, cancellationToken);
+                await Task.Delay(Interval(), time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -37,12 +37,15 @@ internal sealed class SessionCalls(
     }
 
     /// <summary>Attaches a session to the caller.</summary>
+    /// <param name="closed">Cancelled when the caller's connection is closed. The client may have attached the session elsewhere
+    /// since, so no further attempt is made.</param>
     /// <returns>Null if there is no such session, or the password is wrong.</returns>
     /// <exception cref="ZnodeException">The write failed.</exception>
     /// <exception cref="TimeoutException">The log did not respond.</exception>
-    public async Task<SessionTicket?> AttachAsync(long id, byte[] password, SessionOpening opening)
+    public async Task<SessionTicket?> AttachAsync(
+        long id, byte[] password, SessionOpening opening, CancellationToken closed = default)
     {
-        var ticket = await AttachByGrainAsync(id, password, opening);
+        var ticket = await AttachByGrainAsync(id, password, opening, closed);
         if (ticket is not null)
             await CatchUpAsync(ticket);
         return ticket;
@@ -91,22 +94,23 @@ internal sealed class SessionCalls(
     /// <see cref="ObjectDisposedException"/>, since the proof cannot be serialized.</summary>
     internal static bool IsUnreachable(Exception failure) => failure is OrleansException or ObjectDisposedException;
 
-    private async Task<SessionTicket?> AttachByGrainAsync(long id, byte[] password, SessionOpening opening)
+    private async Task<SessionTicket?> AttachByGrainAsync(
+        long id, byte[] password, SessionOpening opening, CancellationToken closed)
     {
         if (IsBypassed(id))
-            return await writer.AttachAsync(id, password, opening);
+            return await writer.AttachAsync(id, password, opening, closed);
         // With the zxid, an attachment that the grain writes after the timeout fails, and does not take the session from its
         // client.
         var seen = opening with { Seen = replica.LastZxid };
         try
         {
             return await CallAsync(
-                id, grain => grain.AttachAsync(password, seen), () => writer.AttachAsync(id, password, opening));
+                id, grain => grain.AttachAsync(password, seen), () => writer.AttachAsync(id, password, opening, closed));
         }
-        catch (ZnodeException error) when (error.Code == ErrorCode.SessionMoved)
+        catch (ZnodeException error) when (error.Code == ErrorCode.SessionMoved && !closed.IsCancellationRequested)
         {
             // This silo has not applied the last attachment yet. The latest caller gets the session.
-            return await writer.AttachAsync(id, password, opening);
+            return await writer.AttachAsync(id, password, opening, closed);
         }
     }
 

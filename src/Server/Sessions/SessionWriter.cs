@@ -21,8 +21,8 @@ internal sealed class SessionWriter(
         var identities = Identify(opening);
         byte[] password = signer.CreatePassword(id, identities);
         int timeout = limits.Clamp(opening.TimeoutMilliseconds);
-        var reply = await WriteAsync(
-            new OpenSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity));
+        var reply = await writer.WriteAsync(
+            Caller.Service, new OpenSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity));
         Remember(id, identities, reply);
         return reply.Error == ErrorCode.Ok
             ? new SessionTicket(id, password, timeout, reply.Zxid, identities, Seen: reply.Zxid)
@@ -30,15 +30,20 @@ internal sealed class SessionWriter(
     }
 
     /// <summary>Attaches a session to the caller. Its previous connection is closed.</summary>
+    /// <param name="closed">Cancelled when the caller's connection is closed.</param>
     /// <returns>Null if there is no such session, or the password is wrong.</returns>
     /// <exception cref="ZnodeException">The session was attached after the zxid that the caller has seen, or the write
     /// failed.</exception>
-    public async Task<SessionTicket?> AttachAsync(long id, byte[] password, SessionOpening opening)
+    public async Task<SessionTicket?> AttachAsync(
+        long id, byte[] password, SessionOpening opening, CancellationToken closed = default)
     {
         var identities = Identify(opening);
         int timeout = limits.Clamp(opening.TimeoutMilliseconds);
-        var reply = await WriteAsync(
-            new AttachSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity) { Seen = opening.Seen ?? long.MaxValue });
+        var attach = new AttachSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity)
+        {
+            Seen = opening.Seen ?? long.MaxValue,
+        };
+        var reply = await writer.WriteUnlessWithdrawnAsync(attach, closed);
         Remember(id, identities, reply);
         return reply.Error switch
         {
@@ -64,8 +69,6 @@ internal sealed class SessionWriter(
             _ => throw Failure(reply, id),
         };
     }
-
-    private Task<WriteReply> WriteAsync(WriteOperation operation) => writer.WriteAsync(Caller.Service, operation);
 
     // For Orleans clients. The gateway sets the identities of its connections, which present no credentials here.
     private void Remember(long id, Identity[] identities, WriteReply reply)

@@ -16,6 +16,9 @@ internal sealed partial class BatchCommitter(
     ILog log, ILogNotices notices, Replica replica, WritePipeline pipeline, CommitMetrics metrics, ILogger logger,
     Action<TimeSpan> sleep, CancellationToken stopping)
 {
+    public const string SlowWrite =
+        "Slow log write: a batch of {Requests} requests ({Bytes} bytes) took {Milliseconds} ms to become durable";
+
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromSeconds(1);
     // A shared database usually restarts within seconds, so that waiting writes need not fail.
     private static readonly TimeSpan _maxOutage = TimeSpan.FromSeconds(5);
@@ -222,8 +225,7 @@ internal sealed partial class BatchCommitter(
     [LoggerMessage(Level = LogLevel.Warning, Message = "Log unavailable; retrying writes")]
     private partial void LogRetrying(Exception e);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message =
-        "Slow log write: a batch of {Requests} requests ({Bytes} bytes) took {Milliseconds} ms to become durable")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = SlowWrite)]
     private partial void LogSlow(long milliseconds, int requests, int bytes);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Append of row {Position} has an unknown outcome; retrying")]

@@ -1,13 +1,20 @@
+using Coordination.Engine.Log;
+using Coordination.Server.Forwarding;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Writing;
 
-/// <summary>The thread that takes batches from the write pipeline, and has them appended and applied.</summary>
+/// <summary>The thread that takes batches from the write pipeline, and has them appended and applied. In an ensemble whose
+/// format level permits it, the thread runs the <see cref="Forwarder"/> instead.</summary>
 /// <remarks>It is a dedicated thread, because an embedded database blocks during a commit.</remarks>
 internal sealed partial class CommitLoop : IAsyncDisposable
 {
+    private readonly Replica _replica;
     private readonly WritePipeline _pipeline;
+    private readonly ILeaderLink? _link;
+    private readonly CommitMetrics _metrics;
+    private readonly Signal _signal = new();
     private readonly BatchCommitter _committer;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
@@ -18,13 +25,20 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         ILog log, ILogNotices notices, Replica replica, WritePipeline pipeline, CommitMetrics metrics,
         ILogger<CommitLoop> logger)
     {
+        _replica = replica;
         _pipeline = pipeline;
+        _link = log.LeaderLink;
+        _metrics = metrics;
         _committer = new BatchCommitter(log, notices, replica, pipeline, metrics, logger, Sleep, _stopping.Token);
         _logger = logger;
+        _stopping.Token.Register(_signal.Set);
     }
 
     /// <summary>Completes when the loop ends. It fails if the log can no longer be trusted: the silo must stop.</summary>
     public Task Completion => _ended.Task;
+
+    // Only this thread changes the state.
+    private bool CanForward => _link is not null && _replica.State.FormatLevel >= LogFormat.ForwardingLevel;
 
     public void Start()
     {
@@ -62,8 +76,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     {
         try
         {
-            while (_pipeline.TryTake(out var batch))
-                _committer.Process(batch);
+            Write();
             _ended.SetResult();
         }
         catch (OperationCanceledException)
@@ -74,6 +87,57 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         {
             LogFailed(e);
             _ended.SetException(e);
+        }
+    }
+
+    // Between two batches, no row of this silo is undecided, so no request is both appended and forwarded. A silo that has not yet
+    // applied the row that raises the level cannot append after it, because its own row names the previous one.
+    private void Write()
+    {
+        _link?.Attach(_signal.Set);
+        try
+        {
+            while (!CanForward && _pipeline.TryTake(out var batch))
+                _committer.Process(batch);
+            if (CanForward)
+                Forward(_link!);
+        }
+        finally
+        {
+            _link?.Detach();
+        }
+    }
+
+    private void Forward(ILeaderLink link)
+    {
+        using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, new(), TimeProvider.System, _logger);
+        _pipeline.BeginForwarding(_signal.Set);
+        try
+        {
+            for (var wait = Step(forwarder); !_pipeline.IsStopped || !forwarder.IsIdle; wait = Step(forwarder))
+            {
+                _signal.Wait(wait);
+                _stopping.Token.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            _pipeline.Stop();
+            forwarder.Abandon();
+        }
+    }
+
+    private TimeSpan Step(Forwarder forwarder)
+    {
+        try
+        {
+            return forwarder.Step();
+        }
+        catch (LogUnavailableException)
+        {
+            // For example, the process has no descriptor left for a reader. The silo stops serving if it stays behind.
+            Sleep(TimeSpan.FromMilliseconds(100));
+            return TimeSpan.Zero;
         }
     }
 

@@ -24,36 +24,33 @@ internal sealed class PipelineBatch : IDisposable
     {
         /// <summary>Completes the request. Everything that its result depends on is applied, and the caller holds the replica's
         /// lock for writing.</summary>
-        public void Complete(Replica replica, List<ChangeResult> results)
-        {
-            if (ValidationResult.IsRepeat)
-            {
-                CompleteRepeat(replica, results);
-                return;
-            }
-            Request.Complete(new WriteOutcome
+        public void Complete(Replica replica, List<ChangeResult> results) => Request.Complete(OutcomeOf(replica, results));
+
+        /// <summary>The outcome is valid until the next entry is applied.</summary>
+        public WriteOutcome OutcomeOf(Replica replica, List<ChangeResult> results) => ValidationResult.IsRepeat
+            ? OutcomeOfRepeat(replica, results)
+            : new WriteOutcome
             {
                 Error = ValidationResult.Error,
                 Zxid = ValidationResult.Zxid,
                 FailedOperation = ValidationResult.FailedOperation,
                 Results = CollectionsMarshal.AsSpan(results),
                 FirstNumber = ValidationResult.FirstNumber,
-            });
-        }
+            };
 
         // The first attempt is applied: it was in flight, or earlier, when the repeat was validated.
-        private void CompleteRepeat(Replica replica, List<ChangeResult> results)
+        private WriteOutcome OutcomeOfRepeat(Replica replica, List<ChangeResult> results)
         {
             var error = replica.State.FindStoredResponse(
                 Request.Caller.SessionId, Request.Once.Number, Request.Operation, results);
-            Request.Complete(new WriteOutcome
+            return new WriteOutcome
             {
                 Error = error,
                 // Not the zxid of the first attempt, because the client may have seen a later one since.
                 Zxid = replica.LastZxid,
                 Results = error == ErrorCode.Ok ? CollectionsMarshal.AsSpan(results) : default,
                 IsRepeat = true,
-            });
+            };
         }
     }
 }

@@ -35,7 +35,7 @@ internal sealed class PipelineCapacity(int maxRequests)
         return false;
     }
 
-    public void Remove(int requests, int bytes)
+    public void Remove(int requests, long bytes)
     {
         _requests -= requests;
         _bytes -= bytes;

@@ -9,11 +9,16 @@ internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = nu
 {
     /// <param name="caller">The session and identities to write with.</param>
     /// <param name="cancellationToken">Cancels the wait, not the write.</param>
-    public async Task<WriteReply> WriteAsync(
-        Caller caller, WriteOperation operation, CancellationToken cancellationToken = default)
+    public Task<WriteReply> WriteAsync(Caller caller, WriteOperation operation, CancellationToken cancellationToken = default) =>
+        WriteAsync(new PendingWrite(caller, operation, audit), cancellationToken);
+
+    /// <summary>Writes as the service, unless the write is withdrawn before the leader of an ensemble has received it.</summary>
+    public Task<WriteReply> WriteUnlessWithdrawnAsync(WriteOperation operation, CancellationToken withdrawal) =>
+        WriteAsync(new PendingWrite(Caller.Service, operation, audit) { Withdrawal = withdrawal }, CancellationToken.None);
+
+    private async Task<WriteReply> WriteAsync(PendingWrite request, CancellationToken cancellationToken)
     {
         await pipeline.WaitForRoomAsync(cancellationToken);
-        var request = new PendingWrite(caller, operation, audit);
         pipeline.Submit([request]);
         return await request.Reply.WaitAsync(cancellationToken);
     }
@@ -27,13 +32,21 @@ internal sealed class PendingWrite(Caller caller, WriteOperation operation, IWri
 
     public Task<WriteReply> Reply => _reply.Task;
 
+    public CancellationToken Withdrawal { get; init; }
+
+    public override bool IsWithdrawn => Withdrawal.IsCancellationRequested;
+
     public override void Complete(in WriteOutcome outcome)
     {
-        audit?.Take(Caller, Operation, outcome);
+        if (!outcome.IsUnknown)
+            audit?.Take(Caller, Operation, outcome);
         var result = outcome.Results.IsEmpty ? default : outcome.Results[0];
         _reply.SetResult(new WriteReply(
-            outcome.Error, outcome.Zxid, Encoding.UTF8.GetString(result.Path.Span), result.Stat, outcome.FirstNumber));
+            outcome.Error, outcome.Zxid, Encoding.UTF8.GetString(result.Path.Span), result.Stat, outcome.FirstNumber,
+            outcome.IsUnknown));
     }
+
+    public override void CompleteLate(in WriteOutcome outcome) => audit?.Take(Caller, Operation, outcome);
 }
 
 /// <summary>The result of a write.</summary>
@@ -42,7 +55,8 @@ internal sealed class PendingWrite(Caller caller, WriteOperation operation, IWri
 /// <param name="Path">The path of the first changed znode, with the suffix of a sequential one.</param>
 /// <param name="Stat">The Stat of that znode right after the change.</param>
 /// <param name="FirstNumber">For a block of numbers: the first.</param>
-internal sealed record WriteReply(ErrorCode Error, long Zxid, string Path, Stat Stat, long FirstNumber);
+/// <param name="IsUnknown">Whether the write may be applied although it has an error.</param>
+internal sealed record WriteReply(ErrorCode Error, long Zxid, string Path, Stat Stat, long FirstNumber, bool IsUnknown = false);
 
 /// <summary>Receives the result of every write of a client.</summary>
 internal interface IWriteAudit

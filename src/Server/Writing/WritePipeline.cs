@@ -2,6 +2,7 @@ using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Validation;
+using Coordination.Server.Forwarding;
 using Coordination.Storage;
 
 namespace Coordination.Server.Writing;
@@ -15,7 +16,7 @@ namespace Coordination.Server.Writing;
 /// <para>A thread that changes the state holds the gate as well as the replica's lock. So validation, which holds the gate, reads
 /// the state without the lock, and does not delay readers however long it takes.</para>
 /// </remarks>
-internal sealed class WritePipeline(
+internal sealed partial class WritePipeline(
     Replica replica, TimeProvider time, WriteValidator? validator = null, int maxRequests = PipelineCapacity.DefaultMaxRequests)
     : IDisposable
 {
@@ -84,8 +85,15 @@ internal sealed class WritePipeline(
     /// <summary>Submits requests in order. Each is completed exactly once.</summary>
     public void Submit(ReadOnlySpan<WriteRequest> requests)
     {
+        // Outside the gate, unless forwarding begins just now.
+        var encoded = _wakeForwarder is null ? null : ForwardedWrite.Encode(requests);
         lock (_gate)
         {
+            if (!_stopped && _wakeForwarder is not null)
+            {
+                Forward(encoded ?? ForwardedWrite.Encode(requests));
+                return;
+            }
             if (!_stopped)
             {
                 long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -158,16 +166,17 @@ internal sealed class WritePipeline(
     }
 
     /// <summary>Applies a row of another writer.</summary>
-    internal void ApplyForeign(LogRow row)
+    /// <param name="listener">Completes the forwarded requests that the row decides.</param>
+    internal void ApplyForeign(LogRow row, IDecisionListener? listener = null)
     {
-        ApplyEntries(row);
+        ApplyEntries(row, listener);
         _replica.EndRow(row);
     }
 
     /// <summary>Applies the entries of another writer. The replica's tail stays where it is.</summary>
-    internal void ApplyEntries(LogRow row)
+    internal void ApplyEntries(LogRow row, IDecisionListener? listener = null)
     {
-        var application = new IncrementalRowApply(_replica, row, _results);
+        var application = new IncrementalRowApply(_replica, row, _results, listener);
         bool isApplied = false;
         while (!isApplied)
         {
@@ -175,8 +184,9 @@ internal sealed class WritePipeline(
             lock (_gate)
             {
                 application.Count();
+                int limit = listener is null || application.IsInEntry ? ChangesPerLock : RequestsPerLock;
                 using (_replica.Lock.EnterWrite())
-                    isApplied = application.TryComplete(ChangesPerLock);
+                    isApplied = application.TryComplete(limit);
                 if (isApplied)
                     _capacity.OpenIfHalfFree();
                 else if (application.IsInEntry)
@@ -239,6 +249,7 @@ internal sealed class WritePipeline(
         {
             _stopped = true;
             Monitor.PulseAll(_gate);
+            _wakeForwarder?.Invoke();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Protocol;
 
 namespace Coordination.Storage.Backups;
@@ -32,7 +33,8 @@ internal sealed class BackupWriter : IDisposable
         var state = header.State;
         _block.WriteLong(state.Zxid);
         _block.WriteInt(state.Epoch);
-        _block.WriteInt(state.FormatLevel);
+        // The higher level of an ensemble concerns only its rows, so earlier versions can restore its backups.
+        _block.WriteInt(state.FormatLevel == LogFormat.ForwardingLevel ? LogFormat.CurrentLevel : state.FormatLevel);
         _block.WriteLong(state.Position);
         _block.WriteLong((long)(state.Checksum >> 64));
         _block.WriteLong((long)(ulong)state.Checksum);

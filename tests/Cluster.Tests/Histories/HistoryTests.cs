@@ -25,6 +25,12 @@ public sealed class HistoryTests(ITestOutputHelper output)
     public Task Ensemble_keeps_all_promises_for_two_minutes() => RunAsync(EnsembleFaults.StartAsync, TimeSpan.FromMinutes(2));
 
     [Fact]
+    public Task Ensemble_keeps_all_promises_with_slow_disks_and_links() => RunAsync(
+        static () => EnsembleFaults.StartAsync(
+            IFaults.Options with { FlushDelay = TimeSpan.FromMilliseconds(4), RoundTrip = TimeSpan.FromMilliseconds(10) }),
+        4 * s_length);
+
+    [Fact]
     public Task Cluster_keeps_all_promises_when_its_database_is_replaced() =>
         RunAsync(PostgresFaults.StartForReplacementAsync, s_length);
 

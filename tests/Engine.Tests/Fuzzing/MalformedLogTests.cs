@@ -11,7 +11,7 @@ public sealed class MalformedLogTests
     [Fact]
     public void Reader_rejects_unsupported_format_level()
     {
-        Assert.Throws<MalformedRecordException>(() => new BatchReader(new byte[] { LogFormat.CurrentLevel + 1, 0, 0, 0, 0 }));
+        Assert.Throws<MalformedRecordException>(() => new BatchReader(new byte[] { LogFormat.MaxLevel + 1, 0, 0, 0, 0 }));
         Assert.Throws<MalformedRecordException>(() => new BatchReader(new byte[5]));
         Assert.Throws<MalformedRecordException>(() => new BatchReader(default));
     }

@@ -102,6 +102,7 @@ public sealed class ProtocolTests
             new ReadIndexRequest(_header, 1), new ReadIndexResponse(_header, 1, 2), new TurnRequest(_header, 1),
             new TurnGrant(_header, 1, 2),
             new TurnRelease(_header, 1), new Probe(_header, 1),
+            new ForwardRequest(_header, [1, 2]), new FlushReport(_header, write.Id),
             new ProbeResponse(_header, 1, new FolderReport(FolderKind.Member, "1, 2", "a:1", Guid.Empty, 1, 2)),
             new CommandRequest(_header, 1, new Command(CommandKind.Add) { Server = state.Servers[0], Entry = silo, Version = 1 }),
             new CommandResponse(_header, 1, new CommandResult(ErrorCode.BadVersion, "why", 1, 2, state, numbers, numbers)),

@@ -3,7 +3,7 @@ using Coordination.Simulation.Tests.Ensembles.Simulating;
 
 namespace Coordination.Simulation.Tests.Ensembles;
 
-/// <summary>Members with the real consensus core, on simulated disks and networks.</summary>
+/// <summary>Members with the real consensus core and the real write path of their silos, on simulated disks and networks.</summary>
 /// <remarks>COORDINATION_ENSEMBLE_SEEDS is the number of runs, and COORDINATION_ENSEMBLE_SEED the first seed.</remarks>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
@@ -17,7 +17,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         int first = given ?? 1;
         int runs = Seeds.Number("COORDINATION_ENSEMBLE_SEEDS") ?? (given is null ? DefaultRuns : 1);
         var started = Stopwatch.StartNew();
-        var (recovered, appends) = (0, 0L);
+        var (recovered, appends, writes) = (0, 0L, 0L);
         for (int seed = first; seed < first + runs; seed++)
         {
             var outcome = SimulationRun.Play(seed, new Mutation());
@@ -25,9 +25,11 @@ public sealed class SimulationTests(ITestOutputHelper output)
                 Report(seed, outcome.Failure);
             recovered += outcome.HasRecovered ? 1 : 0;
             appends += outcome.Appends;
+            writes += outcome.Writes;
         }
         output.WriteLine(
-            $"{runs} runs in {started.Elapsed.TotalSeconds:0.0} s; {recovered} kept a majority; {appends} rows acknowledged");
+            $"{runs} runs in {started.Elapsed.TotalSeconds:0.0} s; {recovered} kept a majority; {appends} rows proposed, "
+            + $"{writes} writes forwarded");
         Assert.True(
             runs < DefaultRuns || recovered > runs * 0.9, "too many runs lose their majority, and do not check the progress");
     }
@@ -41,6 +43,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [InlineData(typeof(MajorityFounds), "lost row")]
     [InlineData(typeof(TwoVotesInATerm), "election safety")]
     [InlineData(typeof(StaleReadIndex), "stale read")]
+    [InlineData(typeof(UncommittedRowDecides), "outcome")]
+    [InlineData(typeof(RepeatedRequests), "twice")]
+    [InlineData(typeof(SkippedRequests), "order")]
+    [InlineData(typeof(EarlyForwarding), "invalid row")]
+    [InlineData(typeof(EarlyWriter), "invalid entry")]
+    [InlineData(typeof(RequestsOfAnyTerm), "twice")]
+    [InlineData(typeof(LeaderWithoutTree), "progress")]
+    [InlineData(typeof(NoRepetition), "progress")]
+    [InlineData(typeof(ForgottenNumbers), "progress")]
     [Trait("Length", "long")]
     public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(Seeds.Find(
         finding, MaxMutationSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!).Failure));

@@ -21,6 +21,10 @@ public sealed class MutationTests(ITestOutputHelper output)
     [InlineData(typeof(ConcurrentMembershipChanges), "leader completeness")]
     [InlineData(typeof(EarlyReadIndex), "stale read")]
     [InlineData(typeof(StaleReadIndex), "stale read")]
+    [InlineData(typeof(CommitByAnyPair), "leader completeness")]
+    [InlineData(typeof(CommitBeforeOwnFlush), "leader completeness")]
+    [InlineData(typeof(CommitBeforeLeadersFlush), "leader completeness")]
+    [InlineData(typeof(ReadWithoutReports), "stale read")]
     public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(
         Seeds.Find(finding, MaxSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!)));
 }

@@ -11,12 +11,14 @@ internal sealed class EnsembleFaults(EnsembleCluster ensemble, SiloNetworks netw
 
     public ITestCluster Cluster => ensemble;
 
-    public static async Task<IFaults> StartAsync()
+    public static Task<IFaults> StartAsync() => StartAsync(IFaults.Options);
+
+    public static async Task<IFaults> StartAsync(ClusterOptions options)
     {
-        var networks = await SiloNetworks.MakeAsync(IFaults.Options.Silos);
+        var networks = await SiloNetworks.MakeAsync(options.Silos);
         try
         {
-            return new EnsembleFaults(await EnsembleCluster.StartAsync(IFaults.Options with { Networks = networks }), networks);
+            return new EnsembleFaults(await EnsembleCluster.StartAsync(options with { Networks = networks }), networks);
         }
         catch
         {

@@ -19,6 +19,8 @@ internal sealed class Checker
     /// <summary>The highest position that an append or a read has returned.</summary>
     public long Acknowledged { get; private set; }
 
+    public Ledger Ledger { get; } = new();
+
     public int Appends { get; private set; }
 
     public int Reads { get; private set; }
@@ -48,6 +50,7 @@ internal sealed class Checker
             throw new SimulationFailure($"state: members have different servers or silos as of row {committed.Position}");
         if (committed.Position > Commit)
             (Commit, State) = (committed.Position, state);
+        Ledger.Committed(committed);
     }
 
     public void Committed(LogTail row)

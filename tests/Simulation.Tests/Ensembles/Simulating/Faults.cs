@@ -39,7 +39,7 @@ internal sealed class Faults(World world, Network network, int founders)
     {
         int id = server.Id.Server;
         _haveAllJoined |= world.Servers.Take(founders).All(static founder => founder.Disk.State.Ensemble is not null);
-        switch (world.Random.Next(16))
+        switch (world.Random.Next(world.HasWriters ? 19 : 16))
         {
             case 0 or 1:
                 Restart(server, duration, isKill: world.Chance(0.7));
@@ -92,6 +92,9 @@ internal sealed class Faults(World world, Network network, int founders)
             case 14 or 15:
                 var role = world.Chance(0.2) ? SiloRole.Observer : SiloRole.Participant;
                 Execute(server, new Command(CommandKind.Add) { Server = world.Any(world.Servers).Address with { Role = role } });
+                break;
+            default:
+                server.After(0, _ => server.RestartSilo(world.Chance(0.5) ? duration : 0));
                 break;
         }
     }

@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Members;
+using Coordination.Server.Forwarding;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
@@ -9,6 +10,14 @@ internal class Mutation
     public virtual SafetyRules Rules { get; } = new();
 
     public virtual StoreRules StoreRules { get; } = new();
+
+    public virtual ForwardingRules Forwarding { get; } = new();
+
+    /// <summary>Whether a silo sends its undecided requests again within a term.</summary>
+    public virtual bool SendsAgain => true;
+
+    /// <summary>Whether a new writer knows which requests earlier rows of its term decide.</summary>
+    public virtual bool RemembersNumbers => true;
 
     /// <summary>Whether the disk reports a write before it is flushed.</summary>
     public virtual bool CompletesEarly => false;
@@ -33,7 +42,7 @@ internal sealed class UncommittedRowDecides : Mutation
 
     private sealed class Broken : StoreRules
     {
-        public override long FindDurableCommitIndex(long durableCommitIndex, long last) => last;
+        public override long FindCommitIndex(long commitIndex, long last) => last;
     }
 }
 

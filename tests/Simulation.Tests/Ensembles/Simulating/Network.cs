@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
@@ -8,6 +9,7 @@ namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 internal sealed class Network(World world)
 {
     private readonly Dictionary<(int From, int To), long> _cutUntil = [];
+    private readonly Dictionary<(MemberId From, MemberId To), List<ForwardRequest>> _forwarded = [];
 
     public void Cut(int from, int to, long duration) => _cutUntil[(from, to)] = world.Clock.Now + duration;
 
@@ -26,6 +28,8 @@ internal sealed class Network(World world)
             sender.After(world.Random.Next(50), _ => Transfer(sender, message.Header));
             return;
         }
+        if (message is ForwardRequest request && world.HasFaults)
+            RepeatEarlierTerm(request);
         bool isLost = IsLost(message.Header);
         if (world.IsTraced && message is not (HeartbeatRequest or HeartbeatResponse))
             world.Trace($"{message}{(isLost ? " is lost" : "")}");
@@ -34,6 +38,20 @@ internal sealed class Network(World world)
         Deliver(message.To, member => member.Receive(message));
         if (world.HasFaults && world.Chance(0.03))
             Deliver(message.To, member => member.Receive(message));
+    }
+
+    // Random delays are too short for a message to reach the same leader in a later term, when its numbers are in use again.
+    private void RepeatEarlierTerm(ForwardRequest request)
+    {
+        if (!_forwarded.TryGetValue((request.From, request.To), out var earlier))
+            _forwarded[(request.From, request.To)] = earlier = [];
+        if (earlier is [var first, ..] && first.Term < request.Term)
+        {
+            foreach (var old in earlier.Take(world.Random.Next(4)))
+                Deliver(old.To, member => member.Receive(old));
+            earlier.Clear();
+        }
+        earlier.Add(request);
     }
 
     private bool IsLost(Header header) =>

@@ -19,6 +19,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     private long _diskBusyUntil;
     private long _diskFullUntil;
     private long _pausedUntil;
+    private int _siloRuns;
 
     public EnsembleServer Address => address;
 
@@ -28,6 +29,12 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     /// <summary>Null while the server is down.</summary>
     public Member? Member { get; private set; }
+
+    /// <summary>Null while the silo loads its tree.</summary>
+    public SimulatedWriter? Writer { get; private set; }
+
+    /// <summary>Whether loading the tree takes longer than the run.</summary>
+    public bool NeverLoads { get; set; }
 
     /// <summary>The last position that was compared with the other members.</summary>
     public long Checked { get; set; }
@@ -45,7 +52,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
             Time = world,
             ElectionTimeout = 8,
             MaxCachedBytes = 2000,
-            MaxCounter = 60,
+            MaxCounter = world.HasWriters ? world.Any([200u, 1000u, 1_000_000u]) : 60,
             Rules = world.Mutation.Rules,
             StoreRules = world.Mutation.StoreRules,
         };
@@ -53,6 +60,28 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         _diskBusyUntil = 0;
         Tick();
         new SimulatedSilo(this, world).Start();
+        RestartSilo(world.Random.Next(world.Chance(0.2) ? 1_500 : 50));
+    }
+
+    /// <summary>Ends the silo, and starts another after some time. The member continues.</summary>
+    public void RestartSilo(long delay)
+    {
+        Writer?.Dispose();
+        Writer = null;
+        int run = ++_siloRuns;
+        if (!world.HasWriters || NeverLoads)
+            return;
+        After(delay, member =>
+        {
+            var read = member.ReadTailAsync();
+            When(read, () =>
+            {
+                if (read.Exception is null && run == _siloRuns && read.Result.Position <= world.Checker.Commit)
+                    Writer = new SimulatedWriter(this, member, read.Result, world);
+                else if (run == _siloRuns)
+                    RestartSilo(100);
+            });
+        });
     }
 
     /// <param name="closesConnections">Whether the others notice it, as after a kill. They do not after a power failure.</param>
@@ -60,6 +89,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     {
         world.Trace($"{Id} crashes");
         Member = null;
+        RestartSilo(0);
         // The disk may have completed a write without a report.
         while (_unflushed.TryDequeue(out var write) && world.Chance(0.5))
             Disk.Write(write);
@@ -99,6 +129,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     public void BeginWrite(FolderWrite write)
     {
+        world.Checker.Ledger.Written(write.Previous, write.Rows);
         if (_diskFullUntil > world.Clock.Now)
         {
             After(0, _ => Crash(closesConnections: true));
@@ -136,6 +167,8 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         action(member);
         if (Member == member)
             world.Checker.Check(this, member);
+        if (member.HasNews)
+            Writer?.Wake();
         while (_waiting.FindIndex(static waiting => waiting.Task.IsCompleted) is >= 0 and var index)
         {
             var then = _waiting[index].Then;

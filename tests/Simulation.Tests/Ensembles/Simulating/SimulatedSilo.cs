@@ -23,7 +23,8 @@ internal sealed class SimulatedSilo(SimulatedServer server, World world)
 
     public void Start()
     {
-        Next(Write);
+        if (world.HasProposals)
+            Next(Write);
         Next(Read);
         Next(Register);
     }
@@ -53,7 +54,7 @@ internal sealed class SimulatedSilo(SimulatedServer server, World world)
 
     private void Append(Member member)
     {
-        if (member.Log.FindTail(member.DurableCommitIndex) is { Position: > 0 } tail)
+        if (member.Log.FindTail(member.CommitIndex) is { Position: > 0 } tail)
             Append(member, new RowEntry(CreateRow(tail, world.Random.NextInt64())), tail, isRepeated: false);
         else
             Next(Write);

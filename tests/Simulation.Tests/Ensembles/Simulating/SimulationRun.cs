@@ -16,13 +16,14 @@ internal sealed class SimulationRun
 
     private SimulationRun(int seed, Mutation mutation, List<string>? trace)
     {
-        _world = new World(seed, mutation, trace);
+        _world = new World(seed, mutation, trace) { HasWriters = seed % 4 != 0, HasProposals = seed % 4 <= 1 };
         var network = new Network(_world);
         int founders = _world.Any([1, 3, 3, 3, 3, 5, 5]);
         EnsembleServer[] all = [.. Enumerable.Range(1, founders + 1).Select(
             static id => new EnsembleServer(id, $"host{id}", 2888, 3888, SiloRole.Participant, ""))];
         _world.Servers.AddRange(all.Select(server => new SimulatedServer(server, all[..founders], _world, network)));
         _faults = new Faults(_world, network, founders);
+        _world.Any(_world.Servers).NeverLoads = _world.Chance(0.2);
         if (_world.Chance(0.3))
             AddStandaloneData(_world.Servers[_world.Random.Next(founders)].Disk);
     }
@@ -37,11 +38,12 @@ internal sealed class SimulationRun
         var run = new SimulationRun(seed, mutation, trace);
         try
         {
-            return new Outcome(Failure: null, HasRecovered: run.Play(), run._world.Checker.Appends);
+            var checker = run._world.Checker;
+            return new Outcome(Failure: null, HasRecovered: run.Play(), checker.Appends, checker.Ledger.Completed);
         }
         catch (Exception failure) when (failure is SimulationFailure or InvariantViolationException)
         {
-            return new Outcome(failure is SimulationFailure ? failure.Message : $"invariant: {failure.Message}", false, 0);
+            return new Outcome(failure is SimulationFailure ? failure.Message : $"invariant: {failure.Message}", false, 0, 0);
         }
     }
 
@@ -49,6 +51,7 @@ internal sealed class SimulationRun
     {
         disk.AddStandalone(RowEntry.BeginEpoch(default, 7, DateTimeOffset.UnixEpoch).Row);
         disk.AddStandalone(SimulatedSilo.CreateRow(disk.Tail, 0));
+        _world.Checker.Ledger.Written(default, disk.Read(default, disk.Tail.Position));
         _world.Checker.Appended(disk.Tail, isCommitted: true);
     }
 
@@ -62,10 +65,12 @@ internal sealed class SimulationRun
         _faults.Stop();
         var checker = _world.Checker;
         var (commit, appends, reads) = (checker.Commit, checker.Appends, checker.Reads);
-        while (checker.Appends == appends || checker.Reads == reads || !HaveAllPassed(commit))
+        // Without writes there may be no further row. A busy writer can keep all proposals out.
+        while ((!_world.HasWriters && checker.Appends == appends) || checker.Reads == reads
+            || !HaveAllPassed(_world.HasWriters ? commit - 1 : commit) || !HaveAllWritten())
         {
             if (_world.Clock.Now > FaultyTime + MaxRecoveryTime)
-                return HasLostMajority ? false : throw new SimulationFailure($"progress: not all servers have rows after {commit}");
+                return HasLostMajority ? false : throw new SimulationFailure($"progress: servers are stuck from row {commit} on");
             _world.Clock.RunNext();
         }
         return true;
@@ -77,8 +82,17 @@ internal sealed class SimulationRun
         && member.DurableCommitIndex > position
         && listed.IsVoter == (listed.Role == SiloRole.Participant));
 
+    /// <summary>Whether each listed silo has completed a write from after the faults, if the silo of any voter can lead.</summary>
+    private bool HaveAllWritten()
+    {
+        var loading = _world.Checker.State!.Servers.Where(listed => !_world.Servers[listed.Id - 1].NeverLoads).ToList();
+        return !_world.HasWriters || !loading.Exists(static listed => listed.IsVoter)
+            || loading.TrueForAll(listed => _world.Servers[listed.Id - 1].Writer?.LastDecided > FaultyTime);
+    }
+
     /// <param name="Failure">The violation; null if there is none.</param>
     /// <param name="HasRecovered">False if a majority of the folders was lost.</param>
     /// <param name="Appends">The number of acknowledged rows.</param>
-    public sealed record Outcome(string? Failure, bool HasRecovered, int Appends);
+    /// <param name="Writes">The number of forwarded writes that have received their outcome.</param>
+    public sealed record Outcome(string? Failure, bool HasRecovered, int Appends, int Writes);
 }

@@ -18,6 +18,16 @@ internal sealed class World(int seed, Mutation mutation, List<string>? trace) : 
     /// <summary>Whether faults occur.</summary>
     public bool HasFaults { get; set; } = true;
 
+    /// <summary>Whether silos forward writes through the real pipeline.</summary>
+    public bool HasWriters { get; init; }
+
+    /// <summary>Whether imitated silos propose rows, as they do below the format level of forwarding.</summary>
+    public bool HasProposals { get; init; }
+
+    public override long TimestampFrequency => 1000;
+
+    public override long GetTimestamp() => Clock.Now;
+
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddMilliseconds(Clock.Now);
 
     public bool Chance(double probability) => Random.NextDouble() < probability;

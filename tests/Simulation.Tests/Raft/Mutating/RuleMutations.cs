@@ -67,3 +67,47 @@ internal sealed class StaleReadIndex : Mutation
         public override long FindConfirmedRead(long acknowledged, long requested) => requested;
     }
 }
+
+/// <summary>Any follower commits what it and the leader have flushed.</summary>
+internal sealed class CommitByAnyPair : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool AreMajority(Membership membership, MemberId leader, MemberId follower) => true;
+    }
+}
+
+/// <summary>Followers commit what only the leader has flushed.</summary>
+internal sealed class CommitBeforeOwnFlush : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override long FindFlushedByBoth(long leader, long follower) => leader;
+    }
+}
+
+/// <summary>Followers commit what only they have flushed.</summary>
+internal sealed class CommitBeforeLeadersFlush : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override long FindFlushedByBoth(long leader, long follower) => follower;
+    }
+}
+
+/// <summary>Reads ignore what followers may have committed by themselves.</summary>
+internal sealed class ReadWithoutReports : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override long FindReadIndex(long commit, long reported) => commit;
+    }
+}

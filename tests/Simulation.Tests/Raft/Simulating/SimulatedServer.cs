@@ -35,6 +35,7 @@ internal sealed class SimulatedServer(int number, World world, Network network)
             MaxInflightMessages = 4,
             MaxInflightBytes = 120,
             MaxUncommittedBytes = 400,
+            ReportsFlushes = true,
             Rules = world.Mutation.Rules,
         };
         Node = new RaftNode(Id, options, Disk.State, Disk);

@@ -1,0 +1,176 @@
+using Coordination.Engine.Log;
+using Coordination.Engine.Requests;
+using Coordination.Engine.Validation;
+using Coordination.Protocol;
+using Coordination.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Server.Forwarding;
+
+/// <summary>The single writer of an ensemble during one term. It validates the requests of all silos, and appends their rows
+/// without waiting for earlier ones.</summary>
+/// <remarks>It completes no request and never looks at one again whose row was accepted: the silos learn all outcomes from
+/// committed rows. It runs on the thread that applies rows, so it reads the state without a lock.</remarks>
+internal sealed partial class LeaderWriter(
+    long term, Replica replica, WriteValidator validator, ILeaderLink link, ForwardingRules rules, TimeProvider time,
+    ILogger logger) : IDisposable
+{
+    // Readers of the log would allocate rows of 85,000 bytes in the large object heap.
+    private const int MaxRowBytes = 80 << 10;
+    private const int MaxRunBytes = 32;
+
+    private readonly Dictionary<Guid, long> _nextNumbers = link.ReadNextNumbers();
+    private readonly RequestCodec _codec = new();
+    private readonly BatchWriter _row = new();
+    private readonly DecisionWriter _decisions = new();
+    // The requests of the open row, and those after them.
+    private readonly List<Request> _open = [];
+    private Queue<Request> _waiting = [];
+    // The row that the open one follows; null while the writer is paused.
+    private LogTail? _tail;
+
+    public long Term => term;
+
+    public bool IsPaused => _tail is null;
+
+    /// <summary>Whether requests are in no row yet.</summary>
+    public bool HasRequests => _open.Count + _waiting.Count > 0;
+
+    private bool IsRowFull =>
+        _row.Length + (_decisions.Runs.Count * MaxRunBytes) >= MaxRowBytes || _open.Count == DecisionReader.MaxDecisions;
+
+    // The next zxid would belong to the next epoch, which only an election may begin. The leader forces one long before.
+    private bool IsEpochExhausted => (uint)validator.LastZxid >= uint.MaxValue - 1;
+
+    public void Receive(byte[] encoded)
+    {
+        ForwardMessage message;
+        try
+        {
+            message = ForwardMessage.Decode(encoded);
+        }
+        catch (MalformedRecordException e)
+        {
+            LogMalformed(e.Message);
+            return;
+        }
+        long next = _nextNumbers.GetValueOrDefault(message.Silo);
+        for (int i = 0; i < message.Requests.Count; i++)
+        {
+            long number = message.FirstNumber + i;
+            if (!rules.CanAccept(number, next))
+                continue;
+            var request = message.Requests[i];
+            _waiting.Enqueue(new Request(
+                message.Silo, number, message.Settings, request, request.IsEmpty ? ErrorCode.ConnectionLoss : ErrorCode.Ok));
+            next = number + 1;
+        }
+        _nextNumbers[message.Silo] = next;
+    }
+
+    /// <summary>Validates the waiting requests, and appends the rows that are full or due.</summary>
+    /// <param name="last">The last row of the leader's log.</param>
+    /// <param name="hasRoomToGrow">Whether the leader's own silo is below its memory limit.</param>
+    public void Advance(LogTail last, bool hasRoomToGrow)
+    {
+        // The ensemble has appended a row of its own, which has taken the next zxid.
+        if (_tail is { } expected && expected != last)
+            Pause();
+        if (_tail is null)
+        {
+            if (!rules.CanValidate(replica.Tail, last))
+                return;
+            validator.Restart();
+            _tail = last;
+        }
+        validator.Applied(replica.LastZxid);
+        long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        while (_tail is { } tail)
+        {
+            if (!IsRowFull && !IsEpochExhausted && _waiting.TryDequeue(out var request))
+                Validate(request, hasRoomToGrow, now);
+            else if (_open.Count > 0 && (IsRowFull || link.IsRowDue()))
+                Append(tail, now);
+            else
+                return;
+        }
+    }
+
+    public void Dispose() => _row.Dispose();
+
+    private void Validate(Request request, bool hasRoomToGrow, long now)
+    {
+        _open.Add(request);
+        var result = new ValidationResult(request.Error, 0, 0, HasEntry: false);
+        try
+        {
+            if (request.Error == ErrorCode.Ok)
+            {
+                validator.HasRoomToGrow = hasRoomToGrow && request.Settings.HasRoomToGrow;
+                validator.IsTimeToLiveEnabled = request.Settings.IsTimeToLiveEnabled;
+                result = validator.Validate(_codec.Read(request.Encoded.Span), now, _row);
+            }
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            Refuse(ErrorCode.MarshallingError, e.Message);
+            return;
+        }
+        if (_row.Length > LogRow.MaxBodyLength - MaxRowBytes - MaxRunBytes)
+        {
+            Refuse(ErrorCode.SystemError, $"its entry does not fit into a row of {LogRow.MaxBodyLength} bytes");
+            return;
+        }
+        var kind = result.HasEntry ? DecisionKind.Applied : result.IsRepeat ? DecisionKind.Repeat : DecisionKind.Rejected;
+        _decisions.Add(new Decision(request.Silo, request.Number, kind, result.Error, result.FailedOperation));
+    }
+
+    // Its silo forwards a request to each new leader, so one that stopped this silo would stop all of them. The validator may have
+    // recorded a part of the request, so the open row is validated again.
+    private void Refuse(ErrorCode error, string reason)
+    {
+        LogRefused(reason);
+        _open[^1] = _open[^1] with { Error = error };
+        Pause();
+    }
+
+    private void Append(LogTail tail, long now)
+    {
+        if (_row.Count == 0)
+            validator.AddNothing(now, _row);
+        _row.WriteDecisions(_decisions);
+        var row = tail.Next(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());
+        if (!link.TryAppend(row, tail))
+        {
+            Pause();
+            return;
+        }
+        _tail = row.AsTail();
+        ClearRow();
+    }
+
+    private void Pause()
+    {
+        if (_open.Count > 0)
+            _waiting = new Queue<Request>(_open.Concat(_waiting));
+        _tail = null;
+        ClearRow();
+    }
+
+    private void ClearRow()
+    {
+        _open.Clear();
+        _row.Clear();
+        _decisions.Runs.Clear();
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Ignoring a malformed message with requests of another silo: {Reason}")]
+    private partial void LogMalformed(string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Rejecting a write that cannot be logged: {Reason}")]
+    private partial void LogRefused(string reason);
+
+    /// <param name="Error">The outcome if the request is rejected without validation; otherwise Ok.</param>
+    private readonly record struct Request(
+        Guid Silo, long Number, WriteSettings Settings, ReadOnlyMemory<byte> Encoded, ErrorCode Error);
+}

@@ -1,0 +1,159 @@
+using Coordination.Engine.Log;
+using Coordination.Engine.Requests;
+using Coordination.Protocol;
+using Coordination.Storage;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>Checks the committed log and the outcomes of writes against a model of a few znodes. It ignores the decisions in the
+/// rows, and recognizes a write by its xid.</summary>
+internal sealed class Ledger
+{
+    public const int Paths = 3;
+
+    private const int Missing = -1;
+
+    private readonly Dictionary<UInt128, (LogRow Row, UInt128 Previous)> _written = [];
+    private readonly List<SimulatedWrite> _writes = [];
+    // By zxid: the version of each znode.
+    private readonly Dictionary<long, int[]> _versions = [];
+    private int[] _latest = [.. Enumerable.Repeat(Missing, Paths)];
+    private long _zxid;
+    private long _counter;
+
+    /// <summary>The committed log.</summary>
+    public List<LogRow> Rows { get; } = [];
+
+    public int Completed { get; private set; }
+
+    public int NextXid => _writes.Count + 1;
+
+    public static byte[] PathOf(int index) => [(byte)'/', (byte)('a' + index)];
+
+    public void Submitted(SimulatedWrite write) => _writes.Add(write);
+
+    /// <summary>Records rows that may be committed later, when all disks may have trimmed them.</summary>
+    public void Written(LogTail previous, IEnumerable<LogRow> rows)
+    {
+        foreach (var row in rows)
+            (_written[row.Checksum], previous) = ((row, previous.Checksum), row.AsTail());
+    }
+
+    public void Committed(LogTail tail)
+    {
+        var rows = new Stack<LogRow>();
+        for (var checksum = tail.Checksum; Rows.Count + rows.Count < tail.Position; checksum = _written[checksum].Previous)
+            rows.Push(_written[checksum].Row);
+        foreach (var row in rows)
+        {
+            Rows.Add(row);
+            for (var entries = new BatchReader(row.Body); entries.TryRead(out var entry);)
+                Apply(entry);
+        }
+    }
+
+    public void Complete(SimulatedWrite write, in WriteOutcome outcome)
+    {
+        var client = write.Client;
+        Check(client.Open.TryDequeue(out var first) && first == write, $"order: {write} is completed out of turn");
+        if (outcome.Error == ErrorCode.ConnectionLoss)
+            return;
+        Check(outcome.Zxid >= client.LastSeen, $"order: {write} has the zxid 0x{outcome.Zxid:x} after 0x{client.LastSeen:x}");
+        client.LastSeen = outcome.Zxid;
+        write.IsRejected = outcome.Error != ErrorCode.Ok;
+        Check(write.Zxid == (write.IsRejected ? 0 : outcome.Zxid), $"outcome: {write} ends with {outcome.Error}, unlike the log");
+        int[]? then = _versions.GetValueOrDefault(outcome.Zxid);
+        Check(
+            then is not null && (!write.IsRejected || Expect(write.Operation, then) == outcome.Error),
+            $"outcome: {write} fails with {outcome.Error} without a cause");
+        Check(outcome.FirstNumber == write.FirstNumber, $"outcome: {write} has the number {outcome.FirstNumber}");
+        Completed++;
+    }
+
+    private static void Check(bool condition, FormattableString failure)
+    {
+        if (!condition)
+            throw new SimulationFailure(FormattableString.Invariant(failure));
+    }
+
+    private static int IndexOf(byte[] path) => path[1] - 'a';
+
+    private static ErrorCode Expect(WriteOperation operation, int[] versions) => operation switch
+    {
+        CreateOperation create => versions[IndexOf(create.Path)] == Missing ? ErrorCode.Ok : ErrorCode.NodeExists,
+        DeleteOperation delete => Expect(versions[IndexOf(delete.Path)], delete.Version),
+        SetDataOperation set => Expect(versions[IndexOf(set.Path)], set.Version),
+        _ => ErrorCode.Ok,
+    };
+
+    private static ErrorCode Expect(int version, int expected) =>
+        version == Missing ? ErrorCode.NoNode : expected == -1 || expected == version ? ErrorCode.Ok : ErrorCode.BadVersion;
+
+    private void Apply(in LogEntry entry)
+    {
+        Check(entry.Header.Zxid > _zxid, $"invalid entry: the zxid 0x{entry.Header.Zxid:x} follows 0x{_zxid:x}");
+        _zxid = entry.Header.Zxid;
+        if (entry.Header.Cxid > 0)
+            Apply(_writes[entry.Header.Cxid - 1], entry.Change);
+        _versions[_zxid] = _latest;
+    }
+
+    private void Apply(SimulatedWrite write, in Change change)
+    {
+        var client = write.Client;
+        Check(write.Zxid == 0, $"twice: {write} is applied again");
+        Check(!write.IsRejected, $"outcome: {write} is applied after its rejection");
+        Check(write.Cxid > client.LastApplied, $"order: {write} is applied after write {client.LastApplied}");
+        // Nothing can reject the taking of a number. Only a write without a session may be dropped after a connection loss.
+        Check(write.PreviousTake is not { Zxid: 0, Caller.SessionId: not 0 }, $"order: {write} overtakes {write.PreviousTake}");
+        Check(Expect(write.Operation, _latest) == ErrorCode.Ok, $"invalid entry: {write} should be rejected");
+        (write.Zxid, client.LastApplied) = (_zxid, write.Cxid!.Value);
+        if (write.Operation is TakeNumbersOperation)
+        {
+            write.FirstNumber = _counter++;
+            Check(change.LongNumber == _counter, $"invalid entry: {write} sets the counter to {change.LongNumber}");
+        }
+        else if (!change.Path.IsEmpty)
+        {
+            int index = IndexOf(change.Path.ToArray());
+            _latest = [.. _latest];
+            _latest[index] = change.Kind == EntryKind.Delete ? Missing : _latest[index] + 1;
+            Check(change.Kind != EntryKind.SetData || change.Number == _latest[index], $"invalid entry: version of {write}");
+        }
+    }
+}
+
+/// <summary>A connection, whose writes must take effect in their order.</summary>
+internal sealed class SimulatedConnection
+{
+    public Caller Caller { get; set; } = Caller.Service;
+
+    public Queue<SimulatedWrite> Open { get; } = [];
+
+    public SimulatedWrite? LastTake { get; set; }
+
+    public long LastSeen { get; set; }
+
+    public int LastApplied { get; set; }
+}
+
+internal sealed class SimulatedWrite(
+    SimulatedConnection client, WriteOperation operation, int xid, Action<SimulatedWrite, WriteOutcome> end)
+    : WriteRequest(client.Caller, operation, xid)
+{
+    public SimulatedConnection Client => client;
+
+    /// <summary>The last earlier write of the connection that takes a number.</summary>
+    public SimulatedWrite? PreviousTake { get; } = client.LastTake;
+
+    /// <summary>The zxid of its entry; 0 if the log has none.</summary>
+    public long Zxid { get; set; }
+
+    public long FirstNumber { get; set; }
+
+    public bool IsRejected { get; set; }
+
+    public override void Complete(in WriteOutcome outcome) => end(this, outcome);
+
+    public override string ToString() => $"write {Cxid} ({Operation.GetType().Name})";
+}
