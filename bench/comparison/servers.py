@@ -115,8 +115,9 @@ class Servers:
 class ZooKeepers(Servers):
     def __init__(self, machine, mode, znodes):
         super().__init__(machine, mode)
-        # An initLimit of five minutes lets followers load large trees.
-        settings = ["tickTime=2000", "initLimit=150", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
+        # Followers need up to five minutes to load ten million znodes. But servers also wait this long after a split election.
+        init_limit = max(5, znodes * 150 // 10_000_000)
+        settings = ["tickTime=2000", f"initLimit={init_limit}", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
         if mode != "standalone":
             peers = machine.take_delayed_ports(6)
             settings += [f"server.{id}=127.0.0.1:{peers[id - 1]}:{peers[id + 2]}" for id in (1, 2, 3)]
