@@ -30,8 +30,11 @@ public sealed class EnsembleTests(EnsembleTests.Servers servers, ITestOutputHelp
 
     public sealed class Servers : IAsyncLifetime
     {
-        public EnsembleCluster Ensemble { get; } = new(
-            ClusterOptions.LongTimeouts with { Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="] });
+        // Curator ignores a configuration without client addresses.
+        public EnsembleCluster Ensemble { get; } = new(ClusterOptions.LongTimeouts with
+        {
+            Arguments = _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", "--advertised-client-address", "127.0.0.1"],
+        });
 
         public Task InitializeAsync() => Ensemble.StartAllAsync();
 
