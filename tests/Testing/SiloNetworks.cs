@@ -74,6 +74,25 @@ public sealed class SiloNetworks : IAsyncDisposable
 
     public void JoinToSilos(int silo) => Run("link", "set", "dev", Wire(silo, 's'), "up");
 
+    /// <summary>Drops what a silo sends to the other silos for some time, except from and to some ports.</summary>
+    public async Task FilterAsync(int silo, IEnumerable<int> openPorts, Task duration)
+    {
+        // A later rule has precedence.
+        string[][] rules =
+        [
+            ["to", $"{AddressAmongSilos(-1)}/24", "ipproto", "tcp", "blackhole"],
+            .. openPorts.SelectMany(static port => new string[][]
+            {
+                ["ipproto", "tcp", "sport", $"{port}", "lookup", "main"], ["ipproto", "tcp", "dport", $"{port}", "lookup", "main"],
+            }),
+        ];
+        foreach (string[] rule in rules)
+            Run(["-n", NamespaceOf(silo), "rule", "add", .. rule]);
+        await duration.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (string[] rule in rules)
+            Run(["-n", NamespaceOf(silo), "rule", "delete", .. rule]);
+    }
+
     public ValueTask DisposeAsync()
     {
         for (int silo = 0; silo < _silos; silo++)

@@ -1,5 +1,6 @@
 // Preloaded into a server by SlowHardware.
 //   SLOW_FLUSH_MICROSECONDS  the delay before each flush
+//   SLOW_DISK                a path. While it is a symbolic link to a number, each flush waits that many microseconds more.
 //   SLOW_LINKS               a folder. If it has a symbolic link PORT -> OTHER, connections to PORT go to OTHER on the same host.
 //   SLOW_HOST                an IPv4 address to which those connections go instead
 #define _GNU_SOURCE
@@ -18,7 +19,9 @@
 // The delay comes first, so that a server that is killed meanwhile has not flushed.
 static int flush_late(const char *call, int file) {
     const char *text = getenv("SLOW_FLUSH_MICROSECONDS");
-    long delay = text ? atol(text) : 0;
+    const char *disk = getenv("SLOW_DISK");
+    char more[16] = {0};
+    long delay = (text ? atol(text) : 0) + (disk && readlink(disk, more, sizeof more - 1) > 0 ? atol(more) : 0);
     struct timespec left = {.tv_sec = delay / 1000000, .tv_nsec = delay % 1000000 * 1000};
     while (delay > 0 && nanosleep(&left, &left) != 0 && errno == EINTR) {
     }

@@ -1,6 +1,7 @@
-using System.Globalization;
+using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
+using Coordination.Cluster.Tests.Histories.Faults;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Storage.Sqlite;
 
@@ -8,14 +9,9 @@ namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>Servers whose folders are damaged or lost, with real processes and files.</summary>
 [Trait("Length", "long")]
-public sealed class RepairTests(ITestOutputHelper output) : IDisposable
+public sealed class RepairTests(ITestOutputHelper output)
 {
-    private const int SectorLength = 512;
-
     private readonly int[] _httpPorts = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-    private readonly HttpClient _http = new();
-
-    public void Dispose() => _http.Dispose();
 
     [Fact]
     public async Task Random_damage_is_repaired_under_load()
@@ -25,27 +21,17 @@ public sealed class RepairTests(ITestOutputHelper output) : IDisposable
         await using var ensemble = await StartAsync("--verify-rate", "50");
         await using var load = await WriteLoad.StartAsync(
             ensemble, new LoadOptions { ClientsPerSilo = 1, HasFailingClients = true });
+        var folders = new FolderFaults(ensemble, HttpOf);
         for (int round = 0; round < ClusterSettings.Damages; round++)
         {
-            // The checker needs the founder's log from its first row.
-            int victim = random.Next(1, 3);
-            var silo = ensemble.Silos[victim];
+            int victim = random.Next(ensemble.Silos.Count);
             if (random.Next(2) == 0)
-                await EnsembleChecks.RunToolAsync("ensemble", "transfer", $"{victim + 1}", "--servers", silo.HostAndPort);
-            string state = random.GetItems(["running", "running", "killed", "stopped"], 1)[0];
-            if (state != "running")
-                await (state == "killed" ? silo.KillAsync() : silo.TerminateAsync(Wait.Timeout));
-            string damage = $"{round}: {Damage(silo.DataDirectory, random)} of the {state} server {victim + 1}";
-            output.WriteLine($"{load.Faults.Now:0} ms: {damage}");
-            load.Faults.Fault($"damage of a {state} server", damage);
-            if (silo.HasExited)
-                silo.LaunchAgain();
-            await WaitUntilVerifiedAsync(ensemble, victim);
-            await ensemble.HealthyRolesAsync(0);
+                await EnsembleChecks.RunToolAsync("ensemble", "transfer", $"{victim + 1}", "--servers", $"{ensemble.EndPoints[0]}");
+            await folders.DamageAsync(victim, load.Faults, random);
             await load.WaitUntilAllWriteAsync();
-            output.WriteLine($"   its process has completed {await ReadMetricAsync(victim, "repairs_total")} repairs");
+            output.WriteLine($"{round}: {load.Faults.Lines.Last()}");
         }
-        output.WriteLine(await load.VerifyAsync());
+        output.WriteLine(await load.VerifyAsync(archive: folders.Archive));
         for (int silo = 0; silo < ensemble.Silos.Count; silo++)
             Assert.Equal(0, await ReadMetricAsync(silo, "digest_mismatch"));
     }
@@ -123,7 +109,9 @@ public sealed class RepairTests(ITestOutputHelper output) : IDisposable
         }
         await changed.StartAgainAsync();
         string health = "";
-        await Wait.UntilAsync(async () => (health = await GetAsync(2, "/healthz/ready")).Contains("server 1 and 2"), () => health);
+        await Wait.UntilAsync(
+            async () => (health = await HealthPages.GetAsync(HttpOf(2), "/healthz/ready")).Contains("server 1 and 2"),
+            () => health);
         Assert.StartsWith("degraded: comparison of the trees", health);
         Assert.Equal(1, await ReadMetricAsync(0, "digest_mismatch"));
 
@@ -156,32 +144,6 @@ public sealed class RepairTests(ITestOutputHelper output) : IDisposable
         Directory.Delete(second.DataDirectory, recursive: true);
         second.LaunchAgain();
         await second.ExpectOutputAsync("--no-founding forbids");
-    }
-
-    private static string Damage(string folder, Random random)
-    {
-        while (true)
-        {
-            string[] files = [.. Directory.GetFiles(folder).Where(static file => Path.GetFileName(file) != "lock").Order()];
-            // Most of a WAL and of its index is never read again, so the databases are chosen more often.
-            if (random.Next(2) == 0)
-                files = Array.FindAll(files, static file => Path.GetExtension(file) == ".db");
-            string path = files[random.Next(files.Length)];
-            using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            long length = RandomAccess.GetLength(file);
-            if (length == 0)
-                continue;
-            long place = random.NextInt64(length);
-            string kind = random.GetItems(["a bit", "a zeroed sector", "a random sector"], 1)[0];
-            place -= kind == "a bit" ? 0 : place % SectorLength;
-            byte[] bytes = new byte[kind == "a bit" ? 1 : Math.Min(SectorLength, length - place)];
-            if (kind == "a random sector")
-                random.NextBytes(bytes);
-            else if (kind == "a bit" && RandomAccess.Read(file, bytes, place) == 1)
-                bytes[0] ^= (byte)(1 << random.Next(8));
-            RandomAccess.Write(file, bytes, place);
-            return $"{kind} at {place} of {length} in {Path.GetFileName(path)}";
-        }
     }
 
     private static void Spoil(string folder, string name, string mark)
@@ -217,36 +179,7 @@ public sealed class RepairTests(ITestOutputHelper output) : IDisposable
     private Task<EnsembleCluster> StartAsync(params string[] arguments) => EnsembleCluster.StartAsync(
         ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", $"{_httpPorts[silo]}", .. arguments] });
 
-    // Many places of a file are unused. The second pass has begun after the damage, and has found none or follows the repair.
-    private async Task WaitUntilVerifiedAsync(EnsembleCluster ensemble, int silo)
-    {
-        long? first = null;
-        await Wait.UntilAsync(
-            async () =>
-            {
-                Assert.False(ensemble.Silos.Any(static each => each.HasExited), $"a server has exited{ensemble.Output}");
-                long? passes = await ReadMetricAsync(silo, "verifications_total");
-                return passes >= (first ??= passes) + 2 && await ReadMetricAsync(silo, "damaged") == 0;
-            },
-            () => $"server {silo + 1} is not repaired{ensemble.Output}");
-    }
+    private Task<long?> ReadMetricAsync(int silo, string name) => HealthPages.ReadMetricAsync(HttpOf(silo), $"ensemble_{name}");
 
-    private async Task<long?> ReadMetricAsync(int silo, string name) =>
-        Regex.Match(await GetAsync(silo, "/metrics"), $@"\nensemble_{name} (\d+)") is { Success: true } match
-            ? long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture)
-            : null;
-
-    // The port is closed while a silo starts.
-    private async Task<string> GetAsync(int silo, string path)
-    {
-        try
-        {
-            using var response = await _http.GetAsync($"http://127.0.0.1:{_httpPorts[silo]}{path}");
-            return await response.Content.ReadAsStringAsync();
-        }
-        catch (HttpRequestException)
-        {
-            return "";
-        }
-    }
+    private IPEndPoint HttpOf(int silo) => new(IPAddress.Loopback, _httpPorts[silo]);
 }

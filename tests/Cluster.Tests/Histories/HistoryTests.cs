@@ -62,7 +62,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
             using (var stopping = new CancellationTokenSource(length))
                 await faults.InjectAsync(load.Faults, new Random(seed), stopping.Token);
             load.Faults.Note("all silos have recovered");
-            output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss));
+            output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss, archive: faults.Archive));
             seed++;
         }
         while (started.Elapsed < ClusterSettings.HistoryDuration);

@@ -78,9 +78,10 @@ internal sealed class WriteLoad : IAsyncDisposable
     /// <param name="silos">The silos whose trees are checked; null for all. In an ensemble the first one has to run.</param>
     /// <param name="database">The database that has replaced that of the cluster, if any.</param>
     /// <param name="loss">The writes that were lost with a database, if any.</param>
+    /// <param name="archive">The earlier rows of an ensemble whose folders were replaced.</param>
     /// <returns>A summary for the output of the test.</returns>
     public async Task<string> VerifyAsync(
-        IEnumerable<SiloProcess>? silos = null, PostgresServer? database = null, Loss? loss = null)
+        IEnumerable<SiloProcess>? silos = null, PostgresServer? database = null, Loss? loss = null, LogArchive? archive = null)
     {
         await WaitUntilAllWriteAsync();
         await _stopping.CancelAsync();
@@ -94,7 +95,8 @@ internal sealed class WriteLoad : IAsyncDisposable
             last = Math.Max(last, await TreeReader.ReadAsync(silo, _history));
         _history.Loss = loss;
         await Wait.UntilAsync(
-            async () => (_history.Log = await ClusterLog.ReadAsync(_cluster, database)).LastZxid >= last && !IsAnySessionOpen(),
+            async () => (_history.Log = await ClusterLog.ReadAsync(_cluster, database, archive)).LastZxid >= last
+                && !IsAnySessionOpen(),
             () => $"the log ends before 0x{last:x}, or the session of a client that has left is open\n{Violations()}");
         string violations = Violations();
         Assert.True(violations.Length == 0, $"{violations}\n\n{string.Join('\n', Faults.Lines)}\n\n{Summary()}");

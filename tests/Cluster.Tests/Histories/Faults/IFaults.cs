@@ -1,4 +1,5 @@
 using System.Net;
+using Coordination.Cluster.Tests.Histories.Logs;
 using Coordination.Cluster.Tests.Histories.Recording;
 
 namespace Coordination.Cluster.Tests.Histories.Faults;
@@ -26,6 +27,9 @@ internal interface IFaults : IAsyncDisposable
 
     /// <summary>The writes that were lost with a database; null if there were none.</summary>
     Loss? Loss => null;
+
+    /// <summary>The earlier rows of the log, if the faults replace folders.</summary>
+    LogArchive? Archive => null;
 
     /// <summary>Injects random faults until cancellation, and then waits until the silos have recovered.</summary>
     Task InjectAsync(FaultLog faultLog, Random random, CancellationToken stopping);

@@ -4,21 +4,29 @@ namespace Coordination.Cluster.Tests.Histories.Logs;
 
 /// <summary>Reads the log of running silos from their database or their folders.</summary>
 /// <remarks>Only the founder of an ensemble, its first silo, has the log from the first row. That of the others begins with the
-/// checkpoint that they received. So a test must not trim the founder's log, or replace its folder.</remarks>
+/// checkpoint that they received. So a test must not trim the founder's log, or replace its folder, unless it keeps a
+/// <see cref="LogArchive"/>.</remarks>
 internal static class ClusterLog
 {
     /// <param name="cluster">The cluster.</param>
     /// <param name="database">The database that has replaced that of the cluster, if any.</param>
-    public static async Task<CommittedLog> ReadAsync(ITestCluster cluster, PostgresServer? database = null)
+    /// <param name="archive">The earlier rows of an ensemble whose folders were replaced.</param>
+    public static async Task<CommittedLog> ReadAsync(
+        ITestCluster cluster, PostgresServer? database = null, LogArchive? archive = null)
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);
         // A member stores its commit index with later rows, such as those of the session that this opens.
         if (cluster.Mode == ClusterMode.Ensemble)
             await cluster.Silos[0].WaitUntilReadyAsync();
+        if (archive is not null)
+        {
+            await archive.SaveAsync();
+            return CommittedLog.Of(archive.Rows);
+        }
         await using var store = cluster is PostgresCluster shared
             ? await StoreReader.OpenDatabaseAsync((database ?? shared.Database).ConnectionString, shared.Name, timeout.Token)
             : StoreReader.OpenFolder(cluster.Silos[0].DataDirectory);
-        return await CommittedLog.ReadAsync(store.Log, timeout.Token);
+        return CommittedLog.Of(await store.Log.ReadAsync(default, timeout.Token).ToListAsync(timeout.Token));
     }
 
     /// <summary>Checks that the members of an ensemble have committed the same rows.</summary>

@@ -31,10 +31,10 @@ internal sealed class CommittedLog
 
     public long LastZxid => Entries.Count == 0 ? 0 : Entries[^1].Header.Zxid;
 
-    public static async Task<CommittedLog> ReadAsync(ILogSource log, CancellationToken cancellationToken)
+    public static CommittedLog Of(IEnumerable<LogRow> rows)
     {
         var entries = new List<LogEntry>();
-        await foreach (var row in log.ReadAsync(default, cancellationToken))
+        foreach (var row in rows)
         {
             var reader = new BatchReader(row.Body);
             while (reader.TryRead(out var entry))
