@@ -57,8 +57,9 @@ class Machine(contextlib.ExitStack):
         self.profile = profile
         self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(dir=tools)))
         self.links = self.folder / "links"
-        self.links.mkdir()
-        for folder in (self.folder, self.links):
+        self.observer_links = self.folder / "observer-links"
+        for folder in (self.folder, self.links, self.observer_links):
+            folder.mkdir(exist_ok=True)
             folder.chmod(0o755)
         # Below the ports of outgoing connections, which could take one before its server starts.
         self.candidate_ports = iter(random.sample(range(20000, 32000), 1000))
@@ -72,8 +73,8 @@ class Machine(contextlib.ExitStack):
                 return ports
         raise Failure("there are no free ports")
 
-    def take_delayed_ports(self, count):
-        """Returns ports that servers reach with the round trip of the profile."""
+    def take_delayed_ports(self, count, for_observer=False):
+        """Returns ports that the observer, or all other servers, reach with the round trip of the profile."""
         ports = self.take_ports(count)
         if self.profile.round_trip_us:
             relay = self.start([self.tools / "delay", self.profile.round_trip_us // 2, *ports], stdout=subprocess.PIPE, text=True)
@@ -81,7 +82,7 @@ class Machine(contextlib.ExitStack):
             if len(relay_ports) != count:
                 raise Failure("the relay does not start")
             for port, relay_port in zip(ports, relay_ports):
-                (self.links / str(port)).symlink_to(relay_port)
+                ((self.observer_links if for_observer else self.links) / str(port)).symlink_to(relay_port)
         return ports
 
     def start(self, command, stop_signal=signal.SIGKILL, **options):
@@ -89,11 +90,11 @@ class Machine(contextlib.ExitStack):
         self.callback(process.send_signal, stop_signal)
         return process
 
-    def start_server(self, name, command, **options):
+    def start_server(self, name, command, is_observer=False, **options):
         environment = dict(os.environ)
         if any(self.profile):
             environment.update(LD_PRELOAD=str(self.tools / "slow.so"), SLOW_FLUSH_MICROSECONDS=str(self.profile.flush_us),
-                               SLOW_LINKS=str(self.links))
+                               SLOW_LINKS=str(self.observer_links if is_observer else self.links))
         with open(self.folder / f"{name}.log", "a") as log:
             return self.start(command, env=environment, stdout=log, stderr=log, **options)
 

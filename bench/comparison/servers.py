@@ -9,7 +9,8 @@ import time
 
 from .machine import Failure, children_of, usage_of
 
-SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3}
+SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3, "observer": 4}
+OBSERVER_ID = 4
 SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
     netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
@@ -39,6 +40,10 @@ def status_of(port):
         return {}
 
 
+def role_of(id):
+    return ":observer" if id == OBSERVER_ID else ""
+
+
 class Servers:
     def __init__(self, machine, mode):
         self.machine = machine
@@ -48,8 +53,15 @@ class Servers:
         self.databases = []
 
     def start(self):
-        self.processes = [self.machine.start_server(f"server{id}", command) for id, command in enumerate(self.commands, 1)]
+        self.processes = [self.machine.start_server(f"server{id}", command, is_observer=id == OBSERVER_ID)
+                          for id, command in enumerate(self.commands, 1)]
         self.wait_until(self.roles)
+
+    def take_peer_ports(self):
+        """Returns a port for each server. If there is an observer, only its links are delayed."""
+        if len(self.ports) < OBSERVER_ID:
+            return self.machine.take_delayed_ports(len(self.ports))
+        return self.machine.take_delayed_ports(OBSERVER_ID - 1, for_observer=True) + self.machine.take_delayed_ports(1)
 
     def kill(self):
         for process in self.processes:
@@ -76,9 +88,9 @@ class Servers:
         return roles if all(roles.values()) and (len(roles) == 1 or [*roles.values()].count("leader") == 1) else None
 
     def hosts(self, leader_only=False):
-        """The leader is last, so that a single session has the same role in each run."""
+        """An observer is first and the leader last, so that a single session has the same role in each run."""
         roles = self.wait_until(self.roles)
-        ports = sorted(self.ports, key=lambda port: roles[port] == "leader")
+        ports = sorted(self.ports, key=lambda port: (roles[port] == "leader", roles[port] != "observer"))
         return ",".join(f"127.0.0.1:{port}" for port in (ports[-1:] if leader_only else ports))
 
     def znode_counts(self):
@@ -119,8 +131,8 @@ class ZooKeepers(Servers):
         init_limit = max(5, znodes * 150 // 10_000_000)
         settings = ["tickTime=2000", f"initLimit={init_limit}", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
         if mode != "standalone":
-            peers = machine.take_delayed_ports(6)
-            settings += [f"server.{id}=127.0.0.1:{peers[id - 1]}:{peers[id + 2]}" for id in (1, 2, 3)]
+            settings += [f"server.{id}=127.0.0.1:{quorum}:{election}{role_of(id)}"
+                         for id, (quorum, election) in enumerate(zip(self.take_peer_ports(), self.take_peer_ports()), 1)]
         for id, port in enumerate(self.ports, 1):
             folder = machine.folder / f"data{id}"
             folder.mkdir()
@@ -136,17 +148,19 @@ class Silos(Servers):
     def __init__(self, machine, mode, assembly):
         super().__init__(machine, mode)
         self.gateway_ports = machine.take_ports(len(self.ports))
-        silo_ports = [0] if mode == "standalone" else machine.take_delayed_ports(3)
+        silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
+        is_ensemble = mode in ("ensemble", "observer")
         shared = ["--http-port", 0]
         if mode == "postgres":
             shared += ["--database", self.start_database()]
-        if mode == "ensemble":
-            shared += ["--ensemble", ",".join(f"{id}=127.0.0.1:{port}" for id, port in enumerate(machine.take_delayed_ports(3), 1))]
+        if is_ensemble:
+            lines = [f"{id}=127.0.0.1:{port}{role_of(id)}" for id, port in enumerate(self.take_peer_ports(), 1)]
+            shared += ["--ensemble", ",".join(lines)]
         for id, (port, gateway_port, silo_port) in enumerate(zip(self.ports, self.gateway_ports, silo_ports), 1):
             own = ["--client-port", port, "--gateway-port", gateway_port, "--silo-port", silo_port]
             if mode != "postgres":
                 own += ["--data-dir", machine.folder / f"data{id}"]
-            if mode == "ensemble":
+            if is_ensemble:
                 own += ["--server-id", id]
             self.commands.append(["dotnet", assembly, *shared, *own])
 
