@@ -25,7 +25,10 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
     {
         var code = await DocumentationPage.ReadCodeAsync(page);
         var packages = AddPackage().Matches(string.Concat(code["sh"])).Select(static package => package.Groups[1].Value).ToList();
-        string name = page.Split('/')[^2..] is [var folder, "README.md"] ? folder : Path.GetFileNameWithoutExtension(page);
+        // A solution ignores the case of names, and a page can have the name of a folder.
+        string name = page.Split('/')[^2..] is [var folder, "README.md"]
+            ? folder
+            : $"Page.{Path.GetFileNameWithoutExtension(page)}";
         return new ReadmeProgram($"First.{name}", packages, code["csharp"].First(), code["text"].First());
     }
 
