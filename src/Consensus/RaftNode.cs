@@ -12,6 +12,8 @@ namespace Coordination.Consensus;
 /// <see cref="CompleteWrite"/>. Calls must not overlap. After an exception the member must stop.</remarks>
 internal sealed class RaftNode
 {
+    private const int MaxTransferDoublings = 2;
+
     private readonly RaftOptions _options;
     private readonly IEntryStore _store;
     private readonly RaftLog _log;
@@ -26,6 +28,8 @@ internal sealed class RaftNode
     private Leadership? _leadership;
     // Whether a candidate needs the vote of this member, but lacks entries of it.
     private bool _isNeeded;
+    // Since another member has led.
+    private int _failedTransfers;
     private int _ticksSinceHeartbeat;
     private int _ticksSinceFlush;
 
@@ -84,6 +88,9 @@ internal sealed class RaftNode
 
     /// <inheritdoc cref="ElectionTimer.DiskAllowance"/>
     public int DiskAllowance => _timer.DiskAllowance;
+
+    /// <summary>Whether this member leads, but accepts no entries because it hands over.</summary>
+    public bool IsTransferring => _leadership?.IsTransferring ?? false;
 
     /// <summary>A member without a working disk cannot lead: it could neither send old entries nor free its memory.</summary>
     private bool IsDiskStalled => _ticksSinceFlush >= _options.DiskTimeout;
@@ -201,7 +208,9 @@ internal sealed class RaftNode
 
     private void TickLeader(Leadership leadership)
     {
-        leadership.TickTransfer(_options.ElectionTimeout + DiskAllowance);
+        // The leader knows only its own disk. The target's may be slower, so each failed transfer doubles the time for the next.
+        if (leadership.TickTransfer((_options.ElectionTimeout << _failedTransfers) + DiskAllowance))
+            _failedTransfers = Math.Min(_failedTransfers + 1, MaxTransferDoublings);
         if (_timer.IsMinimumOver)
         {
             _timer.Restart();
@@ -229,6 +238,12 @@ internal sealed class RaftNode
                 return false;
             // The term of a pre-vote has not begun yet.
             case VoteRequest { Kind: ElectionKind.PreVote } or VoteResponse { IsPreVote: true, IsGranted: true }:
+                return true;
+            // A leader that hands over has a reason not to lead, so it waits longer for the election. With a faster disk than
+            // the voters, it could otherwise abandon each such election, and win the next one.
+            case var _ when IsTransferring:
+                Reset(message.Term, MemberId.None);
+                _timer.HoldBack();
                 return true;
             default:
                 Reset(message.Term, MemberId.None);
@@ -367,6 +382,7 @@ internal sealed class RaftNode
             Reset(Term, leader);
         Leader = leader;
         _isNeeded = false;
+        _failedTransfers = 0;
         _timer.FindLeader();
     }
 

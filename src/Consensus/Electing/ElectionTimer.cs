@@ -42,6 +42,9 @@ internal sealed class ElectionTimer
 
     public void BeginTerm() => _termsWithoutLeader = Math.Min(_termsWithoutLeader, MaxDoublings) + 1;
 
+    /// <summary>Doubles the timeout twice, until there is a leader.</summary>
+    public void HoldBack() => _termsWithoutLeader = Math.Min(_termsWithoutLeader + 1, MaxDoublings) + 1;
+
     /// <summary>Restarts with the timeout for a known leader.</summary>
     public void FindLeader() => (_elapsed, _termsWithoutLeader) = (0, 0);
 

@@ -39,6 +39,8 @@ internal sealed class Leadership
         _replication.SendToAll();
     }
 
+    public bool IsTransferring => _transferTarget != MemberId.None;
+
     public IReadOnlyDictionary<MemberId, Progress> Members => _replication.Members;
 
     /// <summary>Whether the leader is no voter and has committed an entry, so that a voter can take over.</summary>
@@ -150,10 +152,13 @@ internal sealed class Leadership
     /// <summary>Ends a transfer whose current step has taken too long.</summary>
     /// <remarks>Each step has the whole timeout. If the leader appended again while the target flushes its vote, the target would
     /// end this term, and then lose its election.</remarks>
-    public void TickTransfer(int timeout)
+    /// <returns>Whether a transfer has ended.</returns>
+    public bool TickTransfer(int timeout)
     {
-        if (_transferTarget != MemberId.None && ++_transferTicks >= timeout)
-            _transferTarget = MemberId.None;
+        if (_transferTarget == MemberId.None || ++_transferTicks < timeout)
+            return false;
+        _transferTarget = MemberId.None;
+        return true;
     }
 
     public void ReportUnreachable(MemberId member)

@@ -11,8 +11,7 @@ namespace Coordination.Ensemble.Leading;
 internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts contacts)
 {
     private readonly long _since = raft.Now;
-    private long _probe;
-    private long _nextProbe;
+    private readonly ProbeRounds _rounds = new(raft);
 
     private static Outcome BadVersion => new(ErrorCode.BadVersion, "the servers have changed since that version");
 
@@ -94,15 +93,15 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
     {
         if (raft.Log.LastChange != 0)
             return;
-        bool isProbeDue = raft.Now >= _nextProbe;
+        bool isProbeDue = _rounds.IsDue;
         if (isProbeDue)
-            (_probe, _nextProbe) = (raft.NextNumber(), raft.Now + raft.Options.ProbeInterval);
+            _rounds.Begin();
         foreach (var server in state.Latest.Servers)
         {
             if (server.AdvertisedAddress is null && server.Member == raft.Id)
                 state.Write(state.Latest.With(state.Latest.Find(server.Id)!.Advertising(raft.Options.ClientAddress)));
             else if (isProbeDue && (server.Folder == 0 || server.AdvertisedAddress is null || !contacts.IsActive(server.Member)))
-                raft.Send(new Probe(raft.To(server.Member), _probe));
+                raft.Send(new Probe(raft.To(server.Member), _rounds.Current));
             else if (server is { Role: SiloRole.Participant, IsVoter: false } && contacts.HasCaughtUp(server.Member))
                 state.Write(state.Latest.With(state.Latest.Find(server.Id)! with { IsVoter = true }));
         }
@@ -116,7 +115,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
         bool isUsable = report.Kind == FolderKind.Member
             ? report.Ensemble == state.Latest.Id && !report.Damage.HasFlag(Damage.Log)
             : report.Kind != FolderKind.Standalone;
-        if (response.Number != _probe || !isUsable || state.Latest.Find(response.From.Server) is not { } server)
+        if (!_rounds.IsRecent(response.Number) || !isUsable || state.Latest.Find(response.From.Server) is not { } server)
             return;
         if (server.Folder == 0 || (server.AdvertisedAddress is null && server.Member == response.From))
             state.Write(state.Latest.With(server.Advertising(report.ClientAddress) with { Folder = response.From.Folder }));

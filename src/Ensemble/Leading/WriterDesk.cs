@@ -70,6 +70,9 @@ internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
     /// seconds, in which no client could write otherwise.</summary>
     public void HandOverIfDue(bool isSiloReady)
     {
+        // The leader accepts no rows during a transfer. After one that fails, its own silo needs time to register.
+        if (raft.Node.IsTransferring)
+            _nextHandover = raft.Now + raft.LeaderTimeout;
         if ((isSiloReady && !IsWriterStalled) || raft.Now < _nextHandover
             || !raft.Options.StoreRules.HandsOverWithoutWriter)
         {
@@ -82,10 +85,8 @@ internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
         if (candidates.Count == 0)
             return;
         var target = candidates.MaxBy(static each => each.Value.Match).Key;
-        // The leader accepts no rows during a transfer. After one that fails, its own silo needs time to register, and the next
-        // attempt goes to another voter, unless this one forwards again.
+        // The next attempt goes to another voter, unless this one forwards again.
         _withSilo.Remove(target);
-        _nextHandover = raft.Now + raft.LeaderTimeout;
         node.TransferLeadership(target);
         raft.Drain();
     }

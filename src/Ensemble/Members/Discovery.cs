@@ -16,8 +16,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     private const string NoMajority = "no leader is elected; a majority of the participants must run and reach each other";
 
     private readonly SortedDictionary<int, ProbeResponse> _responses = [];
-    private long _round;
-    private long _nextRound;
+    private readonly ProbeRounds _rounds = new(raft);
     private bool _isUnlisted;
 
     /// <summary>Why the server has no leader, for the operator; null if that is not known yet.</summary>
@@ -52,17 +51,18 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     {
         if (raft.Leader != MemberId.None)
         {
-            (Obstacle, _isUnlisted, _round) = (null, false, 0);
+            (Obstacle, _isUnlisted) = (null, false);
+            _rounds.Forget();
             _responses.Clear();
         }
-        else if (raft.Now >= _nextRound)
+        else if (_rounds.IsDue)
         {
-            if (_round != 0)
+            if (_rounds.Current != 0)
                 Obstacle = Explain();
-            (_round, _nextRound) = (raft.NextNumber(), raft.Now + raft.Options.ProbeInterval);
+            _rounds.Begin();
             _responses.Clear();
             foreach (int id in reports.Servers)
-                raft.Send(new Probe(raft.To(new MemberId(id, 0)), _round));
+                raft.Send(new Probe(raft.To(new MemberId(id, 0)), _rounds.Current));
         }
     }
 
@@ -78,8 +78,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
                 + "the loss of a data folder. Save what clients have written here, empty the folder, and run 'coordination "
                 + $"ensemble replace {raft.Id.Server}' at server {caller}. If that one is obsolete, stop it and restart this one";
         }
-        // Only answers of one round count, because an empty folder does not stay empty.
-        if (response.Number != _round || _round == 0)
+        if (!_rounds.IsRecent(response.Number))
             return;
         _responses[caller] = response;
         _isUnlisted |= report.Ensemble == State?.Id && report.Version > State.Version && report.ListedFolder != raft.Id.Folder;

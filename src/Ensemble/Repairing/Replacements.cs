@@ -25,6 +25,9 @@ internal sealed class Replacements(RaftDriver raft, Contacts contacts, PeerRepor
     {
         if (raft.Now > _trial?.End)
             _trial = null;
+        // A leader that hands over regularly could otherwise receive each report while it is too new to act on it.
+        if (raft.Now - _since == raft.Options.ContactTimeout + 1)
+            reports.Current.ToList().ForEach(report => Receive(report, isLeaderIntact));
         if (_trial is { From: var from } && reports.Current.FirstOrDefault(each => each.From == from) is { } latest)
             Receive(latest, isLeaderIntact);
     }

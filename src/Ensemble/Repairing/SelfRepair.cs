@@ -28,6 +28,9 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
     {
         if (Damage == Damage.None)
             return;
+        // The leader accepts no rows during a transfer, so one that fails is not repeated at once.
+        if (raft.Node.IsTransferring)
+            _nextHandover = raft.Now + Interval;
         if (contacts is not null && raft.Now >= _nextHandover && rules.HandsOverWhenDamaged)
             HandOver(contacts);
         if (Damage.HasFlag(Damage.Checkpoint) && raft.Now >= _nextRequest)
@@ -44,7 +47,7 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
             .FirstOrDefault(member => raft.Node.Membership.IsVoter(member) && contacts.HasCaughtUp(member));
         if (target == MemberId.None)
             return;
-        // The leader accepts no rows during a transfer, so one that fails is not repeated at once.
+        // Also if it succeeds: a server whose silo loads hands the leadership back.
         _nextHandover = raft.Now + Interval;
         raft.Node.TransferLeadership(target);
         raft.Drain();

@@ -28,6 +28,52 @@ public sealed class TimingTests
             Assert.Equal(flush == 0 ? DiskState.Normal : DiskState.Slow, server.Member!.ReadStatus().Disk));
     }
 
+    [Fact]
+    public void Servers_found_an_ensemble_although_a_round_trip_exceeds_a_round_of_probes()
+    {
+        var ensemble = new QuietEnsemble(seed: 1, servers: 3, roundTrip: 270);
+        ensemble.Servers.ToList().ForEach(static server => server.Start());
+        ensemble.RunUntil(() => ensemble.Servers[0].Member!.Log.LatestState is not null);
+    }
+
+    [Fact]
+    public void New_leader_replaces_a_lost_folder_without_waiting_for_another_report()
+    {
+        for (int seed = 1; seed <= 2 * Seeds; seed++)
+        {
+            var ensemble = Start(seed, servers: 3, flush: 0, roundTrip: 0);
+            var lost = ensemble.Leader!;
+            var folder = lost.Id;
+            lost.Repair = lost.Repair with { AutoReplace = true };
+            lost.LoseDisk();
+            lost.Start();
+            ensemble.RunUntil(() => ensemble.Leader is not null);
+            // Two election timeouts, on a clock that can be slow.
+            ensemble.RunUntil(() => !ensemble.Leader!.Member!.Log.LatestState!.Contains(folder), maxMilliseconds: 1_300);
+        }
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Leader_with_a_fast_disk_hands_over_to_a_server_with_a_slow_one(int servers)
+    {
+        for (int seed = 1; seed <= 2 * Seeds; seed++)
+        {
+            var ensemble = Start(seed, servers, flush: 0, roundTrip: 150);
+            var leader = ensemble.Leader!;
+            foreach (var other in ensemble.Servers.Where(server => server != leader))
+                other.FlushDelay = 400;
+            for (int attempt = 1; ensemble.Leader == leader; attempt++)
+            {
+                Assert.True(attempt <= 3, $"seed {seed}: the transfers fail");
+                leader.After(0, static member => member.Resign());
+                ensemble.Run(5_000);
+                ensemble.RunUntilAllWrite();
+            }
+        }
+    }
+
     [Theory]
     [MemberData(nameof(Hardware))]
     public void Killed_leader_is_replaced_without_abandoned_elections(int servers, int flush, int roundTrip)
