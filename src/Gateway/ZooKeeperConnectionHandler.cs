@@ -5,6 +5,7 @@ using System.Text;
 using Coordination.Gateway.Connections;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Tls;
+using Coordination.Grains;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -46,6 +47,11 @@ internal sealed class ZooKeeperConnectionHandler(
         }
         catch (IOException)
         {
+            statistics.DroppedConnections.Count();
+        }
+        catch (ZnodeException e) when (e.Code is ErrorCode.ConnectionLoss or ErrorCode.SessionMoved)
+        {
+            // The client has given up or has attached its session elsewhere, or the ensemble has no leader.
             statistics.DroppedConnections.Count();
         }
         catch (Exception e) when (e is FrameLengthException or MalformedRecordException)

@@ -28,6 +28,9 @@ public sealed class EnsembleCluster : ITestCluster
 
     public IReadOnlyList<IPEndPoint> Gateways => _launcher.Gateways;
 
+    /// <summary>The ports at which the servers replicate the log.</summary>
+    public IEnumerable<int> PeerPorts => _lines.Select(static line => IPEndPoint.Parse(line.Split('=')[1]).Port);
+
     public string SecretFile => PathOf("secret");
 
     /// <summary>Replaces <see cref="ClusterOptions.Environment"/>, for variables that name the folders of this ensemble.</summary>

@@ -29,7 +29,14 @@ internal static class EnsembleChecks
         (int ExitCode, string Output) status = (0, "");
         string[] command = ["ensemble", "status", "-o", "json", "--servers", ensemble.Silos[silo].HostAndPort];
         await Wait.UntilAsync(
-            async () => (status = await RunToolAsync(command)).ExitCode == 0, () => status.Output + ensemble.Output);
+            async () =>
+            {
+                // Each run of the tool takes CPU time from the servers that it waits for.
+                if (status.ExitCode != 0)
+                    await Task.Delay(TimeSpan.FromSeconds(1));
+                return (status = await RunToolAsync(command)).ExitCode == 0;
+            },
+            () => status.Output + ensemble.Output);
         using var json = JsonDocument.Parse(status.Output);
         return json.RootElement.GetProperty("servers").EnumerateArray()
             .ToDictionary(

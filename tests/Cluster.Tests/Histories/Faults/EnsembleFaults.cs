@@ -76,6 +76,7 @@ internal sealed class EnsembleFaults(EnsembleCluster ensemble, SiloNetworks netw
         await Task.WhenAll(faults.Append(firewall));
         await ensemble.HealthyRolesAsync(0);
         await ensemble.WaitUntilReadyAsync();
+        Assert.DoesNotContain("failed unexpectedly", ensemble.Output);
     }
 
     public async ValueTask DisposeAsync()
@@ -145,8 +146,7 @@ internal sealed class EnsembleFaults(EnsembleCluster ensemble, SiloNetworks netw
     {
         var (silo, length) = (random.Next(ensemble.Silos.Count), random.NextDouble() * s_maxFirewall);
         faultLog.Fault("ports of Orleans blocked", $"at {Name(silo)} for {length.TotalMilliseconds:0} ms");
-        var ports = ensemble.Silos.Select((_, each) => IPEndPoint.Parse(ensemble.LineOf(each).Split('=')[1]).Port);
-        await networks.FilterAsync(silo, ports, Task.Delay(length, stopping));
+        await networks.FilterAsync(silo, ensemble.PeerPorts, Task.Delay(length, stopping));
     }
 
     private async Task CutAsync(int silo, FaultLog faultLog, TimeSpan length)
