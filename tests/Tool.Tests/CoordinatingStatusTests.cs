@@ -18,6 +18,9 @@ public sealed class CoordinatingStatusTests
     [InlineData(1, "only 2 of 3 voting servers are in sync", "leader 2000 quorum_size=3 synced_followers=1", "follower 2000")]
     [InlineData(1, "only 2 of 3 voting", "leader 2000 quorum_size=3 synced_followers=2 ensemble_missing_voters=1")]
     [InlineData(1, "after 7000 ms", "follower 1 ensemble_disk_stalled=1 ensemble_behind=1 ensemble_last_flush_ms=7000")]
+    [InlineData(1, "is being repaired", "follower 1 ensemble_damaged=1")]
+    [InlineData(1, "differs from that of another server", "follower 1 ensemble_digest_mismatch=1")]
+    [InlineData(0, "repairs since its start: 2", "follower 1 ensemble_repairs_total=2")]
     [InlineData(1, "is 6000 ms behind the leader", "follower 2000 ensemble_behind=1 ensemble_lag_ms=6000")]
     [InlineData(1, "does not permit the four-letter word 'srvr' (4lw.commands.whitelist, or --four-letter-words of our silos)", "forbidden")]
     [InlineData(1, "does not serve clients", "stopped")]
@@ -34,6 +37,7 @@ public sealed class CoordinatingStatusTests
             Assert.Equal(exitCode == 0 ? 0 : 1, problems.Count);
             Assert.All(problems, problem => Assert.Contains(message, problem.GetString()));
             string error = run.Error.ReplaceLineEndings("\n");
+            Assert.Contains(message, error);
             Assert.All(problems, problem => Assert.Contains($"coordination: {problem.GetString()}\n", error));
         }
         finally

@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Ensemble.Health;
+using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Server;
@@ -8,12 +9,14 @@ namespace Coordination.Hosting.Ensembles;
 
 /// <summary>The metrics of a member. Those without the prefix <c>ensemble_</c> have ZooKeeper's names and meanings.</summary>
 /// <remarks>They count from the start of the process, because the member continues when its silo starts again.</remarks>
-internal sealed class EnsembleMonitor(EnsembleStore store) : IEnsembleMonitor
+internal sealed class EnsembleMonitor(EnsembleStore store, FolderHealth folder) : IEnsembleMonitor
 {
     public IEnumerable<KeyValuePair<string, object>> AllValues()
     {
         var status = store.Status;
         foreach (var (name, _, value) in Values(status))
+            yield return new(name, value);
+        foreach (var (name, _, value) in RepairMonitor.Values(folder))
             yield return new(name, value);
         foreach (var (name, (count, sum, min, max)) in Summaries(status))
         {

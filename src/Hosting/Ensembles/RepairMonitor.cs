@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Coordination.Ensemble.Repairing;
 using Coordination.Server;
 using Coordination.Server.Background;
@@ -20,18 +19,17 @@ internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks
     }
 
     /// <summary>The metrics, which a server also has while its silo does not run.</summary>
-    public static string Render(FolderHealth health)
-    {
-        var text = new StringBuilder();
-        Add("ensemble_damaged", "gauge", health.Cause is null ? 0 : 1);
-        Add("ensemble_digest_mismatch", "gauge", health.Digests.Differing.Count == 0 ? 0 : 1);
-        Add("ensemble_repairs_total", "counter", health.Repairs);
-        Add("ensemble_verifications_total", "counter", health.Verifications);
-        return text.ToString();
+    public static (string Name, string Type, long Value)[] Values(FolderHealth health) =>
+    [
+        ("ensemble_damaged", "gauge", health.Cause is null ? 0 : 1),
+        ("ensemble_digest_mismatch", "gauge", health.Digests.Differing.Count == 0 ? 0 : 1),
+        ("ensemble_repairs_total", "counter", health.Repairs),
+        ("ensemble_verifications_total", "counter", health.Verifications),
+    ];
 
-        void Add(string name, string type, long value) =>
-            text.Append(CultureInfo.InvariantCulture, $"# TYPE {name} {type}\n{name} {value}\n");
-    }
+    /// <summary>Returns the <see cref="Values"/> in Prometheus' text format.</summary>
+    public static string Render(FolderHealth health) => string.Concat(Values(health).Select(static metric =>
+        string.Create(CultureInfo.InvariantCulture, $"# TYPE {metric.Name} {metric.Type}\n{metric.Name} {metric.Value}\n")));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {

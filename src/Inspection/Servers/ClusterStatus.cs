@@ -27,7 +27,7 @@ internal sealed class ClusterStatus
     /// <summary>What is wrong.</summary>
     public IReadOnlyList<ServerProblem> Problems => _problems;
 
-    /// <summary>What could not be checked.</summary>
+    /// <summary>What could not be checked, and faults that are over.</summary>
     public IReadOnlyList<string> Hints => _hints;
 
     /// <summary>Asks all servers.</summary>
@@ -75,6 +75,22 @@ internal sealed class ClusterStatus
             _problems.Add(new(
                 $"the log of {server.Server} is {server.Number("ensemble_lag_ms")} ms behind the leader",
                 "Check its disk and its network. Until then, stop no other server."));
+        }
+        if (server.Number("ensemble_damaged") == 1)
+        {
+            _problems.Add(new(
+                $"a file of {server.Server} is damaged, and is being repaired",
+                "Check that disk. Until the repair ends, stop no other server."));
+        }
+        else if (server.Number("ensemble_repairs_total") is > 0 and var repairs)
+        {
+            _hints.Add($"{server.Server} has repaired damaged files (repairs since its start: {repairs}): check its disk");
+        }
+        if (server.Number("ensemble_digest_mismatch") == 1)
+        {
+            _problems.Add(new(
+                $"the tree of {server.Server} differs from that of another server",
+                "Run coordination ensemble status, and restart the server that differs from all others."));
         }
         if (server.Role != "leader")
             return;

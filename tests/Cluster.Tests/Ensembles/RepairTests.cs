@@ -114,6 +114,9 @@ public sealed class RepairTests(ITestOutputHelper output)
             () => health);
         Assert.StartsWith("degraded: comparison of the trees", health);
         Assert.Equal(1, await ReadMetricAsync(0, "digest_mismatch"));
+        var (exitCode, status) = await EnsembleChecks.RunToolAsync("status", "--servers", changed.HostAndPort);
+        Assert.Equal(1, exitCode);
+        Assert.Contains($"the tree of {changed.HostAndPort} differs", status);
 
         await changed.KillAsync();
         await Wait.UntilAsync(async () => await ReadMetricAsync(0, "digest_mismatch") == 0);
