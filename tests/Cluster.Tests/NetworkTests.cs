@@ -93,4 +93,21 @@ public sealed class NetworkTests(ITestOutputHelper output)
         output.WriteLine(await load.VerifyAsync());
         cluster.AssertAllRun();
     });
+
+    [Fact]
+    public async Task Server_of_an_ensemble_with_blocked_Orleans_ports_keeps_its_clients()
+    {
+        await using var networks = await SiloNetworks.MakeAsync(3);
+        await using var ensemble = await EnsembleCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Networks = networks, Lease = TimeSpan.FromSeconds(10) });
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.WaitUntilStartedAsync()));
+        await using var client = await ensemble.ConnectAsync(2);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        var restart = ensemble.Silos[2].ExpectOutputAsync(ModeFaults.OrleansRestart);
+        await networks.FilterAsync(2, ensemble.PeerPorts, restart);
+        await restart;
+        await ensemble.Silos[2].ExpectOutputAsync("Serving Orleans clients again");
+        Assert.True((await client.CreateAsync("/connected", [1])).IsOk);
+        Assert.DoesNotContain("Starting the silo again", ensemble.Output);
+    }
 }
