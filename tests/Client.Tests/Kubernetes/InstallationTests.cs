@@ -142,14 +142,19 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
         await using var place = await TestNamespace.CreateAsync(plane);
         await using var database = await PostgresServer.StartForAsync(place.Networks.Range);
         string connection = PackedLibraries.Replace(database.ConnectionString, "127.0.0.1", $"{place.TestAddress}");
+        using var folder = new TemporaryDirectory();
+        string keytab = folder.Combine("keytab");
+        // A silo starts only if the Kerberos library finds the principal in the keytab.
         await place.RunAsync($$$"""
             kubectl create secret generic coordination-database --from-literal=connection-string='{{{connection}}}'
-            kubectl create secret generic users --from-literal=users=anna:secret
+            printf 'addent -password -p zookeeper/coordination@EXAMPLE.TEST -k 1 -e aes256-cts\nsecret\nwkt {{{keytab}}}\n' | ktutil
+            kubectl create secret generic users --from-literal=users=anna:secret --from-file=keytab='{{{keytab}}}'
             {{{Install}}} -f {{{ChartTests.Chart}}}/values-postgresql.yaml --set replicas=2 -f - <<'END'
             extraVolumes: [{name: users, secret: {secretName: users}}]
             extraVolumeMounts: [{name: users, mountPath: /users}]
             extraEnv: [{name: USERS, value: /users/users}]
             extraArgs: [--sasl-users-file, $(USERS)]
+            options: {kerberos-keytab: /users/keytab, kerberos-principal: zookeeper/coordination@EXAMPLE.TEST}
             END
             """);
         await place.Pod("coordination-0").ExecuteAsync("coordination create /shop --sasl anna:secret --timeout 30");

@@ -30,8 +30,12 @@ public sealed class LoginComparisonTests(Kdc kdc)
         RemoveHost + RemoveRealm + "superUser=hbase\nsuperUser.2=carol\nallowSaslFailedClients=true", 0,
         "alice true", "hbase true", $"{Kdc.Carol} false")]
     [InlineData(
-        RemoveHost + Rules + "superUser.other=carol_other@OTHER.TEST\njaasLoginRenew=3600000", -115,
+        RemoveHost + Rules + "superUser.other=carol_other@OTHER.TEST\njaasLoginRenew=3600000\n"
+            + "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider", -115,
         $"{Kdc.Alice} true", "svc@EXAMPLE.TEST false", "carol_other@OTHER.TEST true")]
+    [InlineData(
+        RemoveHost + RemoveRealm + "security.auth_to_local=RULE:[2:$1](hbase)s/hbase/super/DEFAULT", -115,
+        "alice true", "super true", $"{Kdc.Carol} false")]
     public async Task Clients_get_the_same_ids_and_answers(string settings, int failure, params string[] expected)
     {
         await kdc.StartAsync();
