@@ -19,6 +19,8 @@ x-silo: &silo
 
 x-environment: &environment
   COORDINATION_ENSEMBLE: 1=172.29.81.11:2888,2=172.29.81.12:2888,3=172.29.81.13:2888
+  # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
+  COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-false}
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
   COORDINATION_TLS_CERTIFICATE: /certificates/silo.pem
