@@ -34,11 +34,27 @@ internal static class JobReader
         {
             if (JobState.TryParse(znode.Data.Span) is not { } state)
                 continue;
-            var children = state.Running.Count == 0 ? [] : await OptionalRead.ChildrenAsync(client, znode.Path, cancellationToken);
-            var running = state.Running.Select(entry =>
-                new TickStatus(entry.Tick, children.Contains(entry.Claim) ? entry.Owner : null, entry.Attempt, entry.Started));
+            var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, znode, cancellationToken);
+            var running = state.Running.Select(entry => new TickStatus(
+                entry.Tick, entry.Claim is { } claim && claims?.Contains(claim) != false ? entry.Owner : null, entry.Attempt,
+                entry.Started));
             jobs.Add(new JobStatus(znode.Path, state.Schedule, state.Next, [.. running], state.Last));
         }
         return jobs;
+    }
+
+    // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.
+    private static async Task<IReadOnlyList<string>?> ReadClaimsAsync(
+        ICoordinationClient client, TreeZnode job, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var children = await client.GetChildrenAsync(job.Path, cancellationToken);
+            return children.Stat.Mzxid == job.Stat?.Mzxid ? children.Names : null;
+        }
+        catch (CoordinationException exception) when (exception is NoNodeException or AccessDeniedException)
+        {
+            return null;
+        }
     }
 }

@@ -11,10 +11,14 @@ namespace Coordination.Inspection.Scheduling;
 /// <param name="FencingToken">The owner's token.</param>
 /// <param name="Assigned">The member that should own it. It differs from the owner during a move.</param>
 /// <param name="Standbys">The standbys.</param>
+/// <param name="IsOwnerHidden">Whether an ACL forbids reading its lock, so that it may have an owner although none is
+/// given.</param>
 internal sealed record PartitionStatus(
-    string Group, int Index, string? Owner, long? FencingToken, string? Assigned, IReadOnlyList<string> Standbys);
+    string Group, int Index, string? Owner, long? FencingToken, string? Assigned, IReadOnlyList<string> Standbys,
+    bool IsOwnerHidden);
 
 /// <summary>Finds groups by the data of their znodes, and reads the owners of their partitions.</summary>
+/// <remarks>It continues without the znodes that ACLs forbid. The search of the tree reports those.</remarks>
 internal static class PartitionReader
 {
     /// <param name="client">Reads the members and the locks.</param>
@@ -29,25 +33,26 @@ internal static class PartitionReader
             if (PartitionAssignment.TryParse(znode.Data.Span) is not { } assignment)
                 continue;
             // After the last member has left, no client updates the assignment.
-            var live = (await OptionalRead.ChildrenAsync(client, PartitionAssignment.MembersPath(znode.Path), cancellationToken))
-                .ToHashSet();
+            var live = await PermittedReads.OrAsync<HashSet<string>>([], async () =>
+                [.. await OptionalRead.ChildrenAsync(client, PartitionAssignment.MembersPath(znode.Path), cancellationToken)]);
             string?[] names = [.. assignment.Members.Select(member => live.Contains(member.Id) ? member.Name : null)];
-            await foreach (var (index, owner) in ReadAhead.SelectAsync(
+            await foreach (var (index, (owner, isHidden)) in ReadAhead.SelectAsync(
                 Enumerable.Range(0, assignment.Partitions.Count),
                 index => ReadOwnerAsync(client, PartitionAssignment.LockPath(znode.Path, index), cancellationToken)))
             {
                 int[] replicas = assignment.Partitions[index];
                 partitions.Add(new PartitionStatus(
                     znode.Path, index, owner?.Text, owner?.Stat.Czxid, names[replicas[0]],
-                    [.. replicas.Skip(1).Select(member => names[member]).OfType<string>()]));
+                    [.. replicas.Skip(1).Select(member => names[member]).OfType<string>()], isHidden));
             }
         }
         return partitions;
     }
 
-    private static async Task<Znode?> ReadOwnerAsync(
+    private static Task<(Znode? Owner, bool IsHidden)> ReadOwnerAsync(
         ICoordinationClient client, string path, CancellationToken cancellationToken) =>
-        SequentialName.Sort(await OptionalRead.ChildrenAsync(client, path, cancellationToken)) is [var first, ..]
-            ? await OptionalRead.DataAsync(client, $"{path}/{first}", cancellationToken)
-            : null;
+        PermittedReads.OrAsync<(Znode?, bool)>((null, true), async () =>
+            SequentialName.Sort(await OptionalRead.ChildrenAsync(client, path, cancellationToken)) is [var first, ..]
+                ? (await OptionalRead.DataAsync(client, $"{path}/{first}", cancellationToken), false)
+                : (null, false));
 }

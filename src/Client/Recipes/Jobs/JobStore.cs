@@ -16,11 +16,17 @@ internal sealed record JobSnapshot(JobState? State, int Version, IReadOnlyList<s
 internal sealed class JobStore(ICoordinationClient client, string path, JobSchedule schedule, int keptResults, SchedulingLog log)
 {
     private const string ResultPrefix = "result-";
+    private const string TickFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
 
     // Keeps the transaction small after the number of kept results was reduced.
     private const int MaxDeletions = 100;
 
     internal static string NewClaimName() => $"claim-{Guid.NewGuid():n}";
+
+    /// <summary>Whether a name has the form of a result's. Searches for jobs can skip these znodes, of which there are
+    /// many.</summary>
+    internal static bool IsResultName(string name) => name.StartsWith(ResultPrefix, StringComparison.Ordinal)
+        && DateTime.TryParseExact(name.AsSpan(ResultPrefix.Length), TickFormat, CultureInfo.InvariantCulture, default, out _);
 
     /// <summary>Reads the job, and creates its znode if it is missing.</summary>
     /// <param name="watcher">Notified when a running tick ends or loses its owner; null for no watch.</param>
@@ -98,7 +104,7 @@ internal sealed class JobStore(ICoordinationClient client, string path, JobSched
 
     // The order of the names is that of the ticks.
     private static string NameOf(DateTimeOffset tick) =>
-        string.Create(CultureInfo.InvariantCulture, $"{ResultPrefix}{tick.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
+        ResultPrefix + tick.UtcDateTime.ToString(TickFormat, CultureInfo.InvariantCulture);
 
     private static SortedSet<string> ResultNames(IEnumerable<string> children) =>
         new(children.Where(static name => name.StartsWith(ResultPrefix, StringComparison.Ordinal)), StringComparer.Ordinal);

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Coordination.Client.Recipes;
+
+namespace Coordination.WebConsole.Tests.Browser;
+
+/// <summary>The page for jobs and partitions.</summary>
+[Collection(SharedServers.Name)]
+[Trait("Length", "long")]
+public sealed class JobsTests(SharedServers servers)
+{
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Page_shows_ticks_results_and_owners(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        string root = await console.CreateRootAsync("""{"type":"job","comment":"the data of another application"}""");
+        await using var schedulers = await SampleSchedulers.StartAsync(console, root);
+        await using var tab = await servers.OpenAsync(console);
+
+        await tab.GoAsync($"/jobs{root}");
+        await Expect(tab["td[data-label=Job] a"]).ToHaveTextAsync(
+            ((string[])["archive", "invoices", "reindex", "backup", "export"]).Select(job => $"{root}/jobs/{job}"));
+        await Expect(Cell("backup", "Job")).ToContainTextAsync("every 1.00:00:00");
+        await Expect(Cell("backup", "Last tick")).ToContainTextAsync(Midnight(0));
+        await Expect(Cell("backup", "Result")).ToHaveTextAsync(new Regex(@"succeeded\s+after [\d.]+ s\s+batch-1:2291"));
+        await Expect(Cell("backup", "Next tick")).ToContainTextAsync(Midnight(1));
+        await Expect(Cell("invoices", "Result").Locator(".bad, bdi"))
+            .ToHaveTextAsync(["failed", "batch-3:2293", SampleSchedulers.Failure]);
+        await Expect(Cell("export", "Running")).ToContainTextAsync($"batch-2:2292 tick {Midnight(0)}");
+        await Expect(Cell("reindex", "Running")).ToContainTextAsync("waits for a takeover");
+        await Expect(Cell("archive", "Next tick").Locator(".bad")).ToHaveTextAsync("overdue");
+
+        await tab.Field("Search paths").FillAsync("ORDERS");
+        await Expect(tab["section h2"]).ToHaveTextAsync([$"{root}/shards/orders partitions"]);
+        await Expect(tab[".owners td:not([data-label=Partitions])"]).ToHaveTextAsync(["web-1:4711", "4", "web-2:4712", "4"]);
+        await tab["summary"].ClickAsync();
+        string owner = (await schedulers.Group.GetOwnerAsync(7))!, standby = owner == "web-1:4711" ? "web-2:4712" : "web-1:4711";
+        await Expect(tab["details tbody tr"].Last)
+            .ToHaveTextAsync(new Regex($@"^\s*7\s+{owner}\s+0x\w+\s+{owner}\s+{standby}\s*$"));
+
+        Microsoft.Playwright.ILocator Cell(string job, string column) =>
+            tab[$"tr:has(a[href$='/jobs/{job}']) td[data-label='{column}']"];
+
+        string Midnight(int days) =>
+            schedulers.Today.AddDays(days).ToString("yyyy-MM-dd 00:00:00 'UTC'", CultureInfo.InvariantCulture);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Page_API_and_tool_leave_out_what_ACLs_forbid(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        string root = await console.CreateRootAsync(), group = $"{root}/shards/orders";
+        await using var schedulers = await SampleSchedulers.StartAsync(console, root);
+        // Members must still be able to release their locks.
+        Acl[] acl =
+            [new(Permissions.All, ConsoleUnderTest.DigestOf("editor")), new(Permissions.All & ~Permissions.Read, Identity.Anyone)];
+        await console.Client.SetAclAsync($"{root}/jobs/invoices", acl);
+        await console.Client.SetAclAsync($"{group}/owners/0", acl);
+        string holder = (await console.Client.GetChildrenAsync($"{group}/owners/1")).Names[0];
+        await console.Client.SetAclAsync($"{group}/owners/1/{holder}", acl);
+        await using var tab = await servers.OpenAsync(console);
+
+        await tab.GoAsync($"/jobs{root}");
+        await tab.ShowsAsync("The result lacks what you may not read");
+        await Expect(tab["td[data-label=Job]"]).ToHaveCountAsync(4);
+        await Expect(tab[".owners tbody tr"].First.Locator("td")).ToHaveTextAsync(["hidden by an ACL", "2", "0–1"]);
+        using var api = console.Api();
+        var report = (await api.GetAsync($"jobs{root}")).Expect(200);
+        Assert.DoesNotContain("refused", report.Text);
+        Assert.Equal(
+            [false, false, true],
+            report.Json["groups"]![0]!["partitions"]!.AsArray().Take(3).Select(static one => one!["token"] is not null));
+        var run = await ToolRun.RunAsync(console.Server.HostAndPort, "partitions", root);
+        Assert.Equal((5, 6), (run.ExitCode, Regex.Count(run.Text, " 0x")));
+
+        await tab.LogInAsync("editor");
+        await tab.GoAsync($"/jobs{root}");
+        await tab.ShowsAsync(SampleSchedulers.Failure);
+        await Expect(tab[".owners td[data-label=Count]"]).ToHaveTextAsync(["4", "4"]);
+    }
+
+    [Fact]
+    public async Task Failed_job_is_shown_among_more_jobs_than_fit()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(i => RunAsync($"{i}", static (_, _) => Task.CompletedTask)));
+        await Assert.ThrowsAsync<IOException>(() => RunAsync("last", static (_, _) => throw new IOException()));
+        using var api = console.Api();
+
+        var report = (await api.GetAsync($"jobs{root}")).Expect(200).Json;
+        Assert.Equal((200, $"{root}/last"), (report["jobs"]!.AsArray().Count, (string?)report["jobs"]![0]!["path"]));
+        Assert.StartsWith("Only 200 of 301 jobs", (string?)report["notes"]![0]);
+        await console.Client.DeleteRecursiveAsync(root);
+
+        Task RunAsync(string name, Func<JobTick, CancellationToken, Task> work) =>
+            new DistributedJob(console.Client, $"{root}/{name}", JobSchedule.Every(TimeSpan.FromDays(1)))
+                .RunTickAsync(DateTimeOffset.UtcNow, work);
+    }
+}
