@@ -1,4 +1,5 @@
 using Coordination.Client.Recipes;
+using Coordination.Protocol;
 using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Client.Hosting;
@@ -10,8 +11,7 @@ namespace Coordination.Client.Hosting;
 /// default.</param>
 public abstract class LeaderElectedService(ICoordinationClient client, string path, string? id = null) : BackgroundService
 {
-    private readonly LeaderSelector _selector =
-        new(client, path, id ?? $"{Environment.MachineName}:{Environment.ProcessId}");
+    private readonly LeaderSelector _selector = new(client, path, id ?? ClientNames.Instance);
 
     /// <summary>Runs while this instance is the leader. When it returns, the next candidate leads.</summary>
     /// <param name="lead">The leadership. Store its fencing token with everything that the service writes.</param>

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
@@ -12,6 +13,11 @@ public sealed record CoordinationClientOptions
     /// client are relative to the root. With a <see cref="Transport"/>, only the root is used, and servers may be
     /// omitted.</summary>
     public required string ConnectionString { get; init; }
+
+    /// <summary>The name under which silos show the client's session, locks and changes; empty for none. At most 200 bytes in
+    /// UTF-8, without control or formatting characters. By default <c>application@machine:pid</c>.</summary>
+    /// <remarks>It is no identity: it need not be unique, and ACLs ignore it. It is not sent to Apache ZooKeeper.</remarks>
+    public string ClientName { get; init; } = ClientNames.Default;
 
     /// <summary>The requested session timeout. The server adjusts it to its own limits, usually 2 to 20 ticks. 10 seconds by
     /// default.</summary>
@@ -69,7 +75,7 @@ public sealed record CoordinationClientOptions
     /// <summary>How many requests may be in flight; further ones wait. At least 1; 1024 by default.</summary>
     public int MaxInFlight { get; init; } = 1024;
 
-    /// <summary>How many requests may wait; further ones fail with <see cref="Protocol.ErrorCode.ThrottledOperation"/>. At least 1;
+    /// <summary>How many requests may wait; further ones fail with <see cref="ErrorCode.ThrottledOperation"/>. At least 1;
     /// 65,536 by default.</summary>
     public int MaxWaiting { get; init; } = 65_536;
 
@@ -91,6 +97,7 @@ public sealed record CoordinationClientOptions
     {
         ConnectionTarget.Of(this);
         Kerberos?.Validate(this);
+        ClientNames.Validate(ClientName, nameof(ClientName));
         CheckPositive(SessionTimeout, nameof(SessionTimeout));
         CheckPositive(ConnectTimeout, nameof(ConnectTimeout));
         if (InitialConnectTimeout != Timeout.InfiniteTimeSpan)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Coordination.Grains.Messages;
+using Coordination.Protocol;
 using Orleans;
 
 namespace Coordination.Grains;
@@ -17,17 +18,21 @@ public sealed class GrainSession
     /// <summary>Continues an open session.</summary>
     /// <param name="grains">The grain factory.</param>
     /// <param name="ticket">The ticket of the session.</param>
-    /// <param name="opening">The timeout and credentials to attach the session with; null for its current timeout and no
-    /// credentials.</param>
+    /// <param name="opening">The timeout, credentials and name to attach the session with; null for its current timeout, no
+    /// credentials and the default name.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     public GrainSession(IGrainFactory grains, SessionTicket ticket, SessionOpening? opening = null)
     {
         _grains = grains;
         _ticket = ticket;
-        _opening = opening ?? new SessionOpening(ticket.TimeoutMilliseconds);
+        _opening = WithName(opening ?? new SessionOpening(ticket.TimeoutMilliseconds));
     }
 
     /// <summary>The ticket of the session, with the highest zxid seen so far.</summary>
     public SessionTicket Ticket => Volatile.Read(ref _ticket);
+
+    /// <summary>The ticket for a write. Reads have no use for the name, and do not send it.</summary>
+    internal SessionTicket NamedTicket => Ticket with { ClientName = _opening.ClientName };
 
     private ISessionGrain Grain => _grains.GetGrain<ISessionGrain>(Ticket.SessionId);
 
@@ -36,11 +41,13 @@ public sealed class GrainSession
     /// <summary>Opens a session.</summary>
     /// <param name="grains">The grain factory.</param>
     /// <param name="id">The session id: not 0, and not that of an open session.</param>
-    /// <param name="opening">The timeout and credentials, also for later attachments.</param>
+    /// <param name="opening">The timeout, credentials and name, also for later attachments.</param>
     /// <exception cref="ZnodeException">A session with that id exists already, or the write failed.</exception>
-    /// <exception cref="ArgumentException">The factory belongs to a cluster without Coordination's silos.</exception>
+    /// <exception cref="ArgumentException">The factory belongs to a cluster without Coordination's silos, or the name is
+    /// invalid.</exception>
     public static async Task<GrainSession> OpenAsync(IGrainFactory grains, long id, SessionOpening opening)
     {
+        opening = WithName(opening);
         var grain = ForeignCluster.Explain(grains, () => grains.GetGrain<ISessionGrain>(id));
         return new(grains, await grain.OpenAsync(opening).ConfigureAwait(false), opening);
     }
@@ -82,6 +89,7 @@ public sealed class GrainSession
     {
         var ticket = Ticket;
         SessionProof.Send(ticket.Password);
+        HeartbeatName.Send(_opening.ClientName!);
         return await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) || await AttachAsync().ConfigureAwait(false);
     }
 
@@ -111,4 +119,11 @@ public sealed class GrainSession
     /// are referenced.</summary>
     internal IZnodeObserver ReferenceTo(IZnodeObserver observer) =>
         _observers.GetValue(observer, key => new SeeingObserver(this, key, _grains)).Reference;
+
+    private static SessionOpening WithName(SessionOpening opening)
+    {
+        string name = opening.ClientName ?? ClientNames.Default;
+        ClientNames.Validate(name, nameof(opening));
+        return opening with { ClientName = name };
+    }
 }

@@ -18,7 +18,7 @@ public sealed class SessionZnode
 
     /// <inheritdoc cref="IZnodeGrain.CreateAsync"/>
     public Task<CreatedZnode> CreateAsync(ZnodeCreation creation) =>
-        CallAsync(ticket => _grain.CreateAsync(creation, ticket), static created => created.Zxid);
+        WriteAsync(ticket => _grain.CreateAsync(creation, ticket), static created => created.Zxid);
 
     /// <inheritdoc cref="IZnodeGrain.GetAsync"/>
     public Task<ZnodeData> GetAsync() => CallAsync(_grain.GetAsync, static data => data.Zxid);
@@ -28,12 +28,12 @@ public sealed class SessionZnode
 
     /// <inheritdoc cref="IZnodeGrain.SetAsync"/>
     public Task<Stat> SetAsync(byte[]? data, int expectedVersion = -1) =>
-        CallAsync(ticket => _grain.SetAsync(data, expectedVersion, ticket), static stat => stat.Mzxid);
+        WriteAsync(ticket => _grain.SetAsync(data, expectedVersion, ticket), static stat => stat.Mzxid);
 
     /// <summary>Deletes the znode, which must have no children; needs DELETE on its parent.</summary>
     /// <param name="expectedVersion">The version that the znode must have; -1 for any.</param>
     public Task DeleteAsync(int expectedVersion = -1) =>
-        CallAsync(ticket => _grain.DeleteAsync(expectedVersion, ticket), static zxid => zxid);
+        WriteAsync(ticket => _grain.DeleteAsync(expectedVersion, ticket), static zxid => zxid);
 
     /// <inheritdoc cref="IZnodeGrain.GetChildrenAsync"/>
     public Task<ZnodeChildren> GetChildrenAsync() => CallAsync(_grain.GetChildrenAsync, static children => children.Zxid);
@@ -46,7 +46,7 @@ public sealed class SessionZnode
     /// <param name="expectedAversion">The aversion that the znode must have; -1 for any.</param>
     public async Task<Stat> SetAclAsync(Acl[] acl, int expectedAversion = -1)
     {
-        var replaced = await CallAsync(
+        var replaced = await WriteAsync(
             ticket => _grain.ReplaceAclAsync(acl, expectedAversion, ticket), static replaced => replaced.Zxid).ConfigureAwait(false);
         return replaced.Stat.GetValueOrDefault();
     }
@@ -70,11 +70,14 @@ public sealed class SessionZnode
     /// <param name="observer">The observer itself.</param>
     public Task UnsubscribeAsync(IZnodeObserver observer) => _grain.UnsubscribeAsync(_session.ReferenceTo(observer));
 
-    private async Task<T> CallAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf)
+    private Task<T> WriteAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf) =>
+        CallAsync(call, zxidOf, _session.NamedTicket);
+
+    private async Task<T> CallAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf, SessionTicket? ticket = null)
     {
         try
         {
-            var response = await call(_session.Ticket).ConfigureAwait(false);
+            var response = await call(ticket ?? _session.Ticket).ConfigureAwait(false);
             _session.Saw(zxidOf(response));
             return response;
         }

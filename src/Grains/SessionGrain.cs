@@ -1,4 +1,5 @@
 using Coordination.Grains.Messages;
+using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;
@@ -63,6 +64,7 @@ internal sealed partial class SessionGrain(
         // False makes the client attach the session again, which proves its password.
         if (!await IsProvedAsync(attachZxid))
             return false;
+        session.ClientName ??= ClientNames.Clean(HeartbeatName.Received);
         session.Touch(now);
         return true;
     }

@@ -87,7 +87,10 @@ internal sealed class TicketVerifier(
                 mayBeReplaced ? ErrorCode.ConnectionLoss : ErrorCode.AuthFailed, path,
                 "the ticket's identities are not signed by this cluster; attach the session again with its credentials");
         }
-        return new Caller(ticket.SessionId, isCurrent ? ticket.AttachZxid : NoAttachment, identities);
+        return new Caller(ticket.SessionId, isCurrent ? ticket.AttachZxid : NoAttachment, identities)
+        {
+            ClientName = ClientNames.Clean(ticket.ClientName),
+        };
     }
 
     // The replica must have applied the attachment. If another attachment is current by then, this one never is again.

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Requests;
 using Coordination.Protocol;
@@ -119,6 +120,7 @@ internal sealed class SessionManager : IAsyncDisposable
                 foreach (var credential in _credentials)
                     Authenticate(connection, credential);
             }
+            SendName(connection);
             connection.AppendWatches(_context.LastZxid.Value);
             if (isReattached)
                 RequestExtensions(connection);
@@ -267,6 +269,13 @@ internal sealed class SessionManager : IAsyncDisposable
                 // The connection was lost. The next one is authenticated again.
             }
         }
+    }
+
+    // Before all requests, so that the first write has the name. Only silos list extensions, and only they have a use for it.
+    private void SendName(ServerConnection connection)
+    {
+        if (_options.ClientName.Length > 0 && connection.Session.Extensions != ServerExtensions.None)
+            Authenticate(connection, new(ClientNames.Scheme, Encoding.UTF8.GetBytes(ClientNames.Prefix + _options.ClientName)));
     }
 
     // An upgrade of the servers may have added extensions since the session was opened. They are never removed.

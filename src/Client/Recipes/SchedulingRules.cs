@@ -10,8 +10,6 @@ internal static class SchedulingRules
     /// <summary>How long a stop waits for the servers. Afterwards, the end of the session releases everything.</summary>
     internal static TimeSpan MaxStopTime { get; } = TimeSpan.FromSeconds(5);
 
-    internal static string DefaultName { get; } = $"{Environment.MachineName}:{Environment.ProcessId}";
-
     /// <summary>Whether a request may succeed later without a change of the application or of its permissions.</summary>
     internal static bool MayRetry(CoordinationException exception) => exception.Code is not (
         ErrorCode.NoAuth or ErrorCode.AuthFailed or ErrorCode.BadArguments or ErrorCode.NoChildrenForEphemerals

@@ -21,8 +21,11 @@ internal sealed record Origin(string? Address, IReadOnlyList<Identity> Identitie
     /// <summary>The encoded origin of the service's own writes.</summary>
     public static byte[] EncodedService { get; } = [ServiceFlag];
 
+    /// <summary>The name that the client has given itself; null for none. It is not one of the <see cref="Identities"/>.</summary>
+    public string? ClientName { get; init; }
+
     /// <summary>Encodes the origin of a client.</summary>
-    public static byte[] Encode(Identity[] identities)
+    public static byte[] Encode(Identity[] identities, string? clientName = null)
     {
         using var buffer = new JuteBuffer();
         buffer.WriteByte(0);
@@ -36,6 +39,13 @@ internal sealed record Origin(string? Address, IReadOnlyList<Identity> Identitie
             isTruncated |= !TryWriteWhole(buffer, scheme);
             isTruncated |= !TryWriteWhole(buffer, scheme == AuthenticationScheme.Digest ? DigestIdentity.PublicNameOf(id) : id);
         }
+        // Silos that do not know names reject another flag or one more entry, and would list another scheme among the proven
+        // identities. They never list the scheme ip there.
+        if (clientName is not null && identities.Length < MaxIdentities)
+        {
+            TryWriteWhole(buffer, ClientNames.Scheme);
+            TryWriteWhole(buffer, ClientNames.Prefix + clientName);
+        }
         buffer.WriteByteAt(0, isTruncated ? TruncatedFlag : (byte)0);
         return buffer.WrittenSpan.ToArray();
     }
@@ -47,19 +57,24 @@ internal sealed record Origin(string? Address, IReadOnlyList<Identity> Identitie
         byte flags = reader.ReadByte();
         if (flags > (ServiceFlag | TruncatedFlag))
             throw new MalformedRecordException($"an origin has the unknown flags {flags}");
-        string? address = null;
+        string? address = null, clientName = null;
         var identities = new List<Identity>();
         for (int count = 0; reader.Remaining > 0; count++)
         {
             if (count == MaxIdentities)
                 throw new MalformedRecordException($"an origin has more than {MaxIdentities} identities");
             var identity = new Identity(ReadText(ref reader), ReadText(ref reader));
-            if (identity.Scheme == AuthenticationScheme.Ip && address is null)
+            if (identity.Scheme == ClientNames.Scheme && identity.Id.StartsWith(ClientNames.Prefix, StringComparison.Ordinal))
+                clientName = identity.Id[ClientNames.Prefix.Length..];
+            else if (identity.Scheme == AuthenticationScheme.Ip && address is null)
                 address = identity.Id;
             else
                 identities.Add(identity);
         }
-        return new Origin(address, identities, (flags & ServiceFlag) != 0, (flags & TruncatedFlag) != 0);
+        return new Origin(address, identities, (flags & ServiceFlag) != 0, (flags & TruncatedFlag) != 0)
+        {
+            ClientName = clientName,
+        };
     }
 
     // Cuts a long text between two characters.

@@ -10,7 +10,7 @@ internal sealed class RequestCodec
     private const int MaxCachedBytes = 1 << 20;
     private const int MinIdentityLength = 8;
 
-    // By their encoded identities. Decoding these and encoding their origin would take longer than validating a small write.
+    // By their encoded form. Decoding that and encoding their origin would take longer than validating a small write.
     private readonly Dictionary<byte[], Caller> _callers = new(ByteSequenceComparer.Instance);
     private long _cachedBytes;
 
@@ -55,16 +55,22 @@ internal sealed class RequestCodec
         return new DecodedRequest(caller, OperationCodec.Read(ref body), cxid) { Once = once };
     }
 
+    public static byte[] EncodeCaller(Caller caller)
+    {
+        using var buffer = new JuteBuffer();
+        buffer.WriteInt(caller.Identities.Length);
+        foreach (var identity in caller.Identities)
+            OperationCodec.WriteIdentity(buffer, identity);
+        if (caller.ClientName is { } name)
+            buffer.WriteString(name);
+        return buffer.WrittenSpan.ToArray();
+    }
+
     private static void WriteCaller(JuteBuffer buffer, Caller caller)
     {
         buffer.WriteLong(caller.SessionId);
         buffer.WriteLong(caller.AttachZxid);
-        int start = buffer.Length;
-        buffer.WriteInt(0);
-        buffer.WriteInt(caller.Identities.Length);
-        foreach (var identity in caller.Identities)
-            OperationCodec.WriteIdentity(buffer, identity);
-        buffer.WriteIntAt(start, buffer.Length - start - sizeof(int));
+        buffer.WriteBuffer(caller.EncodedForLeader);
     }
 
     private Caller ReadCaller(ref JuteReader body)
@@ -86,7 +92,7 @@ internal sealed class RequestCodec
             if (identity.Scheme is null || identity.Id is null)
                 throw new MalformedRecordException("a caller has an incomplete identity");
         }
-        var caller = new Caller(0, 0, identities);
+        var caller = new Caller(0, 0, identities) { ClientName = body.Remaining > 0 ? body.ReadString() : null };
         // Copies of the caller share the origin that is encoded here.
         _cachedBytes += encoded.Length + caller.EncodedOrigin.Length;
         if (_cachedBytes > MaxCachedBytes)

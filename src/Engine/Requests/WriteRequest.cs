@@ -10,7 +10,7 @@ namespace Coordination.Engine.Requests;
 /// <param name="Identities">The identities that the connection has authenticated as, the client's address first.</param>
 internal sealed record Caller(long SessionId, long AttachZxid, Identity[] Identities)
 {
-    private byte[]? _origin;
+    private byte[]? _origin, _forwarded;
 
     /// <summary>The service itself, which has all permissions.</summary>
     public static Caller Service { get; } = new(0, 0, [new Identity("super", string.Empty)]) { _origin = Origin.EncodedService };
@@ -18,11 +18,22 @@ internal sealed record Caller(long SessionId, long AttachZxid, Identity[] Identi
     public Identity[] Identities
     {
         get;
-        init => (field, _origin) = (value, null);
+        init => (field, _origin, _forwarded) = (value, null, null);
     } = Identities;
 
+    /// <summary>The name that the client has given itself; null for none. It proves nothing, so it is not among the
+    /// <see cref="Identities"/>, on which ACLs, logins and the audit log depend.</summary>
+    public string? ClientName
+    {
+        get;
+        init => (field, _origin, _forwarded) = (value, null, null);
+    }
+
     /// <summary>The caller's <see cref="Origin"/>, encoded for the log at its first write.</summary>
-    public byte[] EncodedOrigin => _origin ??= Origin.Encode(Identities);
+    public byte[] EncodedOrigin => _origin ??= Origin.Encode(Identities, ClientName);
+
+    /// <summary>The identities and the name, encoded for the leader of an ensemble at the first write.</summary>
+    public byte[] EncodedForLeader => _forwarded ??= RequestCodec.EncodeCaller(this);
 
     public Caller With(Identity identity) =>
         Identities.Contains(identity) ? this : this with { Identities = [.. Identities, identity] };

@@ -15,7 +15,13 @@ public sealed record SessionOpening(
     [property: Id(0)] int TimeoutMilliseconds,
     [property: Id(1)] Guid? Silo = null,
     [property: Id(2)] Credential[]? Credentials = null,
-    [property: Id(3)] long? Seen = null);
+    [property: Id(3)] long? Seen = null)
+{
+    /// <summary>The name under which silos show the session; empty for none. For null, <see cref="GrainSession"/> sends
+    /// <see cref="ClientNames.Default"/>. It is no identity, and ACLs ignore it.</summary>
+    [Id(4)]
+    public string? ClientName { get; init; }
+}
 
 /// <summary>A credential that proves an identity.</summary>
 /// <param name="Scheme">The authentication scheme: <c>digest</c>.</param>
@@ -45,4 +51,10 @@ public sealed record SessionTicket(
     [property: Id(2)] int TimeoutMilliseconds,
     [property: Id(3)] long AttachZxid,
     [property: Id(4)] Identity[] Identities,
-    [property: Id(5)] long Seen = 0);
+    [property: Id(5)] long Seen = 0)
+{
+    /// <summary>The name under which the history shows a write with this ticket; null for none. <see cref="GrainSession"/> sets it
+    /// for its writes. It is not signed, and proves nothing.</summary>
+    [Id(6)]
+    public string? ClientName { get; init; }
+}

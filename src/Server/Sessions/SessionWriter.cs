@@ -23,7 +23,7 @@ internal sealed class SessionWriter(
         int timeout = limits.Clamp(opening.TimeoutMilliseconds);
         var reply = await writer.WriteAsync(
             Caller.Service, new OpenSessionOperation(id, password, timeout, opening.Silo ?? replica.Identity));
-        Remember(id, identities, reply);
+        Remember(id, identities, opening, reply);
         return reply.Error == ErrorCode.Ok
             ? new SessionTicket(id, password, timeout, reply.Zxid, identities, Seen: reply.Zxid)
             : throw Failure(reply, id);
@@ -44,7 +44,7 @@ internal sealed class SessionWriter(
             Seen = opening.Seen ?? long.MaxValue,
         };
         var reply = await writer.WriteUnlessWithdrawnAsync(attach, closed);
-        Remember(id, identities, reply);
+        Remember(id, identities, opening, reply);
         return reply.Error switch
         {
             ErrorCode.Ok => new SessionTicket(
@@ -60,7 +60,9 @@ internal sealed class SessionWriter(
     public async Task<bool> CloseAsync(long id, long attachZxid)
     {
         // The entry names the client, because the entries that created its ephemerals may be trimmed earlier.
-        var caller = tracker?.Find(id)?.Identities is { } identities ? new Caller(0, 0, identities) : Caller.Service;
+        var caller = tracker?.Find(id) is { } session and not { Identities: null, ClientName: null }
+            ? new Caller(0, 0, session.Identities ?? []) { ClientName = session.ClientName }
+            : Caller.Service;
         var reply = await writer.WriteAsync(caller, new CloseSessionOperation(id, attachZxid));
         return reply.Error switch
         {
@@ -70,11 +72,13 @@ internal sealed class SessionWriter(
         };
     }
 
-    // For Orleans clients. The gateway sets the identities of its connections, which present no credentials here.
-    private void Remember(long id, Identity[] identities, WriteReply reply)
+    // For Orleans clients. The gateway sets the identities and names of its connections, which present neither here.
+    private void Remember(long id, Identity[] identities, SessionOpening opening, WriteReply reply)
     {
-        if (reply.Error == ErrorCode.Ok && tracker?.Find(id) is { } session)
-            session.Identities = identities.Length > 0 ? identities : null;
+        if (reply.Error != ErrorCode.Ok || tracker?.Find(id) is not { } session)
+            return;
+        session.Identities = identities.Length > 0 ? identities : null;
+        session.ClientName = ClientNames.Clean(opening.ClientName);
     }
 
     private static ZnodeException Failure(in WriteReply reply, long id) => new(reply.Error, $"session 0x{id:x}");

@@ -18,6 +18,9 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
     /// has connected to this silo.</summary>
     public Identity[]? Identities { get; set; }
 
+    /// <summary>The name of the session's last client; null if that has sent none to this silo.</summary>
+    public string? ClientName { get; set; }
+
     /// <summary>Until when the silo that owned the session before may have received requests of its client.</summary>
     internal long HandoverEnd { get; init; } = long.MinValue;
 

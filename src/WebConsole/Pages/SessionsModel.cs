@@ -3,8 +3,9 @@ using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Pages;
 
-/// <summary>The sessions from one host with the same identities.</summary>
-public sealed record ClientGroup(string? Host, string Identities, int Sessions, long? Ephemerals, long? Watches);
+/// <summary>The sessions from one host with the same identities. Orleans clients have no host, and are grouped by name.</summary>
+public sealed record ClientGroup(
+    string? Host, IReadOnlyList<string> Names, string Identities, int Sessions, long? Ephemerals, long? Watches);
 
 /// <summary>The clients with the most sessions, and a page of the sessions that match a search.</summary>
 public sealed record SessionsModel(
@@ -28,9 +29,11 @@ public sealed record SessionsModel(
         var list = await request.Server.ReadSessionsAsync(request, withEphemerals: true);
         var sessions = list.Sessions.Where(static session => !session.IsConsole).ToList();
         var clients = sessions
-            .GroupBy(static session => (Host: HostOf(session), Identities: string.Join(", ", session.Identities ?? [])))
+            .GroupBy(static session => (
+                Host: HostOf(session), Identities: string.Join(", ", session.Identities ?? []),
+                Name: session.AddressText == session.Address ? null : session.ClientName))
             .Select(static group => new ClientGroup(
-                group.Key.Host, group.Key.Identities, group.Count(),
+                group.Key.Host, NamesOf(group), group.Key.Identities, group.Count(),
                 group.First().Ephemerals is null ? null : group.Sum(static session => (long?)session.Ephemerals),
                 group.First().Watches is null ? null : group.Sum(static session => (long?)session.Watches)))
             .OrderByDescending(static client => client.Sessions).ThenBy(static client => client.Host, StringComparer.Ordinal);
@@ -46,13 +49,21 @@ public sealed record SessionsModel(
         };
     }
 
+    // The name with the most sessions comes first.
+    private static string[] NamesOf(IEnumerable<SessionInfo> sessions) =>
+    [
+        .. sessions.Select(static session => session.ClientName).OfType<string>().CountBy(static name => name)
+            .OrderByDescending(static name => name.Value).ThenBy(static name => name.Key, StringComparer.Ordinal)
+            .Select(static name => name.Key),
+    ];
+
     private static string? HostOf(SessionInfo session) =>
-        IPEndPoint.TryParse(session.Address ?? "", out var endPoint) ? endPoint.Address.ToString() : session.Address;
+        IPEndPoint.TryParse(session.Address ?? "", out var endPoint) ? endPoint.Address.ToString() : session.AddressText;
 
     // A complete address must not match longer ones.
     private static bool Matches(SessionInfo session, string search) =>
         IPAddress.TryParse(search, out var host) && $"{host}" == search
             ? HostOf(session) == search
-            : ((string?[])[session.Id, session.Address, .. session.Identities ?? []])
+            : ((string?[])[session.Id, session.Address, session.AddressText, session.ClientName, .. session.Identities ?? []])
                 .Any(text => text?.Contains(search, StringComparison.OrdinalIgnoreCase) == true);
 }

@@ -4,10 +4,15 @@ namespace Coordination.WebConsole.Servers;
 /// <param name="Id">The id, in hexadecimal.</param>
 public sealed record SessionInfo(string Id)
 {
+    private const string OrleansPrefix = "grain-";
+
     /// <summary>Whether a client is connected to the session.</summary>
     public bool? IsConnected { get; init; }
 
     public string? Address { get; init; }
+
+    /// <summary>The name that the client has given itself, which proves nothing.</summary>
+    public string? ClientName { get; init; }
 
     public IReadOnlyList<string>? Identities { get; init; }
 
@@ -31,6 +36,12 @@ public sealed record SessionInfo(string Id)
     /// <summary>Whether the session ends soon unless its client returns. Clients send a heartbeat after a third of the timeout,
     /// and give up their connection after two thirds.</summary>
     public bool IsAboutToExpire => IsConnected == false || SilentMilliseconds * 3 > TimeoutMilliseconds * 2L;
+
+    /// <summary>The address for people. A connection through a grain has only a random id, and a client that calls the grains
+    /// itself has no connection.</summary>
+    internal string? AddressText => Address?.StartsWith(OrleansPrefix, StringComparison.Ordinal) ?? ClientName is not null
+        ? "through Orleans"
+        : Address;
 }
 
 /// <summary>The open sessions.</summary>

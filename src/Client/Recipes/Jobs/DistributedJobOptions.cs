@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Recipes;
@@ -8,7 +9,7 @@ public sealed record DistributedJobOptions
 {
     /// <summary>The name of this instance in claims and results, up to 256 characters; the machine and the process id by
     /// default.</summary>
-    public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = SchedulingRules.DefaultName;
+    public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = ClientNames.Instance;
 
     /// <summary>What happens to missed ticks; <see cref="MissedTickPolicy.RunLatest"/> by default.</summary>
     public MissedTickPolicy MissedTicks { get; init => field = Check(value, nameof(MissedTicks)); }

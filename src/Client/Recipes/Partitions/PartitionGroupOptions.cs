@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Recipes;
@@ -10,7 +11,7 @@ public sealed record PartitionGroupOptions
 
     /// <summary>The name of this member for other clients to read, up to 256 characters; the machine and the process id by
     /// default. It need not be unique.</summary>
-    public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = SchedulingRules.DefaultName;
+    public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = ClientNames.Instance;
 
     /// <summary>This member's share of the partitions, relative to the other members. From 1 to 1,000,000; 1 by default.</summary>
     public int Weight { get; init => field = SchedulingRules.CheckRange(value, 1, MaxWeight, nameof(Weight)); } = 1;

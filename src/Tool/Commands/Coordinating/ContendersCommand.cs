@@ -61,25 +61,29 @@ internal static class ContendersCommand
 
     private static void WriteTable(List<Contender> contenders, ConnectionList connections)
     {
-        var table = new ConsoleTable("PATH", "TYPE", "STATE", "SINCE", "SESSION", "ADDRESS", "NAME");
+        var rows = new List<(string[], string?)>();
         foreach (var contender in contenders)
         {
-            string address = connections.Find(contender.Session)?.Address ?? "unknown";
-            table.Add(
+            var connection = connections.Find(contender.Session);
+            string[] cells =
+            [
                 contender.Path, Name(contender.Kind), State(contender), ZnodeText.Time(contender.Stat.Ctime),
-                ZnodeText.Session(contender.Session) ?? "-", contender.Session == 0 ? "-" : address,
-                contender.Data.IsEmpty ? "-" : Printable.Data(contender.Data.Span));
+                ZnodeText.Session(contender.Session) ?? "-", contender.Session == 0 ? "-" : connection?.Address ?? "unknown",
+                contender.Data.IsEmpty ? "-" : Printable.Data(contender.Data.Span),
+            ];
+            rows.Add((cells, connection?.ClientName));
         }
-        table.Write();
+        ClientTable.Write(["PATH", "TYPE", "STATE", "SINCE", "SESSION", "ADDRESS", "NAME"], rows);
     }
 
     private static ContenderJson ToJson(Contender contender, ConnectionList connections)
     {
         var data = DataJson.Of(contender.Data.Span);
+        var connection = connections.Find(contender.Session);
         return new(
             contender.Path, Name(contender.Kind), State(contender), ZnodeText.Time(contender.Stat.Ctime),
-            ZnodeText.Session(contender.Session), connections.Find(contender.Session)?.Address, data.Text, data.Base64,
-            contender.Znode, ZnodeText.Hex(contender.Stat.Czxid));
+            ZnodeText.Session(contender.Session), connection?.Address, data.Text, data.Base64,
+            contender.Znode, ZnodeText.Hex(contender.Stat.Czxid), connection?.ClientName);
     }
 
     private static string State(Contender contender) => contender.IsHolder ? "holds" : "waits";

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
+using Coordination.Protocol;
 using Coordination.Tool.Commands.Coordinating.Programs;
 using Coordination.Tool.Output;
 using Microsoft.Extensions.Logging;
@@ -104,7 +105,7 @@ internal sealed class CronCommand
         {
             return new DistributedJobOptions
             {
-                InstanceName = HoldCommand.ReadName(arguments, _name),
+                InstanceName = arguments.GetValue(_name) ?? ClientNames.Instance,
                 MissedTicks = arguments.GetValue(_missed) switch
                 {
                     "all" => MissedTickPolicy.RunAll,

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
 using Coordination.Client.Recipes;
+using Coordination.Protocol;
 using Coordination.Tool.Commands.Coordinating.Programs;
 using Coordination.Tool.Output;
 using static System.FormattableString;
@@ -60,9 +61,6 @@ internal sealed class HoldCommand
         HelpName = "NAME",
     };
 
-    public static string ReadName(ParseResult arguments, Option<string> option) =>
-        arguments.GetValue(option) ?? Invariant($"{Environment.MachineName}/{Environment.ProcessId}");
-
     private Command Build(string name, string description)
     {
         var command = new Command(name, description) { _path, _program, _wait, _grace, _name };
@@ -75,7 +73,8 @@ internal sealed class HoldCommand
         string path = scope.Arguments.GetValue(_path)!;
         var wait = WaitOption.Read(scope.Arguments, _wait);
         var grace = TimeSpan.FromSeconds(scope.Arguments.GetValue(_grace));
-        string name = ReadName(scope.Arguments, _name);
+        // Unlike other instances, with a slash: released versions store this form, and scripts can read it from locks and leaders.
+        string name = scope.Arguments.GetValue(_name) ?? ClientNames.Instance.Replace(':', '/');
         var program = UserProgram.Find(scope.Arguments.GetValue(_program)!);
         var client = await scope.ConnectAsync();
         // After the loss of the lock, no other client acquires it before the program has been stopped.

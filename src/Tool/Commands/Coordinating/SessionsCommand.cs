@@ -12,7 +12,7 @@ internal static class SessionsCommand
 {
     public static Command Create()
     {
-        var command = new Command("sessions", "Show the sessions, their addresses and their ephemeral znodes.")
+        var command = new Command("sessions", "Show the sessions, their clients and their ephemeral znodes.")
         {
             ConnectionListOption.AdminPort,
         };
@@ -42,18 +42,21 @@ internal static class SessionsCommand
 
     private static SessionJson Describe(long session, ClientConnection? connection, IEnumerable<string> ephemerals) => new(
         ZnodeText.Hex(session), connection?.Address, connection?.Server.ToString(),
-        connection?.Since is { } since ? ZnodeText.Time(since) : null, connection?.Timeout, ephemerals);
+        connection?.Since is { } since ? ZnodeText.Time(since) : null, connection?.Timeout, ephemerals, connection?.ClientName);
 
     private static void WriteTable(IEnumerable<SessionJson> sessions)
     {
-        var table = new ConsoleTable("SESSION", "ADDRESS", "SERVER", "CONNECTED", "#TIMEOUT", "#EPHEMERALS");
-        foreach (var (session, address, server, connected, timeout, ephemerals) in sessions)
+        var rows = new List<(string[], string?)>();
+        foreach (var (session, address, server, connected, timeout, ephemerals, name) in sessions)
         {
-            table.Add(
+            string[] cells =
+            [
                 session, address ?? "unknown", server ?? "unknown", connected ?? "unknown",
-                timeout is null ? "unknown" : FormattableString.Invariant($"{timeout / 1000.0:0.###} s"), $"{ephemerals.Count()}");
+                timeout is null ? "unknown" : FormattableString.Invariant($"{timeout / 1000.0:0.###} s"), $"{ephemerals.Count()}",
+            ];
+            rows.Add((cells, name));
         }
-        table.Write();
+        ClientTable.Write(["SESSION", "ADDRESS", "SERVER", "CONNECTED", "#TIMEOUT", "#EPHEMERALS"], rows);
     }
 
     private static async Task<ILookup<long, string>> ReadEphemeralsAsync(

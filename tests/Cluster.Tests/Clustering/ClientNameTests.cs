@@ -1,0 +1,132 @@
+using System.Text.Json.Nodes;
+using Coordination.Client;
+using Coordination.Cluster.Tests.Upgrading;
+using Coordination.Grains;
+using Coordination.Grains.Messages;
+using Coordination.Protocol;
+
+namespace Coordination.Cluster.Tests.Clustering;
+
+/// <summary>The names of clients in the sessions and the history of every silo.</summary>
+[Trait("Length", "long")]
+public sealed class ClientNameTests : IDisposable
+{
+    private readonly int[] _ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+
+    private ClusterOptions Options => ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", $"{_ports[silo]}"] };
+
+    public void Dispose() => _http.Dispose();
+
+    [Fact]
+    public async Task Every_silo_shows_a_name_also_after_the_session_has_moved()
+    {
+        await using var cluster = await EnsembleCluster.StartAsync(Options);
+        await cluster.WaitUntilForwardingAsync();
+        await using var client = await ConnectAsync(new() { ConnectionString = string.Join(',', cluster.EndPoints) });
+        var session = client.Session!;
+        await client.CreateAsync("/before");
+        string server = "";
+        foreach (int silo in Enumerable.Range(0, 3))
+            server = (string)(await WaitForNameAsync(silo, session.Id, ClientNames.Default))["server"]!;
+
+        var stopped = cluster.Silos.Single(silo => silo.HostAndPort == server);
+        Assert.Equal(0, await stopped.TerminateAsync(Wait.Timeout));
+        await client.CreateAsync("/after");
+        Assert.Same(session, client.Session);
+        foreach (int silo in Enumerable.Range(0, 3).Where(silo => cluster.Silos[silo] != stopped))
+        {
+            await WaitForNameAsync(silo, session.Id, ClientNames.Default);
+            foreach (string path in (string[])["/before", "/after"])
+                Assert.Equal($"{ClientNames.Default} [] 127.0.0.1", await ReadLastAuthorAsync(silo, path));
+        }
+    }
+
+    [Fact]
+    public async Task Names_over_TCP_and_Orleans_survive_a_restart()
+    {
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Standalone, Options);
+        await using var orleans = await OrleansClient.ConnectAsync(cluster);
+        var options = new CoordinationClientOptions { ConnectionString = cluster.Silos[0].HostAndPort };
+        await using var socket = await ConnectAsync(options with { ClientName = "Büro 1" });
+        await using var unnamed = await ConnectAsync(options with { ClientName = "" });
+        await using var piped = await ConnectAsync(options.UseOrleans(orleans.Grains));
+        var grains = await GrainSession.OpenAsync(orleans.Grains, 7, new SessionOpening(40_000));
+        await socket.CreateAsync("/socket");
+        await unnamed.CreateAsync("/unnamed");
+        await piped.CreateAsync("/piped");
+        await grains.Znode("/grains").CreateAsync(new ZnodeCreation(null, Protocol.CreateMode.Ephemeral));
+        (long Id, string Name)[] sessions =
+            [(socket.Session!.Id, "Büro 1"), (piped.Session!.Id, ClientNames.Default), (7, ClientNames.Default)];
+        await CheckAsync();
+
+        await cluster.Silos[0].KillAsync();
+        await cluster.Silos[0].StartAgainAsync();
+        await Wait.UntilAsync(() => OrleansClient.TryAsync(async () => Assert.True(await grains.KeepAliveAsync())));
+        await CheckAsync();
+
+        var successor = new GrainSession(orleans.Grains, grains.Ticket, new SessionOpening(40_000) { ClientName = "next" });
+        Assert.True(await successor.AttachAsync());
+        await successor.CloseAsync();
+        Assert.Equal("next [] ", await ReadLastAuthorAsync(0, "/grains"));
+
+        async Task CheckAsync()
+        {
+            foreach (var (id, name) in sessions)
+                await WaitForNameAsync(0, id, name);
+            Assert.Equal("Büro 1 [] 127.0.0.1", await ReadLastAuthorAsync(0, "/socket"));
+            Assert.Equal(" [] 127.0.0.1", await ReadLastAuthorAsync(0, "/unnamed"));
+            Assert.Equal($"{ClientNames.Default} [] ", await ReadLastAuthorAsync(0, "/piped"));
+            Assert.Equal($"{ClientNames.Default} [] ", await ReadLastAuthorAsync(0, "/grains"));
+        }
+    }
+
+    [Fact]
+    public async Task Released_silo_serves_named_clients_and_shows_no_name_as_an_identity()
+    {
+        var released = (await ReleasedVersion.LastAsync()).Silo;
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Standalone, Options);
+        await using var orleans = await OrleansClient.ConnectAsync(cluster);
+        var silo = cluster.Silos[0];
+        await using var client = await ConnectAsync(new() { ConnectionString = silo.HostAndPort, ClientName = "sasl:admin" });
+        var grains = await GrainSession.OpenAsync(orleans.Grains, 7, new SessionOpening(40_000) { ClientName = "10.0.0.1" });
+        await client.CreateAsync("/socket");
+        await grains.Znode("/grains").CreateAsync(new ZnodeCreation(null, Protocol.CreateMode.Persistent));
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        silo.Version = released;
+        await silo.StartAgainAsync();
+
+        Assert.Equal(" [] 127.0.0.1", await ReadLastAuthorAsync(0, "/socket"));
+        Assert.Equal(" [] name=10.0.0.1", await ReadLastAuthorAsync(0, "/grains"));
+        await Wait.UntilAsync(() => OrleansClient.TryAsync(async () => Assert.True(await grains.AttachAsync())));
+        Assert.True(await grains.KeepAliveAsync());
+        Assert.Equal(1, (await grains.Znode("/grains").SetAsync([1])).Version);
+        Assert.Equal(1, (await client.SetDataAsync("/socket", "changed")).Version);
+    }
+
+    private static Task<CoordinationClient> ConnectAsync(CoordinationClientOptions options) => Wait.ForAsync(
+        CoordinationClient.ConnectAsync(options with { SessionTimeout = TimeSpan.FromSeconds(40), RequestTimeout = Wait.Timeout }));
+
+    private async Task<JsonNode> ReadAsync(int silo, string resource) =>
+        JsonNode.Parse(await _http.GetStringAsync($"http://127.0.0.1:{_ports[silo]}/api/v1/{resource}"))!;
+
+    private async Task<JsonNode> WaitForNameAsync(int silo, long id, string name)
+    {
+        JsonNode? session = null;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                session = (await ReadAsync(silo, "sessions"))["sessions"]!.AsArray()
+                    .SingleOrDefault(one => (string?)one!["id"] == $"0x{id:x}");
+                return (string?)session?["clientName"] == name;
+            },
+            () => $"silo {silo} does not show the name {name} in {session}");
+        return session!;
+    }
+
+    private async Task<string> ReadLastAuthorAsync(int silo, string path)
+    {
+        var change = (await ReadAsync(silo, $"history{path}"))["changes"]![0]!;
+        return $"{change["clientName"]} {change["identities"]!.ToJsonString()} {change["address"]}";
+    }
+}
