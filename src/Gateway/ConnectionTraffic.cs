@@ -68,6 +68,7 @@ internal sealed class ConnectionTraffic
         return figures with
         {
             SessionId = session.Id,
+            ClientName = session.ClientName,
             SessionTimeout = session.TimeoutMilliseconds,
             LastOperation = requests.LastOperation,
             Established = _established,

@@ -24,7 +24,7 @@ public sealed partial class DocumentationTests(Servers servers, CoordinatingServ
 
     private static string WithoutVariables(string output)
     {
-        string text = Number().Replace(Time().Replace(output, "TIME"), "N").Trim('\n');
+        string text = Number().Replace(Time().Replace(ClientColumn().Replace(output, ""), "TIME"), "N").Trim('\n');
         // In tables with addresses, the width of the columns differs between runs, too.
         return Address().IsMatch(text) ? Spaces().Replace(Address().Replace(text, "ADDRESS"), "  ") : text;
     }
@@ -37,6 +37,10 @@ public sealed partial class DocumentationTests(Servers servers, CoordinatingServ
 
     [GeneratedRegex(@"0x[0-9a-f]+|(?<=token )\d+|\d+(?= +[\d.]+ ms)|[\d.]+ ms")]
     private static partial Regex Number();
+
+    // Apache ZooKeeper has no names of clients.
+    [GeneratedRegex(@"  +(CLIENT|coordination@\S+:\d+)$", RegexOptions.Multiline)]
+    private static partial Regex ClientColumn();
 
     [GeneratedRegex("  +")]
     private static partial Regex Spaces();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
 using Coordination.Gateway.Requests;
@@ -14,6 +15,7 @@ internal sealed class ConnectionAuthentication
     private const int MaxIdentities = 256;
 
     private static readonly Identity _super = new(AuthenticationScheme.Super, string.Empty);
+    private static readonly byte[] _namePrefix = Encoding.UTF8.GetBytes(ClientNames.Prefix);
 
     private readonly AuthenticationOptions _options;
 
@@ -50,6 +52,8 @@ internal sealed class ConnectionAuthentication
         record.ReadInt(); // the type, which is always 0
         string scheme = record.ReadString();
         var credentials = record.ReadUtf8(out bool isNull);
+        if (scheme == ClientNames.Scheme && credentials.StartsWith(_namePrefix))
+            Caller = Caller with { ClientName = ClientNames.Clean(Encoding.UTF8.GetString(credentials[_namePrefix.Length..])) };
         // The client's address is known already.
         bool isAuthenticated = scheme == AuthenticationScheme.Ip
             || (scheme == AuthenticationScheme.Digest && !isNull && TryAddDigest(credentials));

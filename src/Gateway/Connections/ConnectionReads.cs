@@ -206,6 +206,7 @@ internal sealed class ConnectionReads(
     private RequestStep AfterAuthentication(string? failure)
     {
         channel.Session.Tracked.Identities = authentication.Caller.Identities;
+        channel.Session.Tracked.ClientName = authentication.Caller.ClientName;
         if (failure is null)
             return RequestStepKind.Continue;
         statistics.FailedAuthentications.Count();

@@ -14,6 +14,8 @@ internal sealed record ConnectionSnapshot(EndPoint Remote, bool IsSecure, long R
     /// <summary>The session; 0 if there is none yet, in which case the properties below are not set.</summary>
     public long SessionId { get; init; }
 
+    public string? ClientName { get; init; }
+
     public int SessionTimeout { get; init; }
 
     /// <summary>Null before the first request.</summary>
@@ -83,9 +85,11 @@ internal sealed record ConnectionSnapshot(EndPoint Remote, bool IsSecure, long R
         if (SessionId == 0)
             return ToShortLine();
         string lastXid = LastXid < 0 ? "" : $",lcxid=0x{LastXid:x}";
+        // After the parenthesis, because parsers of ZooKeeper's format expect exactly its fields before it.
+        string name = ClientName is null ? "" : $" name={ClientName}";
         return $" /{Remote}{Packets},sid=0x{SessionId:x},lop={LastOperationName},est={Established},to={SessionTimeout}{lastXid}"
             + $",lzxid=0x{LastZxid:x},lresp={LastAnswered},llat={LastLatency},minlat={MinLatency},avglat={AverageLatency}"
-            + $",maxlat={MaxLatency})\n";
+            + $",maxlat={MaxLatency}){name}\n";
     }
 
     private string Packets => $"[{InterestOperations}](queued={Outstanding},recved={Received},sent={Sent}";

@@ -52,6 +52,8 @@ internal sealed class AdminListings(ServerListings listings)
         json.WriteNumber("min_latency", connection.MinLatency);
         json.WriteNumber("avg_latency", connection.AverageLatency);
         json.WriteNumber("max_latency", connection.MaxLatency);
+        if (connection.ClientName is { } name)
+            json.WriteString("client_name", name);
     }
 
     /// <summary>Lists the sessions by expiry time, and the ephemeral znodes by session.</summary>

@@ -11,7 +11,9 @@ namespace Coordination.Inspection.Servers;
 /// <param name="Server">The server.</param>
 /// <param name="Since">When the client connected, in milliseconds since 1970; null if the server does not say.</param>
 /// <param name="Timeout">The timeout of the session in milliseconds.</param>
-internal sealed record ClientConnection(long Session, string Address, ServerAddress Server, long? Since, int Timeout);
+/// <param name="ClientName">The name that the client has given itself; null for none.</param>
+internal sealed record ClientConnection(
+    long Session, string Address, ServerAddress Server, long? Since, int Timeout, string? ClientName);
 
 /// <summary>The connections to all servers of the connection string, as far as the servers list them.</summary>
 internal sealed partial class ConnectionList
@@ -60,7 +62,8 @@ internal sealed partial class ConnectionList
                 server, line.Groups["address"].Value,
                 long.Parse(line.Groups["session"].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture),
                 long.TryParse(line.Groups["since"].Value, CultureInfo.InvariantCulture, out long since) ? since : null,
-                int.TryParse(line.Groups["timeout"].Value, CultureInfo.InvariantCulture, out int timeout) ? timeout : 0);
+                int.TryParse(line.Groups["timeout"].Value, CultureInfo.InvariantCulture, out int timeout) ? timeout : 0,
+                line.Groups["name"] is { Success: true } name ? name.Value : null);
         }
     }
 
@@ -82,7 +85,8 @@ internal sealed partial class ConnectionList
                         Add(
                             server, connection.GetProperty("remote_socket_address").GetString() ?? "", session.GetInt64(),
                             since.ValueKind == JsonValueKind.Number ? since.GetInt64() : null,
-                            connection.GetProperty("session_timeout").GetInt32());
+                            connection.GetProperty("session_timeout").GetInt32(),
+                            connection.TryGetProperty("client_name", out var client) ? client.GetString() : null);
                     }
                 }
             }
@@ -95,17 +99,18 @@ internal sealed partial class ConnectionList
     }
 
     // A client that has moved is in the lists of both servers until the first one notices.
-    private void Add(ServerAddress server, string address, long session, long? since, int timeout)
+    private void Add(ServerAddress server, string address, long session, long? since, int timeout, string? clientName)
     {
         // Java puts the name of the host before the address, or only a slash.
         address = address[(address.IndexOf('/', StringComparison.Ordinal) + 1)..];
         if (!_connections.TryGetValue(session, out var known) || since > known.Since)
-            _connections[session] = new ClientConnection(session, address, server, since, timeout);
+            _connections[session] = new ClientConnection(session, address, server, since, timeout, clientName);
     }
 
     // " /127.0.0.1:40512[1](queued=0,recved=3,sent=3,sid=0x1000034c0000002,lop=PING,est=1767225600000,to=10000,...)"
     [GeneratedRegex(
-        @"^ *(?<address>\S+)\[\d+\]\(.*?\bsid=0x(?<session>[0-9a-f]{1,16}),(?:.*?\best=(?<since>\d+),)?(?:to=(?<timeout>\d+))?",
+        @"^ *(?<address>\S+)\[\d+\]\(.*?\bsid=0x(?<session>[0-9a-f]{1,16}),(?:.*?\best=(?<since>\d+),)?(?:to=(?<timeout>\d+))?"
+        + @"(?:[^)\n]*\) name=(?<name>.+))?",
         RegexOptions.Multiline)]
     private static partial Regex ConnectionLine();
 }

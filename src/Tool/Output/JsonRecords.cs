@@ -72,9 +72,10 @@ internal sealed record ContenderJson(
     string Path, string Type, string State, string Since, string? Session, string? Address,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Text,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
-    string Znode, string Czxid) : JsonRecord;
+    string Znode, string Czxid, string? ClientName) : JsonRecord;
 internal sealed record SessionJson(
-    string Session, string? Address, string? Server, string? Connected, long? Timeout, IEnumerable<string> Ephemerals) : JsonRecord;
+    string Session, string? Address, string? Server, string? Connected, long? Timeout, IEnumerable<string> Ephemerals,
+    string? ClientName) : JsonRecord;
 internal sealed record StatusJson(IEnumerable<ServerStatusJson> Servers, IEnumerable<string> Problems) : JsonRecord;
 internal sealed record ServerStatusJson(
     string Server, string? Role, string? Version, string? Zxid, double? Lag, double? Clients,

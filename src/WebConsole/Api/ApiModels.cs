@@ -90,7 +90,8 @@ internal sealed record EventBody(string Path, string? Zxid, DateTimeOffset? Time
 
 internal sealed record PastChangeBody(
     string Zxid, DateTimeOffset Time, string Operation, string Path, string? Session, string? Cause,
-    IReadOnlyList<string> Identities, string? Address, EncodedData? Before, EncodedData? After, string? MissingData);
+    IReadOnlyList<string> Identities, string? Address, EncodedData? Before, EncodedData? After, string? MissingData,
+    string? ClientName);
 
 internal sealed record HistoryBody(IReadOnlyList<PastChangeBody> Changes, string? Next, DateTimeOffset? ReachesBackTo);
 
@@ -108,6 +109,7 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(HistoryBody))]
 [JsonSerializable(typeof(ProblemBody))]
 [JsonSerializable(typeof(RecipeReport))]
+[JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(SessionList))]
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(SizeReport))]

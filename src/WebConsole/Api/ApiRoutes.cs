@@ -85,6 +85,8 @@ internal static class ApiRoutes
         },
         Report("getLocks", "List the locks, elections and queues in a subtree.", "/locks/{path}", Json.RecipeReport,
             static request => RecipeReport.ReadAsync(request, search: "")),
+        Report("getJobs", "List the recurring jobs and the partitions in a subtree.", "/jobs/{path}", Json.JobReport,
+            static request => JobReport.ReadAsync(request, search: "")),
         Report("getSize", "Measure a subtree and its largest children.", "/size/{path}", Json.SizeReport, SizeReport.ReadAsync),
         Report("getSessions", "List the sessions.", "/sessions", Json.SessionList,
             static request => request.Server.ReadSessionsAsync(request, withEphemerals: true)),

@@ -29,7 +29,7 @@ internal static class ReadResources
         var changes = page.Changes.Select(static change => new PastChangeBody(
             Ids.Format(change.Zxid), change.Time, EventStream.NameOf(change.Kind), change.Path,
             change.Session == 0 ? null : Ids.Format(change.Session), change.Cause, change.Identities, change.Address,
-            EncodedData.OfKnown(change.Before), EncodedData.OfKnown(change.After), change.MissingData));
+            EncodedData.OfKnown(change.Before), EncodedData.OfKnown(change.After), change.MissingData, change.ClientName));
         await ApiResponse.WriteAsync(
             request, new HistoryBody([.. changes], page.Next, page.ReachesBackTo), ApiJson.Default.HistoryBody);
     }

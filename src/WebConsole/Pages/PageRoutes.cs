@@ -14,6 +14,7 @@ internal static class PageRoutes
         Page<HistoryView, HistoryModel>("/history/{path}", HistoryModel.ReadAsync),
         Page<LocksPage, LocksModel>("/locks/{path}", async request =>
             new LocksModel(await RecipeReport.ReadAsync(request, request.Query("search")), request.Query("search"))),
+        Page<JobsPage, JobsModel>("/jobs/{path}", JobsModel.ReadAsync),
         Page<SessionsPage, SessionsModel>("/sessions", SessionsModel.ReadAsync),
         Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
         Page<ClusterPage, ClusterReport>("/cluster", request => request.Server.ReadClusterAsync(request.Token)),

@@ -36,6 +36,9 @@ public sealed record HistoryEntry(string Id, long Zxid, DateTimeOffset Time, Zno
     /// <summary>The address of the client; null if the log has not recorded it.</summary>
     public string? Address { get; init; }
 
+    /// <summary>The name that the client has given itself, which proves nothing; null for none.</summary>
+    public string? ClientName { get; init; }
+
     /// <summary>The data before the change; null if the znode did not exist, or if it is unknown.</summary>
     public byte[]? Before { get; init; }
 

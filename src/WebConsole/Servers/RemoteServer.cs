@@ -73,6 +73,7 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
                 // Without a connection in the list, the client may use a server that the connection string lacks.
                 IsConnected = connection is null ? null : true,
                 Address = connection?.Address,
+                ClientName = connection?.ClientName,
                 Server = connection?.Server.ToString(),
                 ConnectedSince = connection?.Since is { } since ? Times.FromUnix(since) : null,
                 TimeoutMilliseconds = connection?.Timeout,

@@ -31,7 +31,7 @@ public sealed class AppearanceTests(SharedServers servers)
         if (kind == ServerKind.Silo)
         {
             await console.Client.DisposeAsync();
-            foreach (string page in (string[])["tree", "login", .. pages])
+            foreach (string page in (string[])["tree", "login", "jobs", .. pages])
                 await VisitAsync($"{page}-empty", $"/{page}");
             await console.ReconnectAsync();
         }
@@ -41,6 +41,8 @@ public sealed class AppearanceTests(SharedServers servers)
             await VisitAsync(page, page == "history" ? "/history/conf/x" : $"/{page}");
         await VisitAsync("session", $"/session?id={session}");
         await VisitAsync("tree", "/tree/conf");
+        await using (await SampleSchedulers.StartAsync(console, ""))
+            await VisitAsync("jobs", "/jobs");
         await tab.GoAsync("/cluster");
         await ShowLoadAsync(tab, console.Client, TimeSpan.FromSeconds(s_pictures is null ? 0 : kind == ServerKind.Silo ? 60 : 5));
         await CheckAsync("cluster");

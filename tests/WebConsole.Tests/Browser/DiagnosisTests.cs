@@ -90,7 +90,10 @@ public sealed class DiagnosisTests(SharedServers servers)
         await tab.GoAsync("/sessions");
         var busiest = tab["tbody tr"].First;
         if (kind == ServerKind.Silo)
-            await Expect(busiest.Locator("td")).ToHaveTextAsync(["127.0.0.1", "digest:leaking", "1,000", "1", "1"]);
+        {
+            await Expect(busiest.Locator("td"))
+                .ToHaveTextAsync(["127.0.0.1", ClientNames.Default, "digest:leaking", "1,000", "1", "1"]);
+        }
         Assert.True(int.Parse((await busiest.Locator("[data-label=Sessions]").InnerTextAsync()).Replace(",", "")) >= count);
         await tab.FollowAsync("127.0.0.1");
         await tab.FollowAsync("Next page");

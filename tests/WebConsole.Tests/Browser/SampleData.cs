@@ -19,7 +19,7 @@ internal static class SampleData
     /// <summary>Fills the server, and returns the session of a lock's holder, whose connection the proxy has cut.</summary>
     public static async Task<string> CreateAsync(ConsoleUnderTest console, TcpProxy proxy)
     {
-        var deploy = await console.ConnectAsync("deploy");
+        var deploy = await console.ConnectAsync("deploy", name: "Deploy@ci-7:5120");
         await deploy.CreateAsync("/conf", Database.Replace("db2", "db1").Replace("64", "32"));
         await SetQuotaAsync(console.Client, "/conf", "count=20,bytes=-1=;byteHardLimit=4000");
         await deploy.CreateAsync("/conf/cache", "size=512m\nttl=300\n");
@@ -34,22 +34,23 @@ internal static class SampleData
         for (int i = 0; i < 6; i++)
             await deploy.CreateAsync($"/reports/2026-0{i + 1}", new byte[20_000 + 9000 * i]);
 
-        var scheduler = await console.ConnectAsync("scheduler", $"{proxy.EndPoint}");
+        var scheduler = await console.ConnectAsync("scheduler", $"{proxy.EndPoint}", "Scheduler@batch-1:2291");
         await new DistributedLock(scheduler, "/locks/daily-job", "scheduler-1").AcquireAsync();
-        var queue = new DistributedQueue(await console.ConnectAsync("mailer"), "/mail/queue", "/mail/claims");
+        var mailer = await console.ConnectAsync("mailer", name: "Mailer@mail-1:812");
+        var queue = new DistributedQueue(mailer, "/mail/queue", "/mail/claims");
         foreach (string mail in (string[])["invoice 1041", "invoice 1042", "reminder 977"])
             await queue.PutAsync(Encoding.UTF8.GetBytes(mail));
         await queue.TakeAsync();
         for (int i = 2; i <= 3; i++)
         {
-            var other = await console.ConnectAsync("scheduler");
+            var other = await console.ConnectAsync("scheduler", name: $"Scheduler@batch-{i}:{2290 + i}");
             await other.CreateAsync(
                 $"/locks/daily-job/_c_{Guid.NewGuid()}-lock-", $"scheduler-{i}", CreateOptions.EphemeralSequential);
         }
         await deploy.EnsurePathAsync("/leader");
         for (int i = 1; i <= 4; i++)
         {
-            var api = await console.ConnectAsync("api");
+            var api = await console.ConnectAsync("api", name: $"Shop.Api@web-{i}:{4710 + i}");
             await api.CreateAsync($"/services/api/api-{i}", new byte[3000], CreateOptions.Ephemeral);
             await api.GetDataAsync("/conf/cache", static _ => { });
             if (i <= 2)
@@ -57,7 +58,7 @@ internal static class SampleData
         }
         await deploy.SetDataAsync("/conf", Database);
         await deploy.SetDataAsync("/conf/features", "checkout=on\nsearch=on\n");
-        await (await console.ConnectAsync("cleanup")).DeleteAsync("/conf/x");
+        await (await console.ConnectAsync("cleanup", name: "coordination@ops-1:30412")).DeleteAsync("/conf/x");
         proxy.Refuse();
         return $"{scheduler.Session}";
     }

@@ -152,7 +152,7 @@ public sealed class LoginTests(SharedServers servers)
         {
             (await api.PutAsync($"znodes{root}/digest", "x")).Expect(digest);
             (await api.PutAsync($"znodes{root}/sasl", "x")).Expect(sasl);
-            foreach (string resource in (string[])["znodes", "children", "size", "locks"])
+            foreach (string resource in (string[])["znodes", "children", "size", "locks", "jobs"])
                 (await api.GetAsync($"{resource}{root}/digest")).Expect(digest);
             var search = (await api.GetAsync($"/tree{root}?search=secret&deep=true")).Expect(200);
             Assert.Equal(digest == 200, search.Text.Contains("secret-name"));

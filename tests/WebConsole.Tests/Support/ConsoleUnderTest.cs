@@ -58,11 +58,12 @@ public sealed class ConsoleUnderTest : IAsyncDisposable
     }
 
     /// <summary>Opens a session that ends with the server.</summary>
-    public async Task<CoordinationClient> ConnectAsync(string? user = null, string? servers = null)
+    public async Task<CoordinationClient> ConnectAsync(string? user = null, string? servers = null, string? name = null)
     {
         var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
         {
             ConnectionString = servers ?? Server.HostAndPort,
+            ClientName = name ?? ClientNames.Default,
             SessionTimeout = TimeSpan.FromSeconds(120),
             InitialConnectTimeout = TimeSpan.FromSeconds(90),
             RequestTimeout = TimeSpan.FromSeconds(90),

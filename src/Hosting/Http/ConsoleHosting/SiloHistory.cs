@@ -75,6 +75,7 @@ internal sealed class SiloHistory(ChangeHistory history, Func<ConsoleRequest, Id
         Cause = change.Cause == ChangeCause.SessionEnd ? "sessionEnd" : change.Origin is { IsService: true } ? "server" : null,
         Identities = SiloReporter.NamesOf(change.Origin?.Identities ?? []),
         Address = change.Origin?.Address,
+        ClientName = change.Origin?.ClientName,
         Before = BytesOf(change.Before),
         After = BytesOf(change.After),
         MissingData = ReasonOf(change.Before) ?? ReasonOf(change.After),

@@ -78,6 +78,7 @@ internal sealed class SiloReporter(
                 // The sessions of Orleans clients have no connection, but send heartbeats.
                 IsConnected = session.Identities is null ? null : false,
                 Address = session.Identities?.FirstOrDefault(static identity => identity.Scheme == AuthenticationScheme.Ip).Id,
+                ClientName = session.ClientName,
                 Identities = NamesOf(session.Identities ?? []),
                 SilentMilliseconds = Math.Max(0, now - Math.Max(session.LastHeard, permission.LastInterruption)),
                 Watches = 0,

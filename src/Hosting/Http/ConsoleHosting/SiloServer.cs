@@ -41,6 +41,7 @@ internal sealed class SiloServer : IConsoleServer
     public CoordinationClientOptions ClientOptionsFor(Visitor visitor) => new()
     {
         ConnectionString = Name,
+        ClientName = $"console@{ClientNames.Instance}",
         Transport = new InProcessTransport(
             _services.GetRequiredService<ZooKeeperConnectionHandler>(), visitor.Remote, [.. visitor.User?.Identities ?? []],
             MaxRequestLength),
