@@ -15,7 +15,7 @@ internal sealed class ConfigurationReport(SiloOptions options, StoreMonitor stor
         var figures = await store.MeasureAsync();
         IEnumerable<string> lines =
         [
-            $"clientPort={options[KnownOptions.ClientPort]}",
+            $"clientPort={options.ClientEndPoint.Port}",
             $"secureClientPort={(options[KnownOptions.SecureClientPort] == 0 ? -1 : options[KnownOptions.SecureClientPort])}",
             $"dataDir={store.Place}",
             $"dataDirSize={figures.DataBytes}",

@@ -51,7 +51,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("accept clients", token => _app!.StartAsync(token)),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         // ZooKeeper clients need not wait for it: their requests use no grains, and sessions use none before this stage.
-        ("start Orleans", token => Get<OrleansSupervisor>().StartAsync(token)),
+        ("start Orleans", token => mode.Setup.RunsOrleans ? Get<OrleansSupervisor>().StartAsync(token) : Task.CompletedTask),
         ("report the start", Do(() => mode.Setup.Started?.Invoke(_app!.Services))),
     ];
 
@@ -133,7 +133,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     // Returns the reason for a restart, or null.
     private async Task<string?> RunOnceAsync()
     {
-        await using var stopping = stop.Register(() => End(_grace));
+        await using var stopping = stop.Register(Stop);
         var running = Task.Run(StartAndStopAsync, CancellationToken.None);
         await running.WaitAsync(_abandoned.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // Read once: the stop can complete at any time after it was abandoned.
@@ -206,11 +206,19 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         else
         {
             LogFailed(mode.Logging.CreateLogger<SiloLifecycle>(), failure);
-            Interlocked.CompareExchange(ref _failure, new SiloFailedException(), null);
+            Interlocked.CompareExchange(ref _failure, new SiloFailedException(failure), null);
         }
         End(isStarting || failure is SiloRestartException ? _grace : _graceAfterFailure);
         if (mode.ExitsAtOnce(failure))
             _ = _abandoned.CancelAsync();
+    }
+
+    private void Stop()
+    {
+        End(_grace);
+        // This also shortens a stop that has begun for a restart.
+        if (mode.Setup.StopGrace is { } grace)
+            _graceOver.CancelAfter(grace);
     }
 
     private void End(TimeSpan grace)
@@ -233,7 +241,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
 }
 
 /// <summary>The silo has stopped because of a failure that is in its log.</summary>
-internal sealed class SiloFailedException() : Exception("the silo has stopped because of a failure");
+internal sealed class SiloFailedException(Exception? cause = null) : Exception("the silo has stopped because of a failure", cause);
 
 /// <summary>A task of a mode asks for a restart, although nothing has failed.</summary>
 internal sealed class SiloRestartException(string reason) : Exception(reason);

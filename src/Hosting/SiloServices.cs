@@ -58,7 +58,8 @@ internal static class SiloServices
             app.MapConsole();
         }
         // It counts from its creation on.
-        app.Services.GetRequiredService<MetricsPage>();
+        if (options.HttpPort != 0 || options.MetricsEndPoint is not null)
+            app.Services.GetRequiredService<MetricsPage>();
         return app;
     }
 

@@ -17,8 +17,17 @@ internal sealed record SiloSetup(SiloOptions Options)
     /// <summary>Changes the services of Orleans, at each of its starts.</summary>
     public Action<IServiceCollection>? ConfigureOrleans { get; init; }
 
+    /// <summary>Whether the silo runs Orleans. Without it, there are no grains, and the console shows only this silo.</summary>
+    public bool RunsOrleans { get; init; } = true;
+
+    /// <summary>How long a requested stop waits for requests, other silos and the log; null for the default.</summary>
+    public TimeSpan? StopGrace { get; init; }
+
     /// <summary>Receives lines for the operator before the log exists. They can quote files.</summary>
     public Action<string> Report { get; init; } = static _ => { };
+
+    /// <summary>Called when the options and the data folder are usable, and the start begins to wait for other servers.</summary>
+    public Action? Waiting { get; init; }
 
     /// <summary>Called with the services when the silo has started, and after each restart.</summary>
     public Action<IServiceProvider>? Started { get; init; }

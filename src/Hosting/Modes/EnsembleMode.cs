@@ -44,6 +44,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     /// <summary>Only a new leader begins one.</summary>
     public override bool BeginsEpoch => false;
 
+    public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? node.Obstacle : null;
+
     protected override ImportTarget ImportTarget =>
         ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
         {
@@ -60,7 +62,10 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
             _node = StartMember();
         else
             await Task.Delay(_poll, cancellationToken);
-        _store = await WaitingServer.OpenStoreAsync(_node, Options, Logging.CreateLogger<EnsembleNode>(), cancellationToken);
+        Setup.Waiting?.Invoke();
+        _store = Options is { HasClientPort: false, HttpPort: 0 }
+            ? await _node.OpenStoreAsync(cancellationToken)
+            : await WaitingServer.OpenStoreAsync(_node, Options, Logging.CreateLogger<EnsembleNode>(), cancellationToken);
         await SiloStore.CheckFirstZxidAsync(_store, Options.FirstZxid, cancellationToken);
         return _store;
     }

@@ -33,6 +33,9 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
         "the lease expired or the log cannot be read", "accepts no writes: its lease has expired, or it cannot read the log",
         "Check the network, and the database or the other servers of the ensemble.");
 
+    /// <summary>What the start waits for; null if that is not known.</summary>
+    public virtual string? Obstacle => null;
+
     /// <summary>Where the data of <c>--zoo-cfg</c> belongs; null if it is not imported.</summary>
     protected abstract ImportTarget? ImportTarget { get; }
 

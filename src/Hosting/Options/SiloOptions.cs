@@ -16,6 +16,9 @@ internal sealed record SiloOptions(IConfiguration Values)
     // Manuals recommend 1 GB or more for jute.maxbuffer, to mean no limit. A write must fit into one row of the log.
     private const int MaxFrameLength = LogRow.MaxBodyLength - (1 << 20);
 
+    /// <summary>False for a silo inside an application that serves no other clients.</summary>
+    public bool HasClientPort { get; init; } = true;
+
     public int HttpPort { get; init; } = KnownOptions.HttpPort.Read(Values);
     public ConsoleOptions Console { get; init; } = ConsoleOptions.Read(Values);
 
@@ -59,7 +62,9 @@ internal sealed record SiloOptions(IConfiguration Values)
     /// <summary>The format level of a new log. An ensemble raises it when it knows the versions of all servers.</summary>
     public int FirstFormatLevel => Math.Min(this[KnownOptions.FormatLevel], LogFormat.CurrentLevel);
 
-    public IPEndPoint ClientEndPoint => new(this[KnownOptions.ClientAddress], this[KnownOptions.ClientPort]);
+    public IPEndPoint ClientEndPoint =>
+        HasClientPort ? new(this[KnownOptions.ClientAddress], this[KnownOptions.ClientPort]) : new(IPAddress.Any, 0);
+
     public IPEndPoint SecureClientEndPoint => new(this[KnownOptions.SecureClientAddress], this[KnownOptions.SecureClientPort]);
 
     /// <summary>The port with only the metrics; null if there is none, or if it is the HTTP port, which has them too.</summary>

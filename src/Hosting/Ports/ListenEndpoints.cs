@@ -105,7 +105,8 @@ internal sealed class ListenEndpoints : IDisposable
 
     private static IEnumerable<ListenEndpoint> Of(SiloOptions options)
     {
-        yield return new(KnownOptions.ClientPort, KnownOptions.ClientAddress, options.ClientEndPoint) { IsOpenedLast = true };
+        if (options.HasClientPort)
+            yield return new(KnownOptions.ClientPort, KnownOptions.ClientAddress, options.ClientEndPoint) { IsOpenedLast = true };
         if (options.SecureClientEndPoint is { Port: not 0 } secure)
             yield return new(KnownOptions.SecureClientPort, KnownOptions.SecureClientAddress, secure) { IsOpenedLast = true };
         if (options is { MetricsEndPoint: { } metrics, IsMetricsPortOptional: false })

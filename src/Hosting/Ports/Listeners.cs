@@ -3,6 +3,7 @@ using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Options;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
@@ -29,6 +30,8 @@ internal static class Listeners
             .AddSingleton<IConnectionListenerFactory>(provider => new LimitedListeners(
                 ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), endpoints,
                 provider.GetRequiredService<DescriptorLimit>())));
+        if (options is { HasClientPort: false, SecureClientEndPoint.Port: 0, HttpPort: 0, MetricsEndPoint: null })
+            host.ConfigureServices(static services => services.AddSingleton<IServer, NoListeners>());
         if (endpoints.MetricsFailure is { } failure)
         {
             host.ConfigureKestrel(
@@ -42,15 +45,18 @@ internal static class Listeners
         }
         host.ConfigureKestrel(kestrel =>
         {
-            kestrel.Listen(options.ClientEndPoint, listen =>
+            if (options.HasClientPort)
             {
-                if (options[KnownOptions.ClientPortUnification])
+                kestrel.Listen(options.ClientEndPoint, listen =>
                 {
-                    var unified = kestrel.ApplicationServices.GetRequiredService<UnifiedConnections>();
-                    listen.Use(next => connection => unified.OnConnectedAsync(connection, next));
-                }
-                listen.UseConnectionHandler<ZooKeeperConnectionHandler>();
-            });
+                    if (options[KnownOptions.ClientPortUnification])
+                    {
+                        var unified = kestrel.ApplicationServices.GetRequiredService<UnifiedConnections>();
+                        listen.Use(next => connection => unified.OnConnectedAsync(connection, next));
+                    }
+                    listen.UseConnectionHandler<ZooKeeperConnectionHandler>();
+                });
+            }
             if (options[KnownOptions.SecureClientPort] != 0)
             {
                 kestrel.Listen(options.SecureClientEndPoint, listen =>

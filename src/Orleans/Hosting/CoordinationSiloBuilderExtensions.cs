@@ -26,6 +26,7 @@ public static class CoordinationSiloBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddProvider(Options.DefaultName, configure).AddSingleton<IMembershipTable, CoordinationMembershipTable>();
+        SiloStop.Install(builder.Services);
         return builder;
     }
 

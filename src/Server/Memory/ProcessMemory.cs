@@ -34,7 +34,7 @@ internal sealed class ProcessMemory : IProcessMemory
     private static long InUse(in GCMemoryInfo collection) => collection.HeapSizeBytes - collection.FragmentedBytes;
 }
 
-/// <summary>The memory of the process; a test replaces it.</summary>
+/// <summary>The memory that counts for the limits.</summary>
 internal interface IProcessMemory
 {
     MemoryUsage Measure();

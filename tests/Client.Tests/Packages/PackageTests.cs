@@ -8,7 +8,8 @@ namespace Coordination.Client.Tests.Packages;
 [Collection(PackagesCollection.Name)]
 public sealed class PackageTests(PackedLibraries packages)
 {
-    private static readonly string[] s_serverProjects = ["Engine", "Storage", "Server", "Grains", "Gateway", "Hosting"];
+    private static readonly string[] s_serverProjects =
+        ["Engine", "Storage", "Server", "Grains", "Gateway", "Consensus", "Ensemble", "Migration", "WebConsole", "Hosting"];
 
     [Fact]
     public void Packages_have_readme_description_tags_url_and_symbols()
@@ -18,8 +19,9 @@ public sealed class PackageTests(PackedLibraries packages)
         Assert.Equal(
             [
                 "Coordination.Client", "Coordination.Client.DistributedLock", "Coordination.Client.Hosting",
-                "Coordination.Client.Orleans", "Coordination.Client.Quartz", "Coordination.Grains.Abstractions",
-                "Coordination.Orleans", "Coordination.Protocol", "Coordination.Testing", "Coordination.Tool", "Orleans.Local",
+                "Coordination.Client.Orleans", "Coordination.Client.Quartz", "Coordination.Embedded",
+                "Coordination.Grains.Abstractions", "Coordination.Orleans", "Coordination.Protocol", "Coordination.Testing",
+                "Coordination.Tool", "Orleans.Local",
             ],
             files.Select(file => Path.GetFileName(file).Replace($".{version}.nupkg", "", StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal));
@@ -40,9 +42,9 @@ public sealed class PackageTests(PackedLibraries packages)
     }
 
     [Fact]
-    public void Testing_package_depends_on_all_packages_of_the_server()
+    public void Embedded_package_depends_on_all_packages_of_the_server()
     {
-        using var package = ZipFile.OpenRead(Directory.GetFiles(packages.Folder, "Coordination.Testing.*").Single());
+        using var package = ZipFile.OpenRead(Directory.GetFiles(packages.Folder, "Coordination.Embedded.*").Single());
         foreach (string project in s_serverProjects)
             Assert.Contains(package.Entries, entry => entry.FullName == $"lib/net10.0/Coordination.{project}.dll");
         var dependencies = Specification(package).Where(static element => element.Name.LocalName == "dependency")

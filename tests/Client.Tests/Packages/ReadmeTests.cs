@@ -7,8 +7,8 @@ public sealed class ReadmeTests(PackedLibraries packages)
 {
     private static readonly string[] s_libraries =
     [
-        "Client", "Client.DistributedLock", "Client.Hosting", "Client.Orleans", "Client.Quartz", "Grains.Abstractions",
-        "Orleans", "Protocol", "Testing",
+        "Client", "Client.DistributedLock", "Client.Hosting", "Client.Orleans", "Client.Quartz", "Embedded",
+        "Grains.Abstractions", "Orleans", "Protocol", "Testing",
     ];
 
     [Fact]

@@ -1,0 +1,58 @@
+using Coordination.Client;
+using Coordination.Providers.Records;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Coordination.Providers.Clustering;
+
+/// <summary>Makes the stop of a silo abrupt once the client of its membership table is closed, as an embedded server without a
+/// majority does. Orleans would retry its last writes, and wait for dead silos, for minutes.</summary>
+internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, ClusterMembershipOptions membership) : IHostedService
+{
+    /// <summary>Wraps Orleans' hosted service. Only its token can shorten a stop.</summary>
+    public static void Install(IServiceCollection services)
+    {
+        for (int i = 0; i < services.Count; i++)
+        {
+            if (services[i] is not { ImplementationType: { FullName: "Orleans.Hosting.SiloHostedService" } type })
+                continue;
+            services[i] = ServiceDescriptor.Singleton<IHostedService>(provider => new SiloStop(
+                (IHostedService)ActivatorUtilities.CreateInstance(provider, type),
+                provider.GetRequiredService<RecordStores>().Open<CoordinationClusteringOptions>().Client,
+                provider.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value));
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => silo.StartAsync(cancellationToken);
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource abrupt = new(), stopped = new();
+        // Orleans waits for one to three seconds between two attempts, so this allows one.
+        using var timeout = cancellationToken.Register(() => Hurry(TimeSpan.FromSeconds(1)));
+        var stopping = silo.StopAsync(abrupt.Token);
+        if (await Task.WhenAny(stopping, WaitForCloseAsync(stopped.Token)).ConfigureAwait(false) != stopping)
+            Hurry(TimeSpan.FromTicks(1));
+        await stopped.CancelAsync().ConfigureAwait(false);
+        await stopping.ConfigureAwait(false);
+
+        // Even an abrupt stop changes the silo's status twice. Only this option limits the attempts, and zero means no limit.
+        void Hurry(TimeSpan attempts)
+        {
+            if (attempts < membership.MaxJoinAttemptTime || membership.MaxJoinAttemptTime <= TimeSpan.Zero)
+                membership.MaxJoinAttemptTime = attempts;
+            abrupt.Cancel();
+        }
+    }
+
+    private async Task WaitForCloseAsync(CancellationToken cancellationToken)
+    {
+        await foreach (var change in client.ReadStatesAsync(cancellationToken).ConfigureAwait(false))
+        {
+            if (change.State == SessionState.Closed)
+                return;
+        }
+    }
+}

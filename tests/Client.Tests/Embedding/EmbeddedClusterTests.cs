@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using Coordination.Client.Hosting;
+using Coordination.Client.Recipes;
+using Coordination.Client.Tests.Providers;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Client.Tests.Embedding;
+
+/// <summary>Applications whose servers form an ensemble, or share PostgreSQL.</summary>
+[Trait("Length", "long")]
+public sealed class EmbeddedClusterTests : EmbeddingTest
+{
+    private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(10);
+
+    private string _ensemble = NewEnsemble();
+
+    [Fact]
+    public async Task Only_calls_wait_for_a_majority_and_an_observer_serves()
+    {
+        _ensemble += $",4=127.0.0.1:{FreePort.Take()}:observer";
+        int http = FreePort.Take();
+        var first = await StartAsync([.. Member(1), $"HttpPort={http}", "Client:RequestTimeout=00:02:00"]);
+        var creating = first.Client.CreateAsync("/jobs", "3 jobs").AsTask();
+        await Wait.UntilAsync(() => first.Log.Warnings.Any(static line => line.Contains("server: waiting for the ensemble: ")));
+        using var browser = new HttpClient();
+        await Wait.UntilAsync(() => first.Log.Messages.Any(static line => line.StartsWith("Answering only health checks")));
+        Assert.Equal("live\n", await browser.GetStringAsync($"http://127.0.0.1:{http}/healthz/live"));
+        Assert.False(creating.IsCompleted);
+
+        EmbeddedApplication[] others = [await StartAsync(Member(2)), await StartAsync(Member(3)), await StartAsync(Member(4))];
+        await Wait.ForAsync(creating);
+        await others[2].Client.CreateAsync("/observer");
+        await first.Client.CreateAsync("/first", "", CreateOptions.Ephemeral);
+        await first.StopAsync();
+        foreach (var other in others)
+        {
+            await other.Client.SyncAsync();
+            Assert.Equal(["jobs", "observer", "zookeeper"], (await other.Client.GetChildrenAsync("/")).Names.Order());
+        }
+    }
+
+    [Fact]
+    public Task Stop_of_a_silo_without_a_majority_ends_in_ten_seconds() => Timing.RepeatOnceAsync(async () =>
+    {
+        _ensemble = NewEnsemble();
+        var copies = Enumerable.Range(1, 3).Select(id => Create(Member(id), AddWork)).ToList();
+        await Task.WhenAll(copies.Select(static copy => copy.StartAsync()));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => copies[0].Grains.GetGrain<ICounterGrain>($"{i}").AddAsync()));
+        // Their silos remain members, as after a kill.
+        foreach (var copy in copies[1..])
+            await copy.Client.DisposeAsync();
+        await Task.WhenAll(copies[1..].Select(static copy => copy.StopAsync()));
+        var writing = copies[0].Client.CreateAsync("/unconfirmed").AsTask();
+        var elapsed = await MeasureAsync(DisposeAsync(copies[0]));
+        await Assert.ThrowsAnyAsync<Exception>(() => writing);
+        Assert.DoesNotContain(copies[0].Log.Warnings, static line => line.StartsWith("Abandoning"));
+        Timing.ExpectAtMost(elapsed, s_maxStop);
+    });
+
+    [Fact]
+    public Task Stop_ends_a_start_that_waits_for_a_majority() => Timing.RepeatOnceAsync(async () =>
+    {
+        var alone = Create(Member(1), AddWork);
+        var starting = alone.StartAsync();
+        await Wait.UntilAsync(() => alone.Log.Messages.Any(static line => line.StartsWith("Waiting up to")));
+        var elapsed = await MeasureAsync(StopAsync());
+        Timing.ExpectAtMost(elapsed, s_maxStop);
+
+        async Task StopAsync()
+        {
+            alone.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => starting);
+            await DisposeAsync(alone);
+        }
+    });
+
+    [Fact]
+    public Task Servers_share_a_database_and_a_fatal_error_stops_the_host() => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var database = await PostgresServer.StartAsync();
+        string[] options = [$"Database={database.ConnectionString}"];
+        var (first, second) = (await StartAsync(options), await StartAsync(options, AddWork));
+        await first.Client.CreateAsync("/jobs", "3 jobs");
+        await second.Client.SyncAsync();
+        Assert.Equal("3 jobs", (await second.Client.GetDataAsync("/jobs")).Text);
+        Assert.Equal(1, await second.Grains.GetGrain<ICounterGrain>("a").AddAsync());
+
+        // This is how the others declare a silo dead.
+        await database.RunScriptAsync(new MemoryStream("DELETE FROM coordination.silo WHERE number = 1"u8.ToArray()));
+        await Wait.UntilAsync(() => first.Stopping.IsCancellationRequested);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(first.StopAsync);
+        Assert.Matches("^The Coordination server has failed: .*dead", failure.Message);
+        Assert.Equal(2, await second.Grains.GetGrain<ICounterGrain>("a").AddAsync());
+
+        database.Pause();
+        var elapsed = await MeasureAsync(DisposeAsync(second));
+        database.Continue();
+        Timing.ExpectAtMost(elapsed, s_maxStop);
+    });
+
+    private static string NewEnsemble() =>
+        string.Join(',', Enumerable.Range(1, 3).Select(static id => $"{id}=127.0.0.1:{FreePort.Take()}"));
+
+    private static void AddWork(HostApplicationBuilder builder)
+    {
+        EmbeddedApplication.AddSilo(builder);
+        builder.Services.AddRecurringJob<EndlessJob>($"endless-{Guid.NewGuid()}", "* * * * * *");
+    }
+
+    private static async Task<TimeSpan> MeasureAsync(Task stop)
+    {
+        var watch = Stopwatch.StartNew();
+        await stop;
+        return watch.Elapsed;
+    }
+
+    private string[] Member(int id) =>
+        [$"Ensemble={_ensemble}", $"ServerId={id}", $"DataDir={Folder.Combine($"{(uint)_ensemble.GetHashCode()}-{id}")}"];
+
+    private sealed class EndlessJob : IRecurringJob
+    {
+        public Task RunAsync(JobTick tick, CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+    }
+}
