@@ -29,6 +29,9 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         return new ReadmeProgram($"First.{name}", packages, code["csharp"].First(), code["text"].First());
     }
 
+    /// <summary>The version of a package of this repository, or of one that it uses.</summary>
+    public static string VersionOf(string package) => IsOwn(package) ? s_version : s_versions.Value[package];
+
     /// <summary>Writes a project with the program.</summary>
     /// <param name="folder">The folder above the project.</param>
     /// <param name="isClone">Whether the project refers to the projects of this repository instead of the packages.</param>
@@ -68,14 +71,14 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         Assert.All(Output.Split('\n'), line => Assert.Contains(line, output, StringComparison.Ordinal));
     }
 
+    private static bool IsOwn(string package) => package.StartsWith("Coordination.", StringComparison.Ordinal);
+
     private static string Reference(string package, bool isClone)
     {
-        if (!package.StartsWith("Coordination.", StringComparison.Ordinal))
-            return $"""<PackageReference Include="{package}" Version="{s_versions.Value[package]}" />""";
+        if (!isClone || !IsOwn(package))
+            return $"""<PackageReference Include="{package}" Version="{VersionOf(package)}" />""";
         string project = Path.Combine(RepositoryRoot.Path, "src", package["Coordination.".Length..], $"{package}.csproj");
-        return isClone
-            ? $"""<ProjectReference Include="{project}" />"""
-            : $"""<PackageReference Include="{package}" Version="{s_version}" />""";
+        return $"""<ProjectReference Include="{project}" />""";
     }
 
     [GeneratedRegex("^dotnet add package (\\S+)$", RegexOptions.Multiline)]

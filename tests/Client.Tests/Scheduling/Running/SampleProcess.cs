@@ -2,17 +2,19 @@ using System.Diagnostics;
 
 namespace Coordination.Client.Tests.Scheduling.Running;
 
-/// <summary>A process of the sample: a node, or the view, which starts a silo and nodes.</summary>
+/// <summary>A process of a sample. By default it is a node of the scheduler, or its view, which starts a silo and nodes.</summary>
 internal sealed class SampleProcess : IAsyncDisposable
 {
     private static readonly TimeSpan _exitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly IReadOnlyList<string> _arguments;
+    private readonly Func<ProcessStartInfo> _program;
     private readonly ProcessOutput _output = new();
     private Process? _process;
 
-    public SampleProcess(string name, IReadOnlyList<string> arguments)
+    public SampleProcess(string name, IReadOnlyList<string> arguments, Func<ProcessStartInfo>? program = null)
     {
+        _program = program ?? (static () => BuiltProgram.StartInfo("samples/Scheduler", "Coordination.Scheduler"));
         Name = name;
         _arguments = arguments;
         Start();
@@ -25,12 +27,14 @@ internal sealed class SampleProcess : IAsyncDisposable
 
     public int ExitCode => Current.ExitCode;
 
+    public bool HasExited => Current.HasExited;
+
     private Process Current => _process ?? throw new InvalidOperationException($"{Name} was never started");
 
     /// <summary>Starts the process, or restarts it after its end.</summary>
     public void Start()
     {
-        var startInfo = BuiltProgram.StartInfo("samples/Scheduler", "Coordination.Scheduler");
+        var startInfo = _program();
         foreach (string argument in _arguments)
             startInfo.ArgumentList.Add(argument);
         startInfo.RedirectStandardOutput = true;
@@ -65,6 +69,8 @@ internal sealed class SampleProcess : IAsyncDisposable
 
     /// <summary>Resumes the process with SIGCONT.</summary>
     public void Resume() => UnixSignal.Send(Current.Id, UnixSignal.Continue);
+
+    public void HangUp() => UnixSignal.Send(Current.Id, UnixSignal.HangUp);
 
     /// <summary>Fails the test if the process has ended by itself.</summary>
     public void CheckRuns() => Assert.False(Current.HasExited, $"{Name} has ended by itself:\n{Output}");
