@@ -9,7 +9,8 @@ namespace Coordination.Providers.Clustering;
 
 /// <summary>Makes the stop of a silo abrupt once the client of its membership table is closed, as an embedded server without a
 /// majority does. Orleans would retry its last writes, and wait for dead silos, for minutes.</summary>
-internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, ClusterMembershipOptions membership) : IHostedService
+internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, ClusterMembershipOptions membership)
+    : IHostedService
 {
     /// <summary>Wraps Orleans' hosted service. Only its token can shorten a stop.</summary>
     public static void Install(IServiceCollection services)
