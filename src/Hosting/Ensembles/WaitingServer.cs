@@ -48,7 +48,8 @@ internal static partial class WaitingServer
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-            kestrel.Listen(options.ClientEndPoint, listen => listen.Run(client => AnswerAsync(client, options)));
+            if (options.HasClientPort)
+                kestrel.Listen(options.ClientEndPoint, listen => listen.Run(client => AnswerAsync(client, options)));
             if (options.HttpPort != 0)
             {
                 kestrel.Listen(options[KnownOptions.HttpAddress], options.HttpPort,

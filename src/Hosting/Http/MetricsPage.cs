@@ -30,7 +30,7 @@ internal sealed class MetricsPage : IDisposable
 
     public MetricsPage(
         ServerMonitor monitor, Checkpointer checkpointer, WritePipeline pipeline, ServerStatistics statistics, ILog log,
-        BackgroundTasks tasks, ServingState serving, EnsembleMonitor? ensemble = null,
+        BackgroundTasks tasks, ServingState serving, IMeterFactory meters, EnsembleMonitor? ensemble = null,
         Ensemble.Repairing.FolderHealth? folder = null)
     {
         _ensemble = ensemble;
@@ -44,7 +44,8 @@ internal sealed class MetricsPage : IDisposable
         _statistics = statistics;
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (instrument.Meter.Name == CommitMetrics.MeterName)
+            // The process can have other silos, and an application with meters of its own.
+            if (instrument.Meter.Scope == meters && instrument.Meter.Name == CommitMetrics.MeterName)
                 listener.EnableMeasurementEvents(instrument, _summaries.GetOrAdd(instrument.Name, _ => new Summary(instrument)));
         };
         _listener.SetMeasurementEventCallback<double>((_, value, _, summary) => ((Summary)summary!).Add(value));

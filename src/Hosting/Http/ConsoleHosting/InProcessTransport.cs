@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
-using Coordination.Gateway;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Serving;
 using Coordination.Protocol;
@@ -13,7 +12,7 @@ namespace Coordination.Hosting.Http.ConsoleHosting;
 /// <summary>Connects a client of the console to the gateway through pipes. The connection has the address and the identities of the
 /// console's visitor, so ACLs, the audit log and the history treat the visitor as any other client.</summary>
 internal sealed class InProcessTransport(
-    ZooKeeperConnectionHandler gateway, IPEndPoint visitor, Identity[] identities, int maxFrameLength)
+    ConnectionHandler gateway, IPEndPoint visitor, Identity[] identities, int maxFrameLength)
     : IClientTransport
 {
     public string Name => "this silo";
@@ -48,7 +47,7 @@ internal sealed class InProcessTransport(
 
         public PipeReader Input => _responses.Reader;
 
-        public async Task ServeAsync(ZooKeeperConnectionHandler gateway)
+        public async Task ServeAsync(ConnectionHandler gateway)
         {
             try
             {
