@@ -25,9 +25,28 @@ internal class SafetyRules
     /// could replace the entry.</summary>
     public virtual long FindFlushedByBoth(long leader, long follower) => Math.Min(leader, follower);
 
+    /// <summary>A report counts only in its own term. In a later one, the follower may have voted for a leader that lacks the
+    /// entry, and have received the entry afterwards.</summary>
+    public virtual bool IsReportCurrent(long reported, long term) => reported == term;
+
+    /// <summary>The follower's entry must also have the reported checksum. A leader that was restored from an older copy of its
+    /// folder can lead a term twice, with different entries.</summary>
+    public virtual bool HasReportedEntry(EntryId? own, EntryId reported) => own == reported;
+
+    /// <summary><see cref="CanCommit"/> applies to a follower, too. Its disk may have only entries of earlier terms so
+    /// far.</summary>
+    public virtual bool CanCommitAsFollower(EntryId entry, long term) => CanCommit(entry, term);
+
+    /// <summary>While a change of the members is uncommitted, only the leader decides what a majority is.</summary>
+    public virtual bool LeavesCommitToLeader(bool isMembershipChanging) => isMembershipChanging;
+
     /// <summary>A follower may have committed, and acknowledged to a client, everything that the leader has reported as flushed. So
     /// a read includes that, too, although the leader does not know yet that it is committed.</summary>
     public virtual long FindReadIndex(long commit, long reported) => Math.Max(commit, reported);
+
+    /// <summary>Such a read waits for the commit. No follower may have the reported entries, and the next leader may replace them
+    /// by fewer, so that the reader would wait for an index that the log does not reach.</summary>
+    public virtual bool CanAnswerRead(long index, long commit) => index <= commit;
 
     /// <summary>One membership change is in progress at a time, and none before the leader has committed an entry of its term.
     /// Otherwise two majorities without a common member could exist.</summary>

@@ -56,15 +56,15 @@ internal sealed class LogReceiver(MemberId id, RaftLog log, Outbox outbox, Safet
     }
 
     /// <summary>Commits what is on the disks of the leader and of this member, if that is a majority.</summary>
-    /// <remarks>While a change of the members is uncommitted, only the leader decides what a majority is.</remarks>
     public void CommitFlushed(long term)
     {
-        // In a later term, this member may have voted for a leader that lacks the entry, and have received the entry afterwards.
-        if (_report is not { } report || report.Term != term)
+        if (_report is not { } report || !rules.IsReportCurrent(report.Term, term))
             return;
         long index = rules.FindFlushedByBoth(report.Flushed.Index, log.Flushed);
-        if (index > log.Commit && !log.IsMembershipChanging && rules.AreMajority(log.Membership, report.From, id)
-            && log.Contains(report.Flushed) && rules.CanCommit(log.Find(index)!.Value, report.Term))
+        if (index > log.Commit && !rules.LeavesCommitToLeader(log.IsMembershipChanging)
+            && rules.AreMajority(log.Membership, report.From, id)
+            && rules.HasReportedEntry(log.Find(report.Flushed.Index), report.Flushed)
+            && rules.CanCommitAsFollower(log.Find(index)!.Value, report.Term))
         {
             log.CommitTo(index);
         }

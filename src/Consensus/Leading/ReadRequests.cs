@@ -26,7 +26,7 @@ internal sealed class ReadRequests(SafetyRules rules)
         long acknowledged = membership.FindQuorumValue(
             member => member == leader ? last : _confirmed.GetValueOrDefault(member));
         long confirmed = rules.FindConfirmedRead(acknowledged, last);
-        for (; _answered < confirmed && _requests.Peek().Index <= commit; _answered++)
+        for (; _answered < confirmed && rules.CanAnswerRead(_requests.Peek().Index, commit); _answered++)
             yield return _requests.Dequeue();
     }
 }

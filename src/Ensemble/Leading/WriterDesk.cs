@@ -11,8 +11,6 @@ namespace Coordination.Ensemble.Leading;
 /// hands the leadership over while there is no such writer.</summary>
 internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
 {
-    // Several times what a silo sends before a row decides its requests. More are repetitions, or the silo is faulty.
-    private const int MaxBytesPerMember = 16 << 20;
     private const int CostOfMessage = 64;
 
     private readonly Dictionary<MemberId, long> _bytes = [];
@@ -24,16 +22,18 @@ internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
 
     public bool HasRequests => _inbox.Count > 0;
 
+    private StoreRules Rules => raft.Options.StoreRules;
+
     // Validating the largest request takes seconds, and would take as long on the next leader.
     private bool IsWriterStalled => HasRequests && raft.Now - _waitingSince > raft.Options.WriterTimeout;
 
     public void Receive(ForwardRequest request)
     {
-        if (!raft.Options.StoreRules.IsForThisTerm(request.Term, raft.Node.Term) || !raft.Log.LatestState!.Contains(request.From))
+        if (!Rules.IsForThisTerm(request.Term, raft.Node.Term) || !Rules.MayForward(raft.Log.LatestState!.Contains(request.From)))
             return;
         _withSilo.Add(request.From);
         long bytes = _bytes.GetValueOrDefault(request.From);
-        if (bytes > MaxBytesPerMember)
+        if (!Rules.HasRoomForRequests(bytes))
             return;
         if (_inbox.Count == 0)
             _waitingSince = raft.Now;
@@ -70,11 +70,8 @@ internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
     /// seconds, in which no client could write otherwise.</summary>
     public void HandOverIfDue(bool isSiloReady)
     {
-        if ((isSiloReady && !IsWriterStalled) || raft.Now < _nextHandover
-            || !raft.Options.StoreRules.HandsOverWithoutWriter)
-        {
+        if (!Rules.HandsOver(isSiloReady, IsWriterStalled) || raft.Now < _nextHandover)
             return;
-        }
         var node = raft.Node;
         var candidates = node.Members
             .Where(each => _withSilo.Contains(each.Key) && node.Membership.IsVoter(each.Key) && contacts.HasCaughtUp(each.Key))

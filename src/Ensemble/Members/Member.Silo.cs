@@ -9,9 +9,6 @@ namespace Coordination.Ensemble.Members;
 // The member's side of ILeaderLink.
 internal sealed partial class Member
 {
-    // A silo that lacks more rows from before its term needs longer than a transfer of the leadership takes.
-    private const int MaxRowsBehind = 256;
-
     private bool _hasSilo;
     private long _connection;
     // What the silo knew after its last poll; null if it has not polled.
@@ -32,7 +29,7 @@ internal sealed partial class Member
     private bool CanTakeRow => _raft.IsDiskIdle || Log.Committed == Log.Tail;
 
     private bool IsSiloReady => _hasSilo && (_polled is not var (applied, _, _)
-        || Zxid.EpochOf(applied.LastZxid) == Node.Term || CommitIndex - applied.Position <= MaxRowsBehind);
+        || Zxid.EpochOf(applied.LastZxid) == Node.Term || _raft.Options.StoreRules.IsSiloCurrent(CommitIndex - applied.Position));
 
     /// <inheritdoc cref="ILeaderLink.Attach"/>
     public void AttachSilo() => _hasSilo = true;

@@ -1,5 +1,6 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble.Disk;
+using Coordination.Ensemble.Members;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Store;
@@ -7,6 +8,7 @@ namespace Coordination.Ensemble.Store;
 /// <summary>The member's own checkpoint, until that of the leader replaces it.</summary>
 internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, FolderFiles files) : ICheckpoint
 {
+    private static readonly StoreRules _rules = new();
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
@@ -18,11 +20,9 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     public ValueTask<CheckpointState> LoadAsync(ICheckpointReceiver receiver, CancellationToken cancellationToken) =>
         UseAsync(checkpoint => checkpoint.LoadAsync(receiver, cancellationToken));
 
-    // After a restart, a leader must be able to send its checkpoint before it can commit anything, since its majority may need it.
-    // So the checkpoint is never ahead of the stored commit position.
     public async ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
     {
-        for (var waited = TimeSpan.Zero; folder.Commit < delta.Target.Position; waited += _poll)
+        for (var waited = TimeSpan.Zero; !_rules.CanCheckpoint(delta.Target.Position, folder.Commit); waited += _poll)
         {
             if (waited > _timeout)
                 throw new LogUnavailableException("the disk does not complete the writes of the log");

@@ -15,6 +15,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     private const int MaxRows = 256;
     private const int MaxBytes = 16 << 20;
 
+    private static readonly StoreRules _rules = new();
+
     public Guid Incarnation => Local.Incarnation;
 
     public bool IsShared => true;
@@ -72,7 +74,7 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     public ValueTask<bool> TrimAsync(long firstKept, CancellationToken cancellationToken)
     {
         using (files.Use())
-            return Local.TrimAsync(Math.Min(firstKept, Math.Min(folder.Commit, folder.Retained.First)), cancellationToken);
+            return Local.TrimAsync(_rules.FindFirstKept(Math.Min(firstKept, folder.Retained.First), folder.Commit), cancellationToken);
     }
 
     public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)

@@ -17,12 +17,6 @@ internal sealed class ForwardedWrite(WriteRequest request, byte[] encoded)
     /// <summary>Whether it was completed with a connection loss before its outcome was known.</summary>
     public bool IsAbandoned { get; set; }
 
-    /// <summary>Whether the leader should not execute it, unless it has already received it.</summary>
-    /// <remarks>An abandoned request of a connection is still executed, or the connection's next request could succeed without it.
-    /// It fails once the client has attached the session again. Other requests have no such guard: a late attach would take the
-    /// session from the client's new connection, and a late write of a grain would overwrite its caller's next one.</remarks>
-    public bool IsWithdrawn => (request.Cxid is null || request.Caller.SessionId == 0) && (IsAbandoned || request.IsWithdrawn);
-
     public static ForwardedWrite[] Encode(ReadOnlySpan<WriteRequest> requests)
     {
         var writes = new ForwardedWrite[requests.Length];

@@ -76,7 +76,7 @@ internal sealed partial class Forwarder(
             {
                 write.IsAbandoned = true;
                 write.Request.Complete(
-                    new WriteOutcome { Error = ErrorCode.ConnectionLoss, Zxid = replica.LastZxid, IsUnknown = true });
+                    new WriteOutcome { Error = rules.UnknownOutcome, Zxid = replica.LastZxid, IsUnknown = true });
             }
         }
         _awaited = 0;

@@ -1,4 +1,5 @@
 using Coordination.Engine.Log;
+using Coordination.Protocol;
 using Coordination.Storage;
 
 namespace Coordination.Server.Forwarding;
@@ -7,6 +8,8 @@ namespace Coordination.Server.Forwarding;
 /// verify that the simulation detects the error.</summary>
 internal class ForwardingRules
 {
+    public const int MaxRowBytes = 80 << 10;
+
     private const int MaxSentBytes = 4 << 20;
 
     /// <summary>How many requests of a silo can be sent and undecided.</summary>
@@ -16,13 +19,46 @@ internal class ForwardingRules
     /// Raft would refuse the row.</summary>
     public virtual bool BeginsEpoch => false;
 
+    /// <summary>A row of only rejections has an entry that changes nothing. Raft takes the term of a row from its zxid, and a silo
+    /// that waits for a zxid could not tell such a row from the one before it.</summary>
+    public virtual bool TakesZxidForRejections => true;
+
+    /// <summary>A request that is not decided in time ends as a lost connection, because it may still be applied. Any other error
+    /// means that it never is.</summary>
+    public virtual ErrorCode UnknownOutcome => ErrorCode.ConnectionLoss;
+
+    /// <summary>Silos forward only from the format level on that all of them support. An earlier version could neither take
+    /// requests as the leader nor read the rows that decide them.</summary>
+    public virtual bool CanForward(int formatLevel) => formatLevel >= LogFormat.ForwardingLevel;
+
+    /// <summary>The zxid after the last one of an epoch belongs to the next, which only an election may begin. So the writer stops
+    /// there. The leader forces an election long before.</summary>
+    public virtual bool IsEpochExhausted(long lastZxid) => (uint)lastZxid >= uint.MaxValue - 1;
+
+    /// <summary>A row is closed at this size even while the disk is busy. Readers of the log would allocate rows of 85,000 bytes in
+    /// the large object heap.</summary>
+    public virtual bool IsRowFull(int bytes) => bytes >= MaxRowBytes;
+
     /// <summary>A silo limits what is sent and undecided. That is the leader's memory for this silo, and what the requests of
     /// other silos and a heartbeat response can wait behind.</summary>
     public virtual bool CanSend(int requests, long bytes) => requests < MaxSentRequests && bytes < MaxSentBytes;
 
     /// <summary>Rows decide rejected requests, too. A silo could otherwise not tell a rejected request from a lost one. It would
-    /// forward it to the next leader, where it could succeed after a later request of its connection.</summary>
-    public virtual bool IsLogged(DecisionKind kind) => true;
+    /// forward it to the next leader, where it could succeed after a later request of its connection. The row is all
+    /// that the silo learns, so it also has the failed operation of a multi, and repeats of numbered writes.</summary>
+    public virtual Decision? FindLogged(in Decision decision) => decision;
+
+    /// <summary>A withdrawn request is not sent, or not again: the leader executes it only if it has already received it. An
+    /// abandoned request of a connection is never withdrawn, or the connection's next request could succeed without it. It fails
+    /// once the client has attached the session again. Other requests have no such guard: a late attach would take the session from
+    /// the client's new connection, and a late write of a grain would overwrite its caller's next one.</summary>
+    public virtual bool IsWithdrawn(ForwardedWrite write) =>
+        (write.Request.Cxid is null || write.Request.Caller.SessionId == 0) && (write.IsAbandoned || write.Request.IsWithdrawn);
+
+    /// <summary>In a new term, the undecided requests of the last one precede those that were never sent. They are earlier in the
+    /// order of their connections.</summary>
+    public virtual IEnumerable<ForwardedWrite> Requeue(IEnumerable<ForwardedWrite> sent, IEnumerable<ForwardedWrite> unsent) =>
+        sent.Concat(unsent);
 
     /// <summary>The leader accepts only the next number of a silo. A lower one was sent again, and would be executed twice. A
     /// higher one follows a lost message, and would overtake the requests in it.</summary>

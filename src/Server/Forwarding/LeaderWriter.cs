@@ -15,8 +15,6 @@ internal sealed partial class LeaderWriter(
     long term, Replica replica, WriteValidator validator, ILeaderLink link, ForwardingRules rules, TimeProvider time,
     ILogger logger) : IDisposable
 {
-    // Readers of the log would allocate rows of 85,000 bytes in the large object heap.
-    private const int MaxRowBytes = 80 << 10;
     private const int MaxRunBytes = 32;
 
     private readonly Dictionary<Guid, long> _nextNumbers = link.ReadNextNumbers();
@@ -37,10 +35,7 @@ internal sealed partial class LeaderWriter(
     public bool HasRequests => _open.Count + _waiting.Count > 0;
 
     private bool IsRowFull =>
-        _row.Length + (_decisions.Runs.Count * MaxRunBytes) >= MaxRowBytes || _open.Count == DecisionReader.MaxDecisions;
-
-    // The next zxid would belong to the next epoch, which only an election may begin. The leader forces one long before.
-    private bool IsEpochExhausted => (uint)validator.LastZxid >= uint.MaxValue - 1;
+        rules.IsRowFull(_row.Length + (_decisions.Runs.Count * MaxRunBytes)) || _open.Count == DecisionReader.MaxDecisions;
 
     public void Receive(byte[] encoded)
     {
@@ -87,7 +82,7 @@ internal sealed partial class LeaderWriter(
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
         while (_tail is { } tail)
         {
-            if (!IsRowFull && !IsEpochExhausted && _waiting.TryDequeue(out var request))
+            if (!IsRowFull && !rules.IsEpochExhausted(validator.LastZxid) && _waiting.TryDequeue(out var request))
                 Validate(request, hasRoomToGrow, now);
             else if (_open.Count > 0 && (IsRowFull || link.IsRowDue()))
                 Append(tail, now);
@@ -116,14 +111,14 @@ internal sealed partial class LeaderWriter(
             Refuse(ErrorCode.MarshallingError, e.Message);
             return;
         }
-        if (_row.Length > LogRow.MaxBodyLength - MaxRowBytes - MaxRunBytes)
+        if (_row.Length > LogRow.MaxBodyLength - ForwardingRules.MaxRowBytes - MaxRunBytes)
         {
             Refuse(ErrorCode.SystemError, $"its entry does not fit into a row of {LogRow.MaxBodyLength} bytes");
             return;
         }
         var kind = result.HasEntry ? DecisionKind.Applied : result.IsRepeat ? DecisionKind.Repeat : DecisionKind.Rejected;
-        if (rules.IsLogged(kind))
-            _decisions.Add(new Decision(request.Silo, request.Number, kind, result.Error, result.FailedOperation));
+        if (rules.FindLogged(new Decision(request.Silo, request.Number, kind, result.Error, result.FailedOperation)) is { } logged)
+            _decisions.Add(logged);
     }
 
     // Its silo forwards a request to each new leader, so one that stopped this silo would stop all of them. The validator may have
@@ -137,7 +132,7 @@ internal sealed partial class LeaderWriter(
 
     private void Append(LogTail tail, long now)
     {
-        if (_row.Count == 0)
+        if (_row.Count == 0 && rules.TakesZxidForRejections)
             validator.AddNothing(now, _row);
         _row.WriteDecisions(_decisions);
         var row = tail.Next(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());

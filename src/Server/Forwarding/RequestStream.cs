@@ -34,7 +34,7 @@ internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules
     {
         if (term <= _term)
             return;
-        _unsent = new Queue<ForwardedWrite>(Writes);
+        _unsent = new Queue<ForwardedWrite>(rules.Requeue(_sent, _unsent));
         _sent.Clear();
         (_term, _firstNumber, _sentBytes) = (term, 0, 0);
     }
@@ -57,7 +57,7 @@ internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules
         var (withdrawn, kept) = (new List<ForwardedWrite>(), new Queue<ForwardedWrite>());
         foreach (var write in _unsent)
         {
-            if (write.IsWithdrawn)
+            if (rules.IsWithdrawn(write))
                 withdrawn.Add(write);
             else
                 kept.Enqueue(write);
@@ -107,7 +107,7 @@ internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules
                 link.Forward(_term, message.Encode());
                 (message, bytes) = (new ForwardMessage(silo, message.FirstNumber + message.Requests.Count, settings, []), 0);
             }
-            message.Requests.Add(write.IsWithdrawn ? default(ReadOnlyMemory<byte>) : write.Encoded);
+            message.Requests.Add(rules.IsWithdrawn(write) ? default(ReadOnlyMemory<byte>) : write.Encoded);
             bytes += write.Encoded.Length;
         }
         link.Forward(_term, message.Encode());

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Coordination.Cluster.Tests.Disks;
+using Coordination.Storage.Backups;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
@@ -46,7 +47,8 @@ public sealed class ForwardingTests
     [Fact]
     public async Task Follower_serves_writes_and_replays_them_before_its_disk_has_them()
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        await using var ensemble = new EnsembleCluster(
+            ClusterOptions.LongTimeouts with { Arguments = static _ => ["--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="] });
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
         await ensemble.WaitUntilForwardingAsync();
@@ -61,7 +63,26 @@ public sealed class ForwardingTests
         Assert.True((await client.WatchZnodeFromAsync(1, "/znode", before)).IsOk);
         for (byte value = 1; value <= 3; value++)
             Assert.Equal([value], (await Wait.ForAsync(client.Updates.ReadAsync().AsTask())).Data!);
+        Assert.True((await client.AuthenticateAsync("digest", "super:test")).IsOk);
+        Assert.Equal([3], await Wait.ForAsync(ReadFromBackupAsync(client, "/znode"u8.ToArray())));
         folders.Resume(follower);
+    }
+
+    [Fact]
+    public async Task Leader_waits_for_a_client_that_has_seen_a_later_commit()
+    {
+        // A follower commits its client's write half a round trip before the leader does.
+        await using var ensemble = await EnsembleCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { RoundTrip = TimeSpan.FromMilliseconds(150) });
+        await ensemble.WaitUntilForwardingAsync();
+        int leader = await ensemble.FindLeaderAsync();
+        for (int round = 0; round < 3; round++)
+        {
+            await using var client = await ensemble.ConnectAsync((leader + 1) % 3);
+            Assert.True((await client.CreateAsync($"/seen-{round}", null)).IsOk);
+            await using var moved = await ensemble.MoveAsync(client, leader);
+            Assert.True((await moved.ExistsAsync($"/seen-{round}")).IsOk);
+        }
     }
 
     [Fact]
@@ -114,6 +135,28 @@ public sealed class ForwardingTests
             var reply = await client.CreateTtlAsync($"/ttl-{silo}", null, CreateMode.PersistentWithTtl, 60_000);
             Assert.Equal(silo == 0 ? ErrorCode.Unimplemented : ErrorCode.Ok, reply.Error);
         }
+    }
+
+    private static async Task<byte[]> ReadFromBackupAsync(RawZooKeeperClient client, byte[] path)
+    {
+        using var file = new MemoryStream();
+        for (var (chunk, isLast) = (0, false); !isLast; chunk++)
+        {
+            var reply = await client.SendAsync(
+                OperationCode.Backup, $"backup {chunk}", writer => writer.WriteInt(chunk),
+                static (ref JuteReader reader) => (Bytes: reader.ReadBuffer(), IsLast: reader.ReadBool()));
+            file.Write(reply.Value.Bytes);
+            isLast = reply.Value.IsLast;
+        }
+        file.Position = 0;
+        using var backup = await BackupReader.OpenAsync(file, "test", default);
+        byte[] data = [];
+        while (await backup.ReadAsync(default) is { } rows)
+        {
+            foreach (var znode in rows.Znodes.Where(znode => znode.Path.Span.SequenceEqual(path)))
+                data = znode.Data.GetValueOrDefault().ToArray();
+        }
+        return data;
     }
 
     // Each write expects the version of the previous one, so a lost, repeated or reordered write fails. The rejected write before

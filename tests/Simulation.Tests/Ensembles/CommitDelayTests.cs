@@ -27,7 +27,9 @@ public sealed class CommitDelayTests
     [Fact]
     public void Member_that_appends_is_notified_at_once()
     {
-        foreach (var request in new Message[] { new TurnRequest(_header, 1), new ProposalRequest(_header, default, _row.Entries[0]) })
+        Message[] requests =
+            [new TurnRequest(_header, 1), new ProposalRequest(_header, default, _row.Entries[0]), new ForwardRequest(_header, [])];
+        foreach (var request in requests)
         {
             var delay = AfterRows(20, 1);
             delay.Received(request);

@@ -53,13 +53,31 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [InlineData(typeof(GuessedOutcomes), "twice")]
     [InlineData(typeof(NoBackPressure), "back pressure")]
     [InlineData(typeof(EarlyEviction), "unreadable row")]
-    [InlineData(typeof(EpochOfTheWriter), "progress")]
+    [InlineData(typeof(EpochOfTheWriter), "forged term")]
     [InlineData(typeof(LeaderWithoutTree), "progress")]
     [InlineData(typeof(NoRepetition), "progress")]
     [InlineData(typeof(ForgottenNumbers), "progress")]
+    [InlineData(typeof(RowWithoutZxid), "forged term")]
+    [InlineData(typeof(TimeoutAsError), "outcome")]
+    [InlineData(typeof(ForwardingAtAnyLevel), "format level")]
+    [InlineData(typeof(ProposedAndForwarded), "twice")]
+    [InlineData(typeof(UnloggedRepeats), "invalid row")]
+    [InlineData(typeof(UnloggedIndex), "outcome")]
+    [InlineData(typeof(RejectionsAfterRow), "order")]
+    [InlineData(typeof(LateAttach), "withdrawn request")]
+    [InlineData(typeof(WithdrawnWrites), "order")]
+    [InlineData(typeof(NewRequestsFirst), "order")]
+    [InlineData(typeof(RevalidatedRow), "twice")]
+    [InlineData(typeof(WithoutMemoryLimit), "invalid entry")]
+    [InlineData(typeof(WithoutTimeToLiveOption), "invalid entry")]
+    [InlineData(typeof(WithoutIdentities), "outcome")]
+    [InlineData(typeof(WithoutWriteNumber), "twice")]
+    [InlineData(typeof(StaleClose), "invalid entry")]
+    [InlineData(typeof(EarlyCheckpoint), "checkpoint")]
+    [InlineData(typeof(EarlyTrimming), "folder")]
     [Trait("Length", "long")]
     public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(Seeds.Find(
-        finding, MaxMutationSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!).Failure));
+        finding, MaxMutationSeeds, seed => SimulationRun.Play(seed, Mutation.Of(mutation)).Failure));
 
     private static void Report(int seed, string failure)
     {

@@ -25,6 +25,10 @@ public sealed class MutationTests(ITestOutputHelper output)
     [InlineData(typeof(CommitBeforeOwnFlush), "leader completeness")]
     [InlineData(typeof(CommitBeforeLeadersFlush), "leader completeness")]
     [InlineData(typeof(ReadWithoutReports), "stale read")]
+    [InlineData(typeof(ReadBeforeCommit), "early read")]
+    [InlineData(typeof(FollowerCommitsMembers), "membership")]
+    [InlineData(typeof(UnlimitedProposals), "uncommitted entries")]
+    [InlineData(typeof(UnlimitedWindow), "unflushed entries")]
     public void Broken_rule_is_detected(Type mutation, string finding) => output.WriteLine(
         Seeds.Find(finding, MaxSeeds, seed => SimulationRun.Play(seed, (Mutation)Activator.CreateInstance(mutation)!)));
 }

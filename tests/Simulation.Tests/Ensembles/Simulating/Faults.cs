@@ -82,7 +82,7 @@ internal sealed class Faults(World world, Network network, int founders)
                 break;
             case 10:
                 foreach (var each in world.Servers)
-                    each.Disk.Trim(kept: world.Random.Next(5));
+                    each.Trim(kept: world.Random.Next(5));
                 break;
             case 11:
                 network.Disconnect(server.Id);

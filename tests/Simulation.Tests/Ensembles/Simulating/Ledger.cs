@@ -1,23 +1,19 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
+using Coordination.Server.Forwarding;
 using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
-/// <summary>Checks the committed log and the outcomes of writes against a model of a few znodes. It ignores the decisions in the
+/// <summary>Checks the committed log and the outcomes of writes against a <see cref="Model"/>. It ignores the decisions in the
 /// rows, and recognizes a write by its xid.</summary>
 internal sealed class Ledger
 {
-    public const int Paths = 3;
-
-    private const int Missing = -1;
-
     private readonly Dictionary<UInt128, (LogRow Row, UInt128 Previous)> _written = [];
     private readonly List<SimulatedWrite> _writes = [];
-    // By zxid: the version of each znode.
-    private readonly Dictionary<long, int[]> _versions = [];
-    private int[] _latest = [.. Enumerable.Repeat(Missing, Paths)];
+    private readonly Dictionary<long, Model> _byZxid = [];
+    private Model _latest = Model.Empty;
     private long _zxid;
     private long _counter;
 
@@ -28,7 +24,18 @@ internal sealed class Ledger
 
     public int NextXid => _writes.Count + 1;
 
-    public static byte[] PathOf(int index) => [(byte)'/', (byte)('a' + index)];
+    /// <summary>Whether any silo is above its memory limit. While it leads, that limit applies to all clients.</summary>
+    public bool IsMemoryShort { get; set; }
+
+    public static bool RaisesLevel(LogRow row)
+    {
+        for (var entries = new BatchReader(row.Body); entries.TryRead(out var entry);)
+        {
+            if (entry.Change.Kind == EntryKind.FormatLevel)
+                return true;
+        }
+        return false;
+    }
 
     public void Submitted(SimulatedWrite write) => _writes.Add(write);
 
@@ -60,12 +67,14 @@ internal sealed class Ledger
             return;
         Check(outcome.Zxid >= client.LastSeen, $"order: {write} has the zxid 0x{outcome.Zxid:x} after 0x{client.LastSeen:x}");
         client.LastSeen = outcome.Zxid;
-        write.IsRejected = outcome.Error != ErrorCode.Ok;
+        write.IsRejected = outcome.Error != ErrorCode.Ok || outcome.IsRepeat;
         Check(write.Zxid == (write.IsRejected ? 0 : outcome.Zxid), $"outcome: {write} ends with {outcome.Error}, unlike the log");
-        int[]? then = _versions.GetValueOrDefault(outcome.Zxid);
+        var verdict = new Verdict(outcome.Error, outcome.FailedOperation, outcome.IsRepeat);
         Check(
-            then is not null && (!write.IsRejected || Expect(write.Operation, then) == outcome.Error),
-            $"outcome: {write} fails with {outcome.Error} without a cause");
+            _byZxid.TryGetValue(outcome.Zxid, out var then) && (!write.IsRejected
+                || verdict == then.Execute(write, write.Settings.HasRoomToGrow, zxid: 0).Verdict
+                || (IsMemoryShort && verdict == then.Execute(write, hasRoom: false, zxid: 0).Verdict)),
+            $"outcome: {write} ends with {verdict} without a cause");
         Check(outcome.FirstNumber == write.FirstNumber, $"outcome: {write} has the number {outcome.FirstNumber}");
         Completed++;
     }
@@ -76,26 +85,13 @@ internal sealed class Ledger
             throw new SimulationFailure(FormattableString.Invariant(failure));
     }
 
-    private static int IndexOf(byte[] path) => path[1] - 'a';
-
-    private static ErrorCode Expect(WriteOperation operation, int[] versions) => operation switch
-    {
-        CreateOperation create => versions[IndexOf(create.Path)] == Missing ? ErrorCode.Ok : ErrorCode.NodeExists,
-        DeleteOperation delete => Expect(versions[IndexOf(delete.Path)], delete.Version),
-        SetDataOperation set => Expect(versions[IndexOf(set.Path)], set.Version),
-        _ => ErrorCode.Ok,
-    };
-
-    private static ErrorCode Expect(int version, int expected) =>
-        version == Missing ? ErrorCode.NoNode : expected == -1 || expected == version ? ErrorCode.Ok : ErrorCode.BadVersion;
-
     private void Apply(in LogEntry entry)
     {
         Check(entry.Header.Zxid > _zxid, $"invalid entry: the zxid 0x{entry.Header.Zxid:x} follows 0x{_zxid:x}");
         _zxid = entry.Header.Zxid;
         if (entry.Header.Cxid > 0)
             Apply(_writes[entry.Header.Cxid - 1], entry.Change);
-        _versions[_zxid] = _latest;
+        _byZxid[_zxid] = _latest;
     }
 
     private void Apply(SimulatedWrite write, in Change change)
@@ -104,21 +100,21 @@ internal sealed class Ledger
         Check(write.Zxid == 0, $"twice: {write} is applied again");
         Check(!write.IsRejected, $"outcome: {write} is applied after its rejection");
         Check(write.Cxid > client.LastApplied, $"order: {write} is applied after write {client.LastApplied}");
-        // Nothing can reject the taking of a number. Only a write without a session may be dropped after a connection loss.
+        // Nothing but the end of its connection can reject the taking of a number. Only a write without a session may be dropped
+        // after a connection loss.
         Check(write.PreviousTake is not { Zxid: 0, Caller.SessionId: not 0 }, $"order: {write} overtakes {write.PreviousTake}");
-        Check(Expect(write.Operation, _latest) == ErrorCode.Ok, $"invalid entry: {write} should be rejected");
-        (write.Zxid, client.LastApplied) = (_zxid, write.Cxid!.Value);
+        var (next, verdict) = _latest.Execute(write, write.Settings.HasRoomToGrow, _zxid);
+        Check(!verdict.IsRepeat, $"twice: {write} is applied, although it repeats a numbered write");
+        Check(verdict.Error == ErrorCode.Ok, $"invalid entry: {write} should fail with {verdict.Error}");
+        (_latest, write.Zxid, client.LastApplied) = (next, _zxid, write.Cxid!.Value);
         if (write.Operation is TakeNumbersOperation)
         {
             write.FirstNumber = _counter++;
             Check(change.LongNumber == _counter, $"invalid entry: {write} sets the counter to {change.LongNumber}");
         }
-        else if (!change.Path.IsEmpty)
+        else if (write.Operation is SetDataOperation set)
         {
-            int index = IndexOf(change.Path.ToArray());
-            _latest = [.. _latest];
-            _latest[index] = change.Kind == EntryKind.Delete ? Missing : _latest[index] + 1;
-            Check(change.Kind != EntryKind.SetData || change.Number == _latest[index], $"invalid entry: version of {write}");
+            Check(change.Number == next.Find(set.Path)!.Version, $"invalid entry: version of {write}");
         }
     }
 }
@@ -128,7 +124,14 @@ internal sealed class SimulatedConnection
 {
     public Caller Caller { get; set; } = Caller.Service;
 
+    public SimulatedSession? Session { get; set; }
+
+    public bool IsClosed { get; set; }
+
     public Queue<SimulatedWrite> Open { get; } = [];
+
+    /// <summary>The numbered writes of earlier connections that it sends first.</summary>
+    public List<SimulatedWrite> Repeats { get; } = [];
 
     public SimulatedWrite? LastTake { get; set; }
 
@@ -146,11 +149,17 @@ internal sealed class SimulatedWrite(
     /// <summary>The last earlier write of the connection that takes a number.</summary>
     public SimulatedWrite? PreviousTake { get; } = client.LastTake;
 
+    /// <summary>Those of its silo.</summary>
+    public WriteSettings Settings { get; init; }
+
+    public override bool IsWithdrawn => client.IsClosed && Operation is AttachSessionOperation;
+
     /// <summary>The zxid of its entry; 0 if the log has none.</summary>
     public long Zxid { get; set; }
 
     public long FirstNumber { get; set; }
 
+    /// <summary>Whether it has ended without an entry: with an error, or as a repeat.</summary>
     public bool IsRejected { get; set; }
 
     public override void Complete(in WriteOutcome outcome) => end(this, outcome);

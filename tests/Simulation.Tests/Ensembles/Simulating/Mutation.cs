@@ -30,6 +30,46 @@ internal class Mutation
 
     /// <summary>Whether a server keeps the id of its folder when it loses its disk.</summary>
     public virtual bool KeepsIdentity => false;
+
+    /// <summary>Whether a silo begins to forward only when its last proposal is decided.</summary>
+    public virtual bool AwaitsOwnProposal => true;
+
+    /// <summary>Whether the writer always learns that Raft has accepted its row.</summary>
+    public virtual bool ReportsAcceptedRows => true;
+
+    /// <summary>Whether a rejected request is completed at its place in the row, and not at its end.</summary>
+    public virtual bool RejectsBetweenEntries => true;
+
+    /// <summary>Whether the undecided requests of a silo remain open when it learns of a new leader.</summary>
+    public virtual bool KeepsRequestsAtElections => true;
+
+    /// <summary>Whether the leader sends the notice of a commit while its disk is busy.</summary>
+    public virtual bool NotifiesBeforeFlush => true;
+
+    /// <summary>Whether a silo applies committed rows that its own disk lacks.</summary>
+    public virtual bool AppliesBeforeFlush => true;
+
+    /// <summary>Whether a member with a damaged checkpoint answers vote requests.</summary>
+    public virtual bool VotesWithoutCheckpoint => true;
+
+    /// <param name="type">A mutation, or a class that replaces one of the classes of rules.</param>
+    public static Mutation Of(Type type) =>
+        Activator.CreateInstance(type) is var broken && broken is Mutation mutation ? mutation : new ReplacedRules(broken);
+
+    /// <summary>Whether the writer closes a row that is not full.</summary>
+    public virtual bool IsRowDue(Member member) => member.IsRowDue();
+
+    /// <summary>Returns what the leader receives of a message.</summary>
+    public virtual byte[] Transmit(byte[] message) => message;
+
+    private sealed class ReplacedRules(object? rules) : Mutation
+    {
+        public override SafetyRules Rules => rules as SafetyRules ?? base.Rules;
+
+        public override StoreRules StoreRules => rules as StoreRules ?? base.StoreRules;
+
+        public override ForwardingRules Forwarding => rules as ForwardingRules ?? base.Forwarding;
+    }
 }
 
 internal sealed class AnswerBeforeFlush : Mutation
@@ -46,62 +86,59 @@ internal sealed class EmptyFolderVotes : Mutation
     public override bool KeepsIdentity => true;
 }
 
-internal sealed class UncommittedRowDecides : Mutation
+internal sealed class UncommittedRowDecides : StoreRules
 {
-    public override StoreRules StoreRules { get; } = new Broken();
-
-    private sealed class Broken : StoreRules
-    {
-        public override long FindCommitIndex(long commitIndex, long last) => last;
-    }
+    public override long FindCommitIndex(long commitIndex, long last) => last;
 }
 
-internal sealed class SentRowFails : Mutation
+internal sealed class SentRowFails : StoreRules
 {
-    public override StoreRules StoreRules { get; } = new Broken();
-
-    private sealed class Broken : StoreRules
-    {
-        public override bool CanFail(bool wasSent) => true;
-    }
+    public override bool CanFail(bool wasSent) => true;
 }
 
-internal sealed class HeartbeatWithoutQuorum : Mutation
+internal sealed class HeartbeatWithoutQuorum : StoreRules
 {
-    public override StoreRules StoreRules { get; } = new Broken();
-
-    private sealed class Broken : StoreRules
-    {
-        public override bool CanRespond(bool isConfirmed) => true;
-    }
+    public override bool CanRespond(bool isConfirmed) => true;
 }
 
-internal sealed class MajorityFounds : Mutation
+internal sealed class MajorityFounds : StoreRules
 {
-    public override StoreRules StoreRules { get; } = new Broken();
-
-    private sealed class Broken : StoreRules
-    {
-        public override bool CanBootstrap(int empty, int others) => empty >= others / 2;
-    }
+    public override bool CanBootstrap(int empty, int others) => empty >= others / 2;
 }
 
-internal sealed class TwoVotesInATerm : Mutation
+internal sealed class TwoVotesInATerm : SafetyRules
 {
-    public override SafetyRules Rules { get; } = new Broken();
-
-    private sealed class Broken : SafetyRules
-    {
-        public override bool CanVoteFor(MemberId candidate, MemberId vote, MemberId leader) => true;
-    }
+    public override bool CanVoteFor(MemberId candidate, MemberId vote, MemberId leader) => true;
 }
 
-internal sealed class StaleReadIndex : Mutation
+internal sealed class StaleReadIndex : SafetyRules
 {
-    public override SafetyRules Rules { get; } = new Broken();
+    public override long FindConfirmedRead(long acknowledged, long requested) => requested;
+}
 
-    private sealed class Broken : SafetyRules
-    {
-        public override long FindConfirmedRead(long acknowledged, long requested) => requested;
-    }
+/// <summary>The checkpoint contains all applied rows, even those that the disk lacks.</summary>
+internal sealed class EarlyCheckpoint : StoreRules
+{
+    public override bool CanCheckpoint(long position, long storedCommit) => true;
+}
+
+/// <summary>Trimming ignores the stored commit position.</summary>
+internal sealed class EarlyTrimming : StoreRules
+{
+    public override long FindFirstKept(long requested, long storedCommit) => requested;
+}
+
+internal sealed class NoticesAfterFlush : Mutation
+{
+    public override bool NotifiesBeforeFlush => false;
+}
+
+internal sealed class ApplyingAfterFlush : Mutation
+{
+    public override bool AppliesBeforeFlush => false;
+}
+
+internal sealed class NoVoteWithoutCheckpoint : Mutation
+{
+    public override bool VotesWithoutCheckpoint => false;
 }

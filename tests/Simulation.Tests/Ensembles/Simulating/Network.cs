@@ -10,6 +10,7 @@ internal sealed class Network(World world)
 {
     private readonly Dictionary<(int From, int To), long> _cutUntil = [];
     private readonly Dictionary<(MemberId From, MemberId To), List<ForwardRequest>> _forwarded = [];
+    private readonly Dictionary<int, long> _lastArrival = [];
 
     public void Cut(int from, int to, long duration) => _cutUntil[(from, to)] = world.Clock.Now + duration;
 
@@ -102,7 +103,10 @@ internal sealed class Network(World world)
     {
         var recipient = world.Servers[to.Server - 1];
         int delay = world.HasFaults && world.Chance(0.03) ? world.Random.Next(1_000) : 1 + world.Random.Next(8);
-        world.Clock.After(delay + world.LinkDelay, () =>
+        long arrival = world.Clock.Now + delay + world.LinkDelay;
+        if (world.IsQuiet)
+            arrival = _lastArrival[to.Server] = Math.Max(arrival, _lastArrival.GetValueOrDefault(to.Server));
+        world.Clock.At(arrival, () =>
         {
             if (to.Folder == 0 || recipient.Id == to)
                 recipient.After(0, receive);

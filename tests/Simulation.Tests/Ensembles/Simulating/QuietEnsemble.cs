@@ -9,9 +9,9 @@ internal sealed class QuietEnsemble
 {
     private readonly World _world;
 
-    public QuietEnsemble(int seed, int servers, int flushDelay = 0, int roundTrip = 0)
+    public QuietEnsemble(int seed, int servers, int flushDelay = 0, int roundTrip = 0, Mutation? mutation = null)
     {
-        _world = new World(seed, new Mutation(), trace: null)
+        _world = new World(seed, mutation ?? new Mutation(), trace: null)
         {
             HasWriters = true,
             HasFaults = false,
@@ -28,6 +28,9 @@ internal sealed class QuietEnsemble
     }
 
     public IReadOnlyList<SimulatedServer> Servers => _world.Servers;
+
+    /// <summary>The committed log.</summary>
+    public IReadOnlyList<LogRow> Rows => _world.Checker.Ledger.Rows;
 
     /// <summary>The leader that has committed a row of its term; null during an election.</summary>
     public SimulatedServer? Leader => Running.FirstOrDefault(server =>
@@ -62,7 +65,8 @@ internal sealed class QuietEnsemble
         long began = _world.Clock.Now;
         while (!condition())
         {
-            Assert.True(_world.Clock.Now - began <= maxMilliseconds, $"no success within {maxMilliseconds} ms, in term {Term}");
+            if (_world.Clock.Now - began > maxMilliseconds)
+                throw new SimulationFailure($"progress: no success within {maxMilliseconds} ms, in term {Term}");
             _world.Clock.RunNext();
             foreach (var server in _world.Servers)
                 HasLostMajority |= server.Member is { HasLostMajority: true };
@@ -70,9 +74,11 @@ internal sealed class QuietEnsemble
         return _world.Clock.Now - began;
     }
 
-    public void RunUntilAllWrite()
+    public void RunUntilAllWrite(long maxMilliseconds = 30_000)
     {
         long began = _world.Clock.Now;
-        RunUntil(() => Running.All(server => server.NeverLoads || server.Writer?.LastDecided > began) && Leader is not null);
+        RunUntil(
+            () => Running.All(server => server.NeverLoads || server.Writer?.LastDecided > began) && Leader is not null,
+            maxMilliseconds);
     }
 }

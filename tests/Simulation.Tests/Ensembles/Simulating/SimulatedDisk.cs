@@ -14,6 +14,9 @@ internal sealed class SimulatedDisk
 
     public LogTail Tail => _rows.Count > 0 ? _rows[^1].AsTail() : _trimmed;
 
+    /// <summary>The last row that the silo's checkpoint contains.</summary>
+    public long Checkpoint { get; set; }
+
     /// <summary>Adds a row of a standalone silo.</summary>
     public void AddStandalone(LogRow row)
     {
@@ -23,14 +26,19 @@ internal sealed class SimulatedDisk
 
     public SimulatedDisk Copy()
     {
-        var copy = new SimulatedDisk { _trimmed = _trimmed, State = State };
+        var copy = new SimulatedDisk { _trimmed = _trimmed, State = State, Checkpoint = Checkpoint };
         copy._rows.AddRange(_rows);
         return copy;
     }
 
-    public StoredMember Load(MemberId id) => new(
-        id, State, FindTail(State.Commit) ?? throw new SimulationFailure($"folder: {id} lacks its committed row {State.Commit}"),
-        [.. _rows.Where(row => row.Position > State.Commit)]);
+    public StoredMember Load(MemberId id)
+    {
+        if (Checkpoint > Tail.Position)
+            throw new SimulationFailure($"checkpoint: the log of {id} ends before its checkpoint");
+        if (FindTail(State.Commit) is not { } committed)
+            throw new SimulationFailure($"folder: {id} lacks its committed row {State.Commit}");
+        return new StoredMember(id, State, committed, [.. _rows.Where(row => row.Position > State.Commit)]);
+    }
 
     public void Write(FolderWrite write)
     {
@@ -50,10 +58,9 @@ internal sealed class SimulatedDisk
         State = write.State ?? State;
     }
 
-    /// <summary>Deletes committed rows, except the last ones.</summary>
-    public void Trim(int kept)
+    public void Trim(long firstKept)
     {
-        if (FindTail(State.Commit - 1 - kept) is not { } last)
+        if (FindTail(firstKept - 1) is not { } last)
             return;
         _rows.RemoveAll(row => row.Position <= last.Position);
         _trimmed = last;

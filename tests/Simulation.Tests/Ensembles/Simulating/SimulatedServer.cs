@@ -5,6 +5,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
+using Coordination.Server.Forwarding;
 using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
@@ -44,6 +45,8 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     public int FlushDelay { get; set; }
 
     public int Priority { get; set; }
+
+    public WriteSettings Settings { get; set; } = new(HasRoomToGrow: true, IsTimeToLiveEnabled: true);
 
     /// <summary>The last position that was compared with the other members.</summary>
     public long Checked { get; set; }
@@ -154,6 +157,15 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     public void Restore(Damage files) => SetDamage(Damage & ~files);
 
+    /// <summary>Advances the checkpoint as far as possible, and deletes the rows before it, except the last ones.</summary>
+    public void Trim(int kept)
+    {
+        var (rules, stored) = (world.Mutation.StoreRules, Disk.State.Commit);
+        long applied = Math.Max(Member?.Node.CommitIndex ?? 0, stored);
+        Disk.Checkpoint = rules.CanCheckpoint(applied, stored) ? applied : stored;
+        Disk.Trim(rules.FindFirstKept(applied, stored) - kept);
+    }
+
     public void Pause(long duration) => _pausedUntil = world.Clock.Now + duration;
 
     public void StallDisk(long duration) => _diskBusyUntil = world.Clock.Now + duration;
@@ -200,7 +212,13 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => Disk.Read(after, through);
 
-    public void Send(Message message) => network.Send(this, message);
+    public void Send(Message message)
+    {
+        if (!world.Mutation.NotifiesBeforeFlush && message is AppendRequest { Entries.Count: 0 } && _unflushed.Count > 0)
+            After(_diskBusyUntil - world.Clock.Now, _ => network.Send(this, message));
+        else if (world.Mutation.VotesWithoutCheckpoint || message is not VoteResponse || !Damage.HasFlag(Damage.Checkpoint))
+            network.Send(this, message);
+    }
 
     private void SetDamage(Damage damage)
     {

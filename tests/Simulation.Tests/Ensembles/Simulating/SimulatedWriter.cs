@@ -1,11 +1,10 @@
 using System.Diagnostics.Metrics;
 using Coordination.Engine;
 using Coordination.Engine.Log;
-using Coordination.Engine.Requests;
+using Coordination.Engine.Validation;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
-using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
@@ -14,39 +13,54 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
-/// <summary>One run of a silo with the real write path on the real member: replica, pipeline, forwarder and the leader's writer.
-/// Two connections write, one with a session.</summary>
+/// <summary>One run of a silo with the real write path on the real member: replica, pipeline, forwarder and the leader's
+/// writer.</summary>
 internal sealed class SimulatedWriter : ILeaderLink, IDisposable
 {
+    // The limit for one member, and a little for the others.
+    private const int MaxWaitingBytes = 18 << 20;
+
     private static readonly CommitMetrics _metrics = new(new Meters());
 
     private readonly SimulatedServer _server;
     private readonly Member _member;
     private readonly World _world;
-    private readonly Ledger _ledger;
+    private readonly Replica _replica;
     private readonly WritePipeline _pipeline;
     private readonly Forwarder _forwarder;
-    private readonly SimulatedConnection _service = new();
-    private readonly SimulatedConnection _session = new();
     private readonly HashSet<(long Term, string Content)> _sent = [];
+    // Null while the silo forwards.
+    private SimulatedProposer? _proposer;
     private long _nextStep = long.MaxValue;
+    private long _pausedUntil;
+    private long _term;
     private bool _hasEnded;
 
     public SimulatedWriter(SimulatedServer server, Member member, LogTail loaded, World world)
     {
-        (_server, _member, _world, _ledger) = (server, member, world, world.Checker.Ledger);
+        (_server, _member, _world) = (server, member, world);
         var (state, results) = (CoordinationState.Genesis(), new List<ChangeResult>());
-        foreach (var row in _ledger.Rows.Take((int)loaded.Position))
+        foreach (var row in world.Checker.Ledger.Rows.Take((int)loaded.Position))
         {
             for (var entries = new BatchReader(row.Body); entries.TryRead(out var entry);)
                 state.Apply(entry, results);
         }
-        var replica = new Replica(new Guid(world.Random.Next(), 1, 0, new byte[8]), state, loaded);
-        _pipeline = new WritePipeline(replica, world);
-        _forwarder = new Forwarder(this, replica, _pipeline, _metrics, world.Mutation.Forwarding, world, NullLogger.Instance);
+        _replica = new Replica(new Guid(world.Random.Next(), 1, 0, new byte[8]), state, loaded);
+        _pipeline = new WritePipeline(_replica, world, new WriteValidator(state, _replica.Identity)
+        {
+            BeginsEpoch = false,
+            HasRoomToGrow = server.Settings.HasRoomToGrow,
+            IsTimeToLiveEnabled = server.Settings.IsTimeToLiveEnabled,
+        });
+        Clients = new SimulatedClients(server, _replica, _pipeline, world);
+        _forwarder = new Forwarder(this, _replica, _pipeline, _metrics, world.Mutation.Forwarding, world, NullLogger.Instance);
         RequestTimeout = TimeSpan.FromMilliseconds(world.Any([1_500, 5_000]));
         Attach(Wake);
-        _pipeline.BeginForwarding(Wake);
+        if (world.Upgrades)
+            _proposer = new SimulatedProposer(server, member, _replica, _pipeline, world.Mutation, ReadNext);
+        else
+            _pipeline.BeginForwarding(Wake);
+        Wake();
         _pipeline.Submit([.. server.Carried]);
         server.Carried.Clear();
         Write();
@@ -54,8 +68,13 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
 
     public TimeSpan RequestTimeout { get; }
 
-    /// <summary>When the last write was submitted that has received its outcome.</summary>
-    public long LastDecided { get; private set; } = -1;
+    public SimulatedClients Clients { get; }
+
+    /// <inheritdoc cref="SimulatedClients.LastDecided"/>
+    public long LastDecided => Clients.LastDecided;
+
+    /// <summary>Stops the thread of the silo for a time, while the member continues.</summary>
+    public void Pause(long duration) => _pausedUntil = _world.Clock.Now + duration;
 
     /// <summary>The thread of the silo runs a little later, and sometimes much later.</summary>
     public void Wake() => StepAfter(_world.Random.Next(_world.HasFaults && _world.Chance(0.01) ? 300 : 3));
@@ -81,30 +100,42 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
     public LinkNews Poll(LogTail applied)
     {
         var news = _member.Poll(applied);
+        if (news.Leading?.Forwarded.Sum(static message => (long)message.Length) > MaxWaitingBytes)
+            throw new SimulationFailure($"back pressure: {_server.Id} has kept too many requests for its writer");
+        if (!_world.Mutation.KeepsRequestsAtElections && news.Route is { Term: var term } && term > _term)
+        {
+            _term = term;
+            _forwarder.Abandon();
+        }
         if (news.Committed.ReachesTail)
             CheckReadable(applied);
-        if (news.Committed.ReachesTail || _member.CommitIndex == 0)
-            return news with { Committed = news.Committed with { ReachesTail = true } };
-        if (_member.Log.FindTail(applied.Position) != applied)
-            throw new LogHistoryChangedException($"the rows after {applied.Position} are trimmed");
-        var entries = _member.Log.Read(applied.Position + 1, _member.CommitIndex, int.MaxValue);
-        return news with { Committed = new([.. entries.Select(static each => ((RowEntry)each).Row)], entries.Count == 0) };
+        var rows = news.Committed.ReachesTail ? news.Committed.Rows : ReadNext(applied);
+        if (!_world.Mutation.AppliesBeforeFlush)
+            rows = [.. rows.Where(row => row.Position <= _member.DurableCommitIndex)];
+        return news with { Committed = new(rows, news.Committed.ReachesTail || rows.Count == 0) };
     }
 
     public void Forward(long term, byte[] requests)
     {
-        if (ForwardMessage.Decode(requests).Requests.Count > _world.Mutation.Forwarding.MaxSentRequests)
+        var decoded = ForwardMessage.Decode(requests).Requests;
+        if (decoded.Count > _world.Mutation.Forwarding.MaxSentRequests)
             throw new SimulationFailure($"back pressure: {_server.Id} has too many requests in flight");
+        if (decoded.Exists(Clients.IsWithdrawn))
+            throw new SimulationFailure($"withdrawn request: {_server.Id} sends the attach of a closed connection");
+        if (_world.Upgrades && _replica.State.FormatLevel < LogFormat.ForwardingLevel)
+            throw new SimulationFailure($"format level: {_server.Id} forwards, although the leader may have an earlier version");
         if (_world.Mutation.SendsAgain || _sent.Add((term, Convert.ToHexString(requests.AsSpan(0, 24)))))
-            _member.Forward(term, requests);
+            _member.Forward(term, _world.Mutation.Transmit(requests));
     }
 
     public Dictionary<Guid, long> ReadNextNumbers() => _world.Mutation.RemembersNumbers ? _member.ReadNextNumbers() : [];
 
-    public bool IsRowDue() => _member.IsRowDue();
+    public bool IsRowDue() => _world.Mutation.IsRowDue(_member);
 
     public bool TryAppend(LogRow row, LogTail previous)
     {
+        if (Zxid.EpochOf(row.LastZxid) != Zxid.EpochOf(previous.LastZxid))
+            throw new SimulationFailure($"forged term: {_server.Id} offers the zxid 0x{row.LastZxid:x} in another epoch");
         // Another thread lets the member append a row of its own since the poll.
         if (_world.HasFaults && _world.Chance(0.02))
         {
@@ -113,7 +144,18 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
             var call = _member.ExecuteAsync(new Command(CommandKind.Register) { Entry = entry });
             _server.When(call, () => _ = call.Exception);
         }
-        return _member.TryAppend(row, previous);
+        return _member.TryAppend(row, previous) && (_world.Mutation.ReportsAcceptedRows || _world.Chance(0.9));
+    }
+
+    private IReadOnlyList<LogRow> ReadNext(LogTail applied)
+    {
+        // The commit index is 0 while a checkpoint is being installed.
+        if (_member.CommitIndex == 0)
+            return [];
+        if (_member.Log.FindTail(applied.Position) != applied)
+            throw new LogHistoryChangedException($"the rows after {applied.Position} are trimmed");
+        var entries = _member.Log.Read(applied.Position + 1, _member.CommitIndex, int.MaxValue);
+        return [.. entries.Select(static each => ((RowEntry)each).Row)];
     }
 
     // A reader of the log must find each applied row, in memory or on disk.
@@ -144,13 +186,17 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
         _nextStep = long.MaxValue;
         try
         {
-            if (_forwarder.Step() is var wait && wait != Timeout.InfiniteTimeSpan)
+            if (_pausedUntil > _world.Clock.Now)
+                StepAfter(_pausedUntil - _world.Clock.Now);
+            else if (_proposer is not null)
+                Propose(_proposer);
+            else if (_forwarder.Step() is var wait && wait != Timeout.InfiniteTimeSpan)
                 StepAfter((long)wait.TotalMilliseconds);
         }
         catch (LogHistoryChangedException)
         {
             if (_world.Mutation.ForwardsAfterGap)
-                _server.Carried.AddRange(_session.Open.Concat(_service.Open));
+                _server.Carried.AddRange(Clients.Open);
             _server.RestartSilo(_world.Random.Next(100));
         }
         catch (LogCorruptException failure)
@@ -159,50 +205,23 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
         }
     }
 
+    private void Propose(SimulatedProposer proposer)
+    {
+        if (proposer.Step())
+        {
+            _proposer = null;
+            _pipeline.BeginForwarding(Wake);
+        }
+        StepAfter(10);
+    }
+
     private void Write() => _server.After(_world.Random.Next(_world.Chance(0.7) ? 8 : 500), _ =>
     {
         if (_hasEnded)
             return;
-        var client = _world.Any([_service, _session]);
-        if (client.Caller.SessionId != 0 || client == _service)
-            _pipeline.Submit([.. Enumerable.Range(0, _world.Random.Next(1, 4)).Select(_ => Create(client, RandomOperation()))]);
-        else if (client.Open.Count == 0)
-            _pipeline.Submit([Create(client, new OpenSessionOperation(_ledger.NextXid, [], 1, Guid.Empty))]);
+        Clients.Write();
         Write();
     });
-
-    private WriteOperation RandomOperation()
-    {
-        var (path, version) = (Ledger.PathOf(_world.Random.Next(Ledger.Paths)), _world.Random.Next(-1, 2));
-        return _world.Random.Next(5) switch
-        {
-            0 => new CreateOperation(path, null, [Acl.Open], 0, returnsStat: false),
-            1 => new DeleteOperation(path, version),
-            2 or 3 => new SetDataOperation(path, new byte[_world.Chance(0.002) ? 90_000 : 1], version),
-            _ => new TakeNumbersOperation("n", 1),
-        };
-    }
-
-    private SimulatedWrite Create(SimulatedConnection client, WriteOperation operation)
-    {
-        long submitted = _world.Clock.Now;
-        var write = new SimulatedWrite(client, operation, _ledger.NextXid, (ended, outcome) => Complete(ended, outcome, submitted));
-        _ledger.Submitted(write);
-        client.Open.Enqueue(write);
-        client.LastTake = operation is TakeNumbersOperation ? write : client.LastTake;
-        return write;
-    }
-
-    private void Complete(SimulatedWrite write, in WriteOutcome outcome, long submitted)
-    {
-        if (_world.IsTraced)
-            _world.Trace($"{_server.Id}: {write} ends with {outcome.Error} at 0x{outcome.Zxid:x}");
-        _ledger.Complete(write, outcome);
-        if (outcome.Error != ErrorCode.ConnectionLoss)
-            LastDecided = submitted;
-        if (outcome.Error == ErrorCode.Ok && write.Operation is OpenSessionOperation open)
-            write.Client.Caller = new Caller(open.SessionId, outcome.Zxid, [new Identity("ip", "127.0.0.1")]);
-    }
 
     private sealed class Meters : IMeterFactory
     {

@@ -21,6 +21,7 @@ internal sealed class SimulationRun
         {
             HasWriters = seed % 4 != 0,
             HasProposals = seed % 4 <= 1,
+            Upgrades = seed % 3 == 0,
             LinkDelay = seed % 11 == 0 ? 70 : 0,
         };
         // The few writes of a run never reach the real limit.
@@ -35,6 +36,8 @@ internal sealed class SimulationRun
         {
             server.FlushDelay = seed % 7 == 0 ? _world.Any([0, 100, 500, 500]) : 0;
             server.Priority = seed % 5 == 0 ? _world.Random.Next(3) : 0;
+            server.Settings = new(HasRoomToGrow: !_world.Chance(0.1), IsTimeToLiveEnabled: !_world.Chance(0.2));
+            _world.Checker.Ledger.IsMemoryShort |= !server.Settings.HasRoomToGrow;
         }
         _faults = new Faults(_world, network, founders);
         _world.Any(_world.Servers).NeverLoads = _world.Chance(0.2);

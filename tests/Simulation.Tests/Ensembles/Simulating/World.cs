@@ -13,6 +13,9 @@ internal sealed class World(int seed, Mutation mutation, List<string>? trace) : 
 
     public List<SimulatedServer> Servers { get; } = [];
 
+    /// <summary>The sessions that clients have opened.</summary>
+    public List<SimulatedSession> Sessions { get; } = [];
+
     public bool IsTraced => trace is not null;
 
     /// <summary>Whether faults occur.</summary>
@@ -24,7 +27,11 @@ internal sealed class World(int seed, Mutation mutation, List<string>? trace) : 
     /// <summary>Whether imitated silos propose rows, as they do below the format level of forwarding.</summary>
     public bool HasProposals { get; init; }
 
-    /// <summary>Whether only the test causes elections, and a connection closes after its last message.</summary>
+    /// <summary>Whether the silos with the real pipeline propose rows, too, until one of them has raised the level.</summary>
+    public bool Upgrades { get; init; }
+
+    /// <summary>Whether only the test causes elections, messages keep their order, and a connection closes after the last
+    /// one.</summary>
     public bool IsQuiet { get; init; }
 
     /// <summary>The ticks of an election timeout, which lasts 400 ms.</summary>

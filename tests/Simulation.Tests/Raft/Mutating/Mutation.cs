@@ -19,4 +19,7 @@ internal class Mutation
 
     /// <summary>Returns the state that a write stores.</summary>
     public virtual PersistentState StateOf(DiskWrite write) => write.State;
+
+    /// <summary>Returns the options with which a member runs.</summary>
+    public virtual RaftOptions Change(RaftOptions options) => options;
 }

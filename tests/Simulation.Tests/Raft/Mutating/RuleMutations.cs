@@ -111,3 +111,71 @@ internal sealed class ReadWithoutReports : Mutation
         public override long FindReadIndex(long commit, long reported) => commit;
     }
 }
+
+/// <summary>Reads do not wait for the commit of what the leader has reported.</summary>
+internal sealed class ReadBeforeCommit : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool CanAnswerRead(long index, long commit) => true;
+    }
+}
+
+/// <summary>Followers commit while a change of the members is uncommitted.</summary>
+internal sealed class FollowerCommitsMembers : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool LeavesCommitToLeader(bool isMembershipChanging) => false;
+    }
+}
+
+/// <summary>Followers commit entries of earlier terms.</summary>
+internal sealed class FollowerCommitsEarlierTerm : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool CanCommitAsFollower(EntryId entry, long term) => true;
+    }
+}
+
+/// <summary>Followers use a report in later terms.</summary>
+internal sealed class ReportOfAnyTerm : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool IsReportCurrent(long reported, long term) => true;
+    }
+}
+
+/// <summary>Followers ignore the checksum in a report.</summary>
+internal sealed class ReportOfAnyEntry : Mutation
+{
+    public override SafetyRules Rules { get; } = new Broken();
+
+    private sealed class Broken : SafetyRules
+    {
+        public override bool HasReportedEntry(EntryId? own, EntryId reported) => own?.Term == reported.Term;
+    }
+}
+
+/// <summary>Leaders accept any number of entries.</summary>
+internal sealed class UnlimitedProposals : Mutation
+{
+    public override RaftOptions Change(RaftOptions options) => options with { MaxUncommittedBytes = long.MaxValue };
+}
+
+/// <summary>Leaders send all entries to a member that flushes none.</summary>
+internal sealed class UnlimitedWindow : Mutation
+{
+    public override RaftOptions Change(RaftOptions options) =>
+        options with { MaxInflightMessages = int.MaxValue, MaxInflightBytes = long.MaxValue };
+}

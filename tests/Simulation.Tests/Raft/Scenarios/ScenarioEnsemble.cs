@@ -5,7 +5,8 @@ using Coordination.Simulation.Tests.Raft.Members;
 namespace Coordination.Simulation.Tests.Raft.Scenarios;
 
 /// <summary>Servers and the connections among them. Messages are delivered in order until there are no more.</summary>
-internal sealed class ScenarioEnsemble
+/// <param name="options">The options of all members; null for the defaults.</param>
+internal sealed class ScenarioEnsemble(RaftOptions? options = null)
 {
     private const int MaxMessages = 10_000;
 
@@ -17,6 +18,9 @@ internal sealed class ScenarioEnsemble
 
     public IReadOnlyDictionary<int, ScenarioMember> Members => _members;
 
+    /// <summary>Selects messages that get lost, besides those on cut connections.</summary>
+    public Predicate<Message> IsLost { get; set; } = static _ => false;
+
     public ScenarioMember this[int server] => _members.TryGetValue(server, out var member)
         ? member
         : throw new FormatException($"there is no server {server}");
@@ -27,7 +31,7 @@ internal sealed class ScenarioEnsemble
     public void Start(IReadOnlyList<int> servers, int founders)
     {
         foreach (int server in servers)
-            _members.Add(server, new ScenarioMember(server));
+            _members.Add(server, new ScenarioMember(server, options));
         var membership = new Membership(_members.Values.Select(member => member.Id), []);
         foreach (int server in servers.Take(founders))
             this[server].Disk.Found(membership);
@@ -38,7 +42,7 @@ internal sealed class ScenarioEnsemble
     /// <summary>Adds a server with an empty folder, which is no member yet.</summary>
     public void AddServer(int server)
     {
-        _members.Add(server, new ScenarioMember(server));
+        _members.Add(server, new ScenarioMember(server, options));
         this[server].Start();
     }
 
@@ -84,7 +88,7 @@ internal sealed class ScenarioEnsemble
                 member.Work(_reads).ForEach(messages.Enqueue);
             if (!messages.TryDequeue(out var message))
                 return;
-            if (!_cuts.Contains((message.From.Server, message.To.Server))
+            if (!IsLost(message) && !_cuts.Contains((message.From.Server, message.To.Server))
                 && _members.TryGetValue(message.To.Server, out var recipient))
             {
                 recipient.Node?.Receive(WithoutBlocked(message));

@@ -5,7 +5,7 @@ using Coordination.Simulation.Tests.Raft.Members;
 namespace Coordination.Simulation.Tests.Raft.Scenarios;
 
 /// <summary>A server in a scenario.</summary>
-internal sealed class ScenarioMember(int server)
+internal sealed class ScenarioMember(int server, RaftOptions? options)
 {
     private readonly Queue<DiskWrite> _writes = [];
 
@@ -20,7 +20,8 @@ internal sealed class ScenarioMember(int server)
     public bool IsStalled { get; set; }
 
     /// <summary>Starts the server. It sends one entry in a message, so that cases can lose single entries.</summary>
-    public void Start() => Node = new RaftNode(Id, new RaftOptions { Seed = server, MaxMessageBytes = 1 }, Disk.State, Disk);
+    public void Start() => Node = new RaftNode(
+        Id, (options ?? new RaftOptions { Seed = 0 }) with { Seed = server, MaxMessageBytes = 1 }, Disk.State, Disk);
 
     public void Stop()
     {
@@ -35,6 +36,13 @@ internal sealed class ScenarioMember(int server)
         Stop();
         Id = Id with { Folder = Id.Folder + 1 };
         Disk = new MemoryDisk();
+    }
+
+    /// <summary>Replaces the folder of the stopped server by a copy from the founding of the ensemble.</summary>
+    public void RestoreFounding(Membership members)
+    {
+        Disk = new MemoryDisk();
+        Disk.Found(members);
     }
 
     /// <summary>Carries out the output of the node.</summary>

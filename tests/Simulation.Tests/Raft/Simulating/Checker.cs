@@ -10,6 +10,7 @@ internal sealed class Checker
     private readonly Dictionary<long, EntryId> _committed = [];
     private readonly Dictionary<long, long> _reads = [];
     private readonly List<(long Index, Membership Membership)> _changes = [];
+    private readonly LimitChecker _limits = new();
     private Membership _membership = Membership.Empty;
 
     /// <summary>The last committed entry of the ensemble.</summary>
@@ -27,12 +28,18 @@ internal sealed class Checker
     public void Check(SimulatedServer server, RaftNode node, Output output)
     {
         if (node.Role == NodeRole.Leader)
+        {
             CheckLeader(server, node);
+            _limits.Check(node, output);
+        }
         foreach (var entry in output.Write?.Entries ?? [])
             CheckLogMatching(entry);
         CheckCommitted(node.Committed, server);
         if (node.Committed.Index > Last.Index)
         {
+            // The first members are committed on the disk of the founder.
+            if (Last.Index > 0 && _leaders.GetValueOrDefault(node.Term) != node && !node.CommittedMembership.Equals(_membership))
+                throw new SimulationFailure($"membership: {node.Id} commits a change before any leader");
             Last = node.Committed;
             _membership = node.CommittedMembership;
         }
@@ -87,6 +94,8 @@ internal sealed class Checker
             return;
         if (read.Index < committed)
             throw new SimulationFailure($"stale read: the index is {read.Index}, but entry {committed} was committed before");
+        if (read.Index > Last.Index)
+            throw new SimulationFailure($"early read: the index is {read.Index}, but no member has committed that entry");
         AnsweredReads++;
     }
 }

@@ -31,14 +31,14 @@ internal sealed class SimulatedServer(int number, World world, Network network)
         var options = new RaftOptions
         {
             Seed = world.Random.Next(),
-            MaxMessageBytes = 40,
+            MaxMessageBytes = LimitChecker.MaxMessageBytes,
             MaxInflightMessages = 4,
-            MaxInflightBytes = 120,
-            MaxUncommittedBytes = 400,
+            MaxInflightBytes = LimitChecker.MaxInflightBytes,
+            MaxUncommittedBytes = LimitChecker.MaxUncommittedBytes,
             ReportsFlushes = true,
             Rules = world.Mutation.Rules,
         };
-        Node = new RaftNode(Id, options, Disk.State, Disk);
+        Node = new RaftNode(Id, world.Mutation.Change(options), Disk.State, Disk);
         _diskBusyUntil = 0;
         Tick(Node);
     }

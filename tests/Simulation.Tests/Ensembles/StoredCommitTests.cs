@@ -1,0 +1,80 @@
+using Coordination.Consensus;
+using Coordination.Consensus.Messages;
+using Coordination.Engine.Checkpoint;
+using Coordination.Ensemble;
+using Coordination.Ensemble.Disk;
+using Coordination.Ensemble.Members;
+using Coordination.Ensemble.Repairing;
+using Coordination.Ensemble.Rows;
+using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Store;
+using Coordination.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Coordination.Simulation.Tests.Ensembles;
+
+/// <summary>A real folder with five rows, whose stored commit position is the second.</summary>
+public sealed class StoredCommitTests : IPeers, IAsyncLifetime
+{
+    private const int StoredCommit = 2;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly MemberGate _gate = new(new MemberClock(TimeSpan.FromSeconds(1), new ManualTimeProvider()));
+    private readonly List<LogRow> _rows = [];
+    private readonly EnsembleState _state = new(Guid.Empty, 1, [.. ServerList.Parse("1=a:1,2=b:1")], 0, []);
+    private readonly MemberFolder _folder;
+
+    public StoredCommitTests()
+    {
+        var log = new MemberLogger(NullLogger<EnsembleNode>.Instance);
+        _folder = new MemberFolder(
+            DataFolder.Open(_directory.Path, Genesis.State, Genesis.Znodes()), server: 1, [], new FolderHealth(), log);
+        for (LogTail tail = default; _rows.Count < 5; tail = _rows[^1].AsTail())
+            _rows.Add(RowEntry.BeginEpoch(tail, _rows.Count + 1, DateTimeOffset.UnixEpoch).Row);
+        Store(_rows, StoredCommit);
+        var options = new MemberOptions { Servers = _state.Servers, ClientAddress = "", Seed = 1 };
+        _gate.Open(new Member(_folder.Load(), options, new DiskThread(_folder, _gate, log), this), static () => { });
+    }
+
+    [Fact]
+    public async Task Checkpoint_waits_until_its_last_row_is_stored_as_committed()
+    {
+        var checkpoint = new MemberCheckpoint(_gate, _folder, _folder.Files);
+        var builder = new CheckpointBuilder(await checkpoint.ReadStateAsync(default));
+        foreach (var row in _rows)
+            builder.Fold(row.Position, row.Checksum, row.Body);
+        var delta = builder.ToDelta(new Dictionary<long, byte[]?>(), applied: null);
+        using var timeout = new CancellationTokenSource();
+        var early = checkpoint.AdvanceAsync(delta, timeout.Token).AsTask();
+        await timeout.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => early);
+        Assert.Equal(0, (await checkpoint.ReadStateAsync(default)).Position);
+
+        Store([], _rows.Count);
+        Assert.True(await checkpoint.AdvanceAsync(delta, default));
+    }
+
+    [Fact]
+    public async Task Trimming_keeps_the_rows_from_the_stored_commit_position_on()
+    {
+        var log = new ReplicatedLog(_gate, _folder, _folder.Files, TimeSpan.FromSeconds(1));
+        await log.TrimAsync(firstKept: _rows.Count, default);
+        Assert.Equal(StoredCommit, await log.ReadFirstPositionAsync(default));
+        Assert.Equal(_rows.Count - StoredCommit, _folder.Load().Rows.Count);
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await _folder.CloseAsync(Wait.Timeout);
+        _directory.Dispose();
+    }
+
+    void IPeers.Send(Message message)
+    {
+    }
+
+    private void Store(List<LogRow> rows, long commit) =>
+        _folder.Write(new FolderWrite(null, default, rows, new StoredState(_rows.Count, MemberId.None, commit, _state)));
+}
