@@ -73,8 +73,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public ValueTask<bool> TrimAsync(long firstKept, CancellationToken cancellationToken)
     {
-        using (files.Use())
-            return Local.TrimAsync(_rules.FindFirstKept(Math.Min(firstKept, folder.Retained.First), folder.Commit), cancellationToken);
+        using var usage = files.Use();
+        return Local.TrimAsync(_rules.FindFirstKept(Math.Min(firstKept, folder.Retained.First), folder.Commit), cancellationToken);
     }
 
     public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)

@@ -1,5 +1,4 @@
 using Coordination.Engine.Log;
-using Coordination.Protocol;
 using Coordination.Storage;
 
 namespace Coordination.Server.Forwarding;

@@ -18,6 +18,7 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
     [
         WriterStalls, SiloOfLeaderLoads, SiloFarBehindIsElected, RemovedServerForwards, RepeatedRequestsPileUp, EpochEnds,
         LeaderIsKilled, DisksAreSlow, ConfirmationsAreSlow, DiskOfLeaderHangs, DiskOfFollowerHangs, VotersLackCheckpoints,
+        DecidingRowsAreTrimmed,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];
@@ -44,6 +45,7 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
     [InlineData(typeof(NoticesAfterFlush), nameof(DiskOfLeaderHangs), "progress")]
     [InlineData(typeof(ApplyingAfterFlush), nameof(DiskOfFollowerHangs), "progress")]
     [InlineData(typeof(NoVoteWithoutCheckpoint), nameof(VotersLackCheckpoints), "progress")]
+    [InlineData(typeof(GuessedOutcomes), nameof(DecidingRowsAreTrimmed), "twice")]
     [Trait("Length", "long")]
     public void Broken_rule_is_detected(Type mutation, string scenario, string finding) =>
         output.WriteLine(Seeds.Find(finding, MaxMutationSeeds, seed => Play(scenario, seed, Mutation.Of(mutation))));
@@ -150,6 +152,18 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
         ensemble.Leader!.Crash(closesConnections: true);
         ensemble.RunUntilAllWrite();
         Expect(others.Sum(static clients => clients.Unknown) == before, "connection loss: a client of another silo notices");
+    }
+
+    private static void DecidingRowsAreTrimmed(QuietEnsemble ensemble)
+    {
+        var follower = Followers(ensemble)[0];
+        var writer = follower.Writer!;
+        ensemble.RunUntil(() => writer.Clients.Open.Any(static write => write.Zxid != 0));
+        writer.Pause(3_000);
+        ensemble.Run(2_900);
+        follower.Trim(kept: 0);
+        ensemble.RunUntil(() => follower.Writer != writer);
+        ensemble.RunUntilAllWrite();
     }
 
     private static void DisksAreSlow(QuietEnsemble ensemble)

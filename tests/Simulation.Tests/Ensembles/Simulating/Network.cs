@@ -86,13 +86,18 @@ internal sealed class Network(World world)
 
     private bool IsLost(Header header) => IsCut(header.From, header.To) || (world.HasFaults && world.Chance(0.02));
 
-    private void Transfer(SimulatedServer sender, Header header)
+    private void Transfer(SimulatedServer sender, Header header, ReceivedCheckpoint? checkpoint = null)
     {
         var leader = sender.Member!;
-        bool isSent = leader.Node.Role == NodeRole.Leader && leader.Node.Term == header.Term
-            && leader.DurableCommitIndex >= leader.Log.Committed.Position && !IsLost(header)
-            && !sender.Damage.HasFlag(Damage.Checkpoint);
-        var checkpoint = new ReceivedCheckpoint(leader.Log.Committed, leader.Log.CommittedState!, "");
+        bool leads = leader.Node.Role == NodeRole.Leader && leader.Node.Term == header.Term;
+        checkpoint ??= new ReceivedCheckpoint(leader.Log.Committed, leader.Log.CommittedState!, "");
+        // Like the real sender. Under load, a slow disk never has the rows that are committed at the moment.
+        if (leads && leader.DurableCommitIndex < checkpoint.Tail.Position)
+        {
+            sender.After(10, _ => Transfer(sender, header, checkpoint));
+            return;
+        }
+        bool isSent = leads && !IsLost(header) && !sender.Damage.HasFlag(Damage.Checkpoint);
         world.Trace($"checkpoint up to {checkpoint.Tail.Position} from {header}{(isSent ? "" : " fails")}");
         if (isSent)
             Deliver(header.To, member => member.Receive(header, checkpoint));

@@ -3,18 +3,19 @@ using Coordination.Consensus;
 namespace Coordination.Simulation.Tests.Raft.Simulating;
 
 /// <summary>Checks the guarantees of Raft after each step.</summary>
-internal sealed class Checker
+internal sealed class Checker(LimitChecker limits)
 {
     private readonly Dictionary<long, RaftNode> _leaders = [];
     private readonly Dictionary<(long Index, long Term), UInt128> _entries = [];
     private readonly Dictionary<long, EntryId> _committed = [];
     private readonly Dictionary<long, long> _reads = [];
     private readonly List<(long Index, Membership Membership)> _changes = [];
-    private readonly LimitChecker _limits = new();
     private Membership _membership = Membership.Empty;
 
     /// <summary>The last committed entry of the ensemble.</summary>
     public EntryId Last { get; private set; }
+
+    public LimitChecker Limits => limits;
 
     public int AnsweredReads { get; private set; }
 
@@ -30,7 +31,7 @@ internal sealed class Checker
         if (node.Role == NodeRole.Leader)
         {
             CheckLeader(server, node);
-            _limits.Check(node, output);
+            limits.Check(node, output);
         }
         foreach (var entry in output.Write?.Entries ?? [])
             CheckLogMatching(entry);

@@ -4,14 +4,15 @@ using Coordination.Consensus.Leading;
 namespace Coordination.Simulation.Tests.Raft.Simulating;
 
 /// <summary>Checks how many bytes of its own entries a leader has in flight.</summary>
-internal sealed class LimitChecker
+internal sealed class LimitChecker(int maxUncommittedBytes)
 {
     public const int MaxMessageBytes = 40;
     public const int MaxInflightBytes = 120;
-    public const int MaxUncommittedBytes = 400;
 
     // By term: the index of its first entry, and the total size up to each entry.
     private readonly Dictionary<long, (long First, List<long> Totals)> _terms = [];
+
+    public int MaxUncommittedBytes => maxUncommittedBytes;
 
     public void Check(RaftNode leader, Output output)
     {

@@ -34,7 +34,7 @@ internal sealed class SimulatedServer(int number, World world, Network network)
             MaxMessageBytes = LimitChecker.MaxMessageBytes,
             MaxInflightMessages = 4,
             MaxInflightBytes = LimitChecker.MaxInflightBytes,
-            MaxUncommittedBytes = LimitChecker.MaxUncommittedBytes,
+            MaxUncommittedBytes = world.Checker.Limits.MaxUncommittedBytes,
             ReportsFlushes = true,
             Rules = world.Mutation.Rules,
         };

@@ -12,7 +12,8 @@ internal sealed class World(int seed, Mutation mutation, List<string>? trace)
 
     public Mutation Mutation { get; } = mutation;
 
-    public Checker Checker { get; } = new();
+    // The few entries of a run reach only the lower limit.
+    public Checker Checker { get; } = new(new LimitChecker(maxUncommittedBytes: seed % 10 == 0 ? 80 : 400));
 
     public List<SimulatedServer> Servers { get; } = [];
 
