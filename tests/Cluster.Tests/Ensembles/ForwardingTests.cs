@@ -71,17 +71,33 @@ public sealed class ForwardingTests
     [Fact]
     public async Task Leader_waits_for_a_client_that_has_seen_a_later_commit()
     {
-        // A follower commits its client's write half a round trip before the leader does.
-        await using var ensemble = await EnsembleCluster.StartAsync(
-            ClusterOptions.LongTimeouts with { RoundTrip = TimeSpan.FromMilliseconds(150) });
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        var folders = new FlushedFolders(ensemble);
+        await ensemble.StartAllAsync();
         await ensemble.WaitUntilForwardingAsync();
         int leader = await ensemble.FindLeaderAsync();
-        for (int round = 0; round < 3; round++)
+        int[] followers = [(leader + 1) % 3, (leader + 2) % 3];
+        await using var writer = await ensemble.ConnectAsync(leader);
+        await using var reader = await ensemble.ConnectAsync(leader);
+
+        // Without confirmations, the leader cannot know whether a follower has committed what it has reported as flushed. It
+        // appends the second row when it has flushed and reported the first.
+        Array.ForEach(followers, folders.Stall);
+        _ = await AwaitIncreaseAsync("zk_proposal_count", () => Task.FromResult(writer.CreateAsync("/first", null)));
+        _ = await AwaitIncreaseAsync("zk_proposal_count", () => Task.FromResult(writer.CreateAsync("/second", null)));
+        var ahead = new ConnectParameters { LastZxidSeen = (await reader.ExistsAsync("/")).Zxid + 1 };
+        await using var moved = await AwaitIncreaseAsync(
+            "zk_connection_request_count", () => RawZooKeeperClient.OpenAsync(ensemble.EndPoints[leader], ahead));
+        Array.ForEach(followers, folders.Resume);
+        await Wait.ForAsync(moved.Handshake);
+        Assert.True((await moved.ExistsAsync("/first")).IsOk);
+
+        async Task<T> AwaitIncreaseAsync<T>(string counter, Func<Task<T>> cause)
         {
-            await using var client = await ensemble.ConnectAsync((leader + 1) % 3);
-            Assert.True((await client.CreateAsync($"/seen-{round}", null)).IsOk);
-            await using var moved = await ensemble.MoveAsync(client, leader);
-            Assert.True((await moved.ExistsAsync($"/seen-{round}")).IsOk);
+            string before = (await SiloCommands.MonitorAsync(ensemble.EndPoints[leader]))[counter];
+            var result = await cause();
+            await Wait.UntilAsync(async () => (await SiloCommands.MonitorAsync(ensemble.EndPoints[leader]))[counter] != before);
+            return result;
         }
     }
 
