@@ -10,6 +10,7 @@ internal sealed class Network(World world)
 {
     private readonly Dictionary<(int From, int To), long> _cutUntil = [];
     private readonly Dictionary<(MemberId From, MemberId To), List<ForwardRequest>> _forwarded = [];
+    private readonly Dictionary<int, long> _lastArrival = [];
 
     public void Cut(int from, int to, long duration) => _cutUntil[(from, to)] = world.Clock.Now + duration;
 
@@ -85,13 +86,18 @@ internal sealed class Network(World world)
 
     private bool IsLost(Header header) => IsCut(header.From, header.To) || (world.HasFaults && world.Chance(0.02));
 
-    private void Transfer(SimulatedServer sender, Header header)
+    private void Transfer(SimulatedServer sender, Header header, ReceivedCheckpoint? checkpoint = null)
     {
         var leader = sender.Member!;
-        bool isSent = leader.Node.Role == NodeRole.Leader && leader.Node.Term == header.Term
-            && leader.DurableCommitIndex >= leader.Log.Committed.Position && !IsLost(header)
-            && !sender.Damage.HasFlag(Damage.Checkpoint);
-        var checkpoint = new ReceivedCheckpoint(leader.Log.Committed, leader.Log.CommittedState!, "");
+        bool leads = leader.Node.Role == NodeRole.Leader && leader.Node.Term == header.Term;
+        checkpoint ??= new ReceivedCheckpoint(leader.Log.Committed, leader.Log.CommittedState!, "");
+        // Like the real sender. Under load, a slow disk never has the rows that are committed at the moment.
+        if (leads && leader.DurableCommitIndex < checkpoint.Tail.Position)
+        {
+            sender.After(10, _ => Transfer(sender, header, checkpoint));
+            return;
+        }
+        bool isSent = leads && !IsLost(header) && !sender.Damage.HasFlag(Damage.Checkpoint);
         world.Trace($"checkpoint up to {checkpoint.Tail.Position} from {header}{(isSent ? "" : " fails")}");
         if (isSent)
             Deliver(header.To, member => member.Receive(header, checkpoint));
@@ -102,7 +108,10 @@ internal sealed class Network(World world)
     {
         var recipient = world.Servers[to.Server - 1];
         int delay = world.HasFaults && world.Chance(0.03) ? world.Random.Next(1_000) : 1 + world.Random.Next(8);
-        world.Clock.After(delay + world.LinkDelay, () =>
+        long arrival = world.Clock.Now + delay + world.LinkDelay;
+        if (world.IsQuiet)
+            arrival = _lastArrival[to.Server] = Math.Max(arrival, _lastArrival.GetValueOrDefault(to.Server));
+        world.Clock.At(arrival, () =>
         {
             if (to.Folder == 0 || recipient.Id == to)
                 recipient.After(0, receive);

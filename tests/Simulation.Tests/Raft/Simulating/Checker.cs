@@ -3,7 +3,7 @@ using Coordination.Consensus;
 namespace Coordination.Simulation.Tests.Raft.Simulating;
 
 /// <summary>Checks the guarantees of Raft after each step.</summary>
-internal sealed class Checker
+internal sealed class Checker(LimitChecker limits)
 {
     private readonly Dictionary<long, RaftNode> _leaders = [];
     private readonly Dictionary<(long Index, long Term), UInt128> _entries = [];
@@ -14,6 +14,8 @@ internal sealed class Checker
 
     /// <summary>The last committed entry of the ensemble.</summary>
     public EntryId Last { get; private set; }
+
+    public LimitChecker Limits => limits;
 
     public int AnsweredReads { get; private set; }
 
@@ -27,12 +29,18 @@ internal sealed class Checker
     public void Check(SimulatedServer server, RaftNode node, Output output)
     {
         if (node.Role == NodeRole.Leader)
+        {
             CheckLeader(server, node);
+            limits.Check(node, output);
+        }
         foreach (var entry in output.Write?.Entries ?? [])
             CheckLogMatching(entry);
         CheckCommitted(node.Committed, server);
         if (node.Committed.Index > Last.Index)
         {
+            // The first members are committed on the disk of the founder.
+            if (Last.Index > 0 && _leaders.GetValueOrDefault(node.Term) != node && !node.CommittedMembership.Equals(_membership))
+                throw new SimulationFailure($"membership: {node.Id} commits a change before any leader");
             Last = node.Committed;
             _membership = node.CommittedMembership;
         }
@@ -87,6 +95,8 @@ internal sealed class Checker
             return;
         if (read.Index < committed)
             throw new SimulationFailure($"stale read: the index is {read.Index}, but entry {committed} was committed before");
+        if (read.Index > Last.Index)
+            throw new SimulationFailure($"early read: the index is {read.Index}, but no member has committed that entry");
         AnsweredReads++;
     }
 }
