@@ -1,4 +1,3 @@
-using Coordination.Engine.Log;
 using Coordination.Server.Forwarding;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
@@ -16,6 +15,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     private readonly CommitMetrics _metrics;
     private readonly Signal _signal = new();
     private readonly CommitPacing _pacing = new();
+    private readonly ForwardingRules _rules = new();
     private readonly BatchCommitter _committer;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
@@ -39,7 +39,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     public Task Completion => _ended.Task;
 
     // Only this thread changes the state.
-    private bool CanForward => _link is not null && _replica.State.FormatLevel >= LogFormat.ForwardingLevel;
+    private bool CanForward => _link is not null && _rules.CanForward(_replica.State.FormatLevel);
 
     public void Start()
     {
@@ -120,7 +120,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
 
     private void Forward(ILeaderLink link)
     {
-        using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, new(), TimeProvider.System, _logger);
+        using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, _rules, TimeProvider.System, _logger);
         _pipeline.BeginForwarding(_signal.Set);
         try
         {
