@@ -13,8 +13,10 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
     private const int ElectionsPerAttempt = 5;
     // A server needs some time to copy and verify a large checkpoint, and ignores repeated requests meanwhile.
     private const int AttemptsPerSource = 15;
+    private const int MaxDoublings = 4;
 
     private long _nextHandover;
+    private int _handovers;
     private long _nextRequest;
     private MemberId _source;
     private int _attempts;
@@ -27,10 +29,13 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
     public void Tick(Contacts? contacts)
     {
         if (Damage == Damage.None)
+        {
+            _handovers = 0;
             return;
+        }
         // The leader accepts no rows during a transfer, so one that fails is not repeated at once.
         if (raft.Node.IsTransferring)
-            _nextHandover = raft.Now + Interval;
+            _nextHandover = Math.Max(_nextHandover, raft.Now + Interval);
         if (contacts is not null && raft.Now >= _nextHandover && rules.HandsOverWhenDamaged)
             HandOver(contacts);
         if (Damage.HasFlag(Damage.Checkpoint) && raft.Now >= _nextRequest)
@@ -47,8 +52,9 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
             .FirstOrDefault(member => raft.Node.Membership.IsVoter(member) && contacts.HasCaughtUp(member));
         if (target == MemberId.None)
             return;
-        // Also if it succeeds: a server whose silo loads hands the leadership back.
-        _nextHandover = raft.Now + Interval;
+        // Also if it succeeds: a server whose silo loads hands the leadership back. With slow disks, the two changes of the leader
+        // can take the whole pause, and no row is committed. So the pause doubles.
+        _nextHandover = raft.Now + (Interval << Math.Min(_handovers++, MaxDoublings));
         raft.Node.TransferLeadership(target);
         raft.Drain();
     }

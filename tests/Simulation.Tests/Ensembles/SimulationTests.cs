@@ -34,6 +34,13 @@ public sealed class SimulationTests(ITestOutputHelper output)
             runs < DefaultRuns || recovered > runs * 0.9, "too many runs lose their majority, and do not check the progress");
     }
 
+    // The only other candidates have silos that load, and hand the leadership back.
+    [Theory]
+    [InlineData(6293)]
+    [InlineData(20699)]
+    public void Damaged_leader_commits_rows_between_its_handovers(int seed) =>
+        Assert.Null(SimulationRun.Play(seed, new Mutation()).Failure);
+
     [Theory]
     [InlineData(typeof(AnswerBeforeFlush), "lost row")]
     [InlineData(typeof(EmptyFolderVotes), "lost row")]

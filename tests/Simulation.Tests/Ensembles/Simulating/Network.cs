@@ -109,7 +109,8 @@ internal sealed class Network(World world)
         var recipient = world.Servers[to.Server - 1];
         int delay = world.HasFaults && world.Chance(0.03) ? world.Random.Next(1_000) : 1 + world.Random.Next(8);
         long arrival = world.Clock.Now + delay + world.LinkDelay;
-        if (world.IsQuiet)
+        // A healthy connection keeps the order. The ensemble promises progress only with such connections.
+        if (world.IsQuiet || !world.HasFaults)
             arrival = _lastArrival[to.Server] = Math.Max(arrival, _lastArrival.GetValueOrDefault(to.Server));
         world.Clock.At(arrival, () =>
         {
