@@ -7,6 +7,7 @@ using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Tls;
 using Coordination.Grains;
 using Coordination.Protocol;
+using Coordination.Storage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -56,6 +57,11 @@ internal sealed class ZooKeeperConnectionHandler(
         }
         catch (Exception e) when (e is FrameLengthException or MalformedRecordException)
         {
+            log.Closing(remote, e.Message);
+        }
+        catch (Exception e) when (e is LogUnavailableException or TimeoutException)
+        {
+            // A sync or the opening of a session has reached no leader or no database. The client tries another silo.
             log.Closing(remote, e.Message);
         }
         catch (Exception e)

@@ -63,6 +63,8 @@ public sealed class HistoryTests(ITestOutputHelper output)
                 await faults.InjectAsync(load.Faults, new Random(seed), stopping.Token);
             load.Faults.Note("all silos have recovered");
             output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss, archive: faults.Archive));
+            if (faults.Cluster is EnsembleCluster ensemble)
+                Assert.False(ensemble.Output.Contains("failed unexpectedly", StringComparison.Ordinal), ensemble.Output);
             seed++;
         }
         while (started.Elapsed < ClusterSettings.HistoryDuration);

@@ -76,7 +76,6 @@ internal sealed class EnsembleFaults(EnsembleCluster ensemble, SiloNetworks netw
         await Task.WhenAll(faults.Append(firewall));
         await ensemble.HealthyRolesAsync(0);
         await ensemble.WaitUntilReadyAsync();
-        Assert.DoesNotContain("failed unexpectedly", ensemble.Output);
     }
 
     public async ValueTask DisposeAsync()
