@@ -55,16 +55,8 @@ public sealed class RestartTests
         await Task.Delay(s_timeout + s_tick);
         long launched = MachineWatch.Begin();
         silo.LaunchAgain();
-        await silo.WaitUntilReadyAsync();
+        await using var again = await ReconnectAsync(silo, kept);
         long ready = Stopwatch.GetTimestamp();
-
-        await using var again = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, new ConnectParameters
-        {
-            SessionId = kept.SessionId,
-            Password = kept.Password,
-            LastZxidSeen = kept.LastZxidSeen,
-            SessionTimeout = s_timeout,
-        });
         again.KeepAlive(s_tick);
         Assert.Equal(kept.SessionId, (await again.ExistsAsync("/kept")).Value.EphemeralOwner);
         bool isThere = (await again.ExistsAsync("/forgotten", watch: true)).IsOk;
@@ -79,6 +71,34 @@ public sealed class RestartTests
         await again.CloseSessionAsync();
         Assert.False(silo.HasExited, silo.Output);
         Timing.ExpectAtMost(sinceReady, s_timeout + s_tick + s_slack);
+    }
+
+    // Like a real client. A wait for readiness would first open and close another session, while the timeout already runs.
+    private static async Task<RawZooKeeperClient> ReconnectAsync(SiloProcess silo, RawZooKeeperClient earlier)
+    {
+        var parameters = new ConnectParameters
+        {
+            SessionId = earlier.SessionId,
+            Password = earlier.Password,
+            LastZxidSeen = earlier.LastZxidSeen,
+            SessionTimeout = s_timeout,
+        };
+        RawZooKeeperClient? client = null;
+        await Wait.UntilAsync(TryConnectAsync, () => silo.Output);
+        return client!;
+
+        async Task<bool> TryConnectAsync()
+        {
+            try
+            {
+                client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint, parameters);
+                return true;
+            }
+            catch (ConnectionLostException)
+            {
+                return false;
+            }
+        }
     }
 
     private static Task<RawZooKeeperClient> ConnectAsync(SiloProcess silo) => RawZooKeeperClient.ConnectAsync(
