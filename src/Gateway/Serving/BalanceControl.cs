@@ -60,6 +60,7 @@ internal sealed partial class BalanceControl(
                 break;
             case BalanceCommand.EndDrain:
                 drain.IsActive = false;
+                rejections.Clear();
                 LogDrainEnded(caller.Remote);
                 break;
             case BalanceCommand.Reject:

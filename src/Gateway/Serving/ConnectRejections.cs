@@ -40,6 +40,16 @@ internal sealed class ConnectRejections(Drain drain, TimeProvider time)
         }
     }
 
+    /// <summary>Accepts all sessions again. A client that has left a drained silo may be moved back to it at once.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _sessions.Clear();
+            _addresses.Clear();
+        }
+    }
+
     /// <summary>Counts a connect request, and returns whether to close its connection without a response.</summary>
     /// <remarks>A draining silo also rejects new sessions, whose clients it can tell apart only by their addresses. It accepts the
     /// sessions of a silo that has failed, because they may have little time left.</remarks>

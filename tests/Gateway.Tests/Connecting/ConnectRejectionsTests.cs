@@ -52,6 +52,16 @@ public sealed class ConnectRejectionsTests
         Assert.Equal([false], Attempts(0, s_other, 1));
     }
 
+    [Fact]
+    public void Moved_session_is_accepted_after_a_clear()
+    {
+        _rejections.Add([(1, 30_000)]);
+
+        _rejections.Clear();
+
+        Assert.False(_rejections.Rejects(1, s_client));
+    }
+
     private bool[] Attempts(long session, EndPoint remote, int count) =>
         [.. Enumerable.Range(0, count).Select(_ => _rejections.Rejects(session, remote))];
 }

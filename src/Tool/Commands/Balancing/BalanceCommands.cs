@@ -52,9 +52,8 @@ internal static class BalanceCommands
         await group.AddOthersAsync();
         if (!group.IsComplete)
             throw Unreached(group, "no connection was moved, because a silo is missing");
-        // Fails before the first move, and with a line in the silo's audit log.
-        foreach (var silo in group.Silos.Where(static silo => silo.Load.Movable is null))
-            await silo.SendAsync(BalanceCommand.Reject, [], scope.CancellationToken);
+        foreach (var silo in group.Silos)
+            await ExpectAdministratorAsync(silo, BalanceCommand.Reject, scope.CancellationToken);
         if (group.Silos.All(static silo => silo.Load.IsDraining))
             throw new ToolException(ExitCode.ConditionFailed, "all silos are draining; see 'coordination drain --end'");
         if (!isForced)
@@ -86,6 +85,7 @@ internal static class BalanceCommands
             Report(scope, group.Silos, mover: null);
             return ExitCode.Success;
         }
+        await ExpectAdministratorAsync(silo, BalanceCommand.BeginDrain, scope.CancellationToken);
         if (ConnectionOptions.AreServersGiven(scope.Arguments)
             || ConnectionOptions.Variable(ConnectionOptions.ServersVariable) is not null)
         {
@@ -114,6 +114,10 @@ internal static class BalanceCommands
             ? ExitCode.Success
             : Fail($"{silo.Load.Connections} connections remain on {silo.Address}");
     }
+
+    // Fails before the first move, and with a line in the silo's audit log.
+    private static Task ExpectAdministratorAsync(BalancedSilo silo, BalanceCommand command, CancellationToken cancellationToken) =>
+        silo.Load.Movable is null ? silo.SendAsync(command, [], cancellationToken) : Task.CompletedTask;
 
     // A connection to a machine that is off hangs. A client that tries it next can spend the rest of its session timeout there.
     private static void ExpectAllToRespond(SiloGroup group)
