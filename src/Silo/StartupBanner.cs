@@ -22,7 +22,7 @@ internal static class StartupBanner
         if (options.HttpPort != 0)
             Console.WriteLine(
                 $"  health   {scheme}://{new IPEndPoint(http, options.HttpPort)}/healthz/ready, metrics at /metrics"
-                + (options.Console.IsEnabled ? ", console at /" : ""));
+                + (options.Console.IsEnabled ? $", console at {options.Console.PathPrefix}/" : ""));
         string client = Reachable(options);
         Console.WriteLine($"  connect  zkCli.sh -server {client}   or   KazooClient('{client}')   or any ZooKeeper client");
         string[] orleans =

@@ -21,6 +21,7 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
         timeout.CancelAfter(_timeout);
         using var request = new ConsoleRequest(http, _services, timeout);
         bool isApi = new PathString(request.UrlPath).StartsWithSegments("/api");
+        settings.PathPrefix.ApplyTo(http);
         SecurityHeaders.Add(http.Response.Headers);
         ConsoleException failure;
         try

@@ -24,8 +24,8 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
 
     public Visitor Visitor { get; set; } = Visitor.Anonymous(http);
 
-    /// <summary>The decoded path of the URL.</summary>
-    public string UrlPath { get; } = RequestPaths.Decode(http);
+    /// <summary>The decoded path of the URL, without the <see cref="PathPrefix"/>.</summary>
+    public string UrlPath { get; } = services.Settings.PathPrefix.RemoveFrom(RequestPaths.Decode(http));
 
     /// <summary>The znode in the URL.</summary>
     public string Path { get; set; } = "/";

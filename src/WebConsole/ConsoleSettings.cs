@@ -13,6 +13,8 @@ internal sealed record ConsoleSettings(IUserDirectory Users, ReadOnlyMemory<byte
     /// <summary>Whether the requests that are served may read without a login.</summary>
     public bool AllowsAnonymousRead { get; init; }
 
+    public PathPrefix PathPrefix { get; init; } = PathPrefix.None;
+
     /// <summary>Serves Orleans' dashboard at /orleans; null if it is disabled.</summary>
     public RequestDelegate? OrleansDashboard { get; init; }
 }

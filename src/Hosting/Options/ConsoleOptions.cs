@@ -14,6 +14,9 @@ internal sealed record ConsoleOptions
     /// <summary>The value of <c>--console-anonymous-read</c>; null if it is not set.</summary>
     public bool? AnonymousRead { get; init; }
 
+    /// <summary>The path below which a proxy serves the console, without a final slash; empty if there is none.</summary>
+    public string PathPrefix { get; init; } = "";
+
     /// <summary>The passwords of the users in <c>--console-users-file</c>, by user.</summary>
     public required IReadOnlyDictionary<string, string> Passwords { get; init; }
 
@@ -35,6 +38,7 @@ internal sealed record ConsoleOptions
             AllowsRemote = isRequested,
             AnonymousRead =
                 KnownOptions.ConsoleAnonymousRead.Text(values) is null ? null : KnownOptions.ConsoleAnonymousRead.Read(values),
+            PathPrefix = KnownOptions.ConsolePathPrefix.Read(values),
             Passwords = SecurityOptionsReader.Passwords(KnownOptions.ConsoleUsersFile, values),
             ReadOnlyUsers = KnownOptions.ConsoleReadOnly.Read(values),
             HasOrleansDashboard = KnownOptions.OrleansDashboard.Read(values),
@@ -50,6 +54,8 @@ internal sealed record ConsoleOptions
     {
         if (HasOrleansDashboard && !(IsEnabled && options.HttpPort != 0))
             throw new OptionException("--orleans-dashboard needs the console: an --http-port and --console true");
+        if (PathPrefix.Length > 0 && !AllowsRemote)
+            throw new OptionException("--console-path-prefix is for a proxy, so it needs --console true");
         if (AnonymousRead == true && NeedsIdentity(options))
         {
             throw new OptionException(

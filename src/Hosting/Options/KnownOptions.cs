@@ -80,6 +80,7 @@ internal static class KnownOptions
     public static readonly FlagOption Console = new("console", false);
     // If it is not set, reading needs a login with --console true.
     public static readonly FlagOption ConsoleAnonymousRead = new("console-anonymous-read", false);
+    public static readonly PathPrefixOption ConsolePathPrefix = new("console-path-prefix");
     public static readonly Option ConsoleUsersFile = new("console-users-file");
     public static readonly ListOption ConsoleReadOnly = new("console-read-only");
     public static readonly FlagOption OrleansDashboard = new("orleans-dashboard", false);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Coordination.Hosting.Options;
 using Coordination.Tool.Commands.Coordinating;
 
 namespace Coordination.Tool.Commands;
@@ -24,6 +25,9 @@ internal sealed class ConsoleCommand
     public Option<bool?> AnonymousRead { get; } =
         new("--console-anonymous-read") { Description = "visitors can read without a login, even with --console" };
 
+    public Option<string> PathPrefix { get; } =
+        new("--console-path-prefix") { HelpName = "PATH", Description = "the path below which a proxy serves the console" };
+
     public Option<string> UsersFile { get; } =
         new("--users-file") { HelpName = "FILE", Description = "users who can log in, as lines USER:PASSWORD" };
 
@@ -35,8 +39,8 @@ internal sealed class ConsoleCommand
         var options = new ConsoleCommand();
         var command = new Command("console", "Serve the web console and the HTTP API for these servers.")
         {
-            options.Port, options.Address, options.AllowsRemote, options.AnonymousRead, options.UsersFile, options.ReadOnly,
-            ConnectionListOption.AdminPort,
+            options.Port, options.Address, options.AllowsRemote, options.AnonymousRead, options.PathPrefix, options.UsersFile,
+            options.ReadOnly, ConnectionListOption.AdminPort,
         };
         CommandScope.SetAction(command, scope => ConsoleServer.RunAsync(scope, options));
         return command;
@@ -51,6 +55,17 @@ internal sealed class ConsoleCommand
         return IPAddress.IsLoopback(address) || arguments.GetValue(AllowsRemote)
             ? new IPEndPoint(address, arguments.GetValue(Port))
             : throw new ToolException(ExitCode.Usage, $"other machines can reach {address}; add --console true to serve them");
+    }
+
+    /// <exception cref="ToolException">The prefix is invalid, or needs <see cref="AllowsRemote"/>.</exception>
+    public string ReadPathPrefix(ParseResult arguments)
+    {
+        string text = arguments.GetValue(PathPrefix) ?? "";
+        string prefix = PathPrefixOption.Parse(text)
+            ?? throw new ToolException(ExitCode.Usage, $"--console-path-prefix needs {PathPrefixOption.Expected}, not '{text}'");
+        return prefix.Length == 0 || arguments.GetValue(AllowsRemote)
+            ? prefix
+            : throw new ToolException(ExitCode.Usage, "--console-path-prefix is for a proxy, so it needs --console true");
     }
 
     /// <summary>Whether visitors can read without a login. Where proxies are expected, only the option allows it.</summary>

@@ -23,6 +23,7 @@ internal static class ConsoleServer
     {
         var arguments = scope.Arguments;
         var endPoint = command.ReadEndPoint(arguments);
+        string prefix = command.ReadPathPrefix(arguments);
         var options = ConnectionOptions.Read(arguments);
         bool allowsAnonymousRead = command.ReadAnonymousRead(arguments, options.Tls?.ClientCertificates is { Count: > 0 });
         string password = RandomNumberGenerator.GetHexString(24, lowercase: true);
@@ -46,6 +47,7 @@ internal static class ConsoleServer
         {
             AllowsRemote = arguments.GetValue(command.AllowsRemote),
             AllowsAnonymousRead = allowsAnonymousRead,
+            PathPrefix = new PathPrefix(prefix),
         };
         var server =
             new RemoteServer(users, ConnectionOptions.Queries(arguments), arguments.GetValue(ConnectionListOption.AdminPort));
@@ -61,7 +63,7 @@ internal static class ConsoleServer
                 throw new ToolException(
                     ExitCode.Failure, $"cannot listen on {endPoint}: {exception.GetBaseException().Message}; see --http-port");
             }
-            Console.WriteLine($"The console for {options.ConnectionString} is at {app.Urls.First()}/");
+            Console.WriteLine($"The console for {options.ConnectionString} is at {app.Urls.First()}{prefix}/");
             Console.WriteLine(
                 $"To make changes with the identities of this command, log in as {RemoteUsers.OperatorName}: {password}");
             await Task.Delay(Timeout.Infinite, scope.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -6,12 +6,13 @@ using System.Text;
 namespace Coordination.WebConsole.Access;
 
 /// <summary>A signed cookie with the user and the end of the login. The server stores nothing, so every silo accepts it.</summary>
-internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key)
+internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key, PathPrefix prefix)
 {
     private static readonly TimeSpan _lifetime = TimeSpan.FromHours(12);
 
-    // Cookies ignore the port, so the consoles of different clusters on one host need different names.
-    private string Name => field ??= $"coordination-{Sign("name")[..8]}";
+    // Cookies ignore the port, so the consoles of different clusters on one host need different names. The name also
+    // changes with the prefix, because logging out does not delete a cookie with another path.
+    private string Name => field ??= $"coordination-{Sign("name" + prefix.Value)[..8]}";
 
     public void Set(HttpContext http, ConsoleUser user)
     {
@@ -45,6 +46,6 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
     private string Sign(string text) => Convert.ToHexStringLower(
         HMACSHA256.HashData(HMACSHA256.HashData(key.Span, "console login"u8), Encoding.UTF8.GetBytes(text)));
 
-    private static CookieOptions Options(HttpContext http) =>
-        new() { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = RequestOrigin.IsSecure(http.Request), Path = "/" };
+    private CookieOptions Options(HttpContext http) =>
+        new() { HttpOnly = true, SameSite = SameSiteMode.Lax, Secure = RequestOrigin.IsSecure(http.Request), Path = prefix.Root };
 }

@@ -12,7 +12,7 @@ internal sealed partial class Logins(ConsoleSettings settings, ILogger logger)
 
     private readonly LoginThrottle _throttle = new();
 
-    public LoginCookie Cookie { get; } = new(settings.Users, settings.CookieKey);
+    public LoginCookie Cookie { get; } = new(settings.Users, settings.CookieKey, settings.PathPrefix);
 
     /// <returns>Null without a login.</returns>
     /// <exception cref="ConsoleException">The request has wrong credentials.</exception>

@@ -18,11 +18,11 @@ internal static class OpenApiDocument
     {
         using var body = new MemoryStream();
         using (var writer = new Utf8JsonWriter(body, new JsonWriterOptions { Indented = true }))
-            Create().WriteTo(writer);
+            Create(request.Services.Settings.PathPrefix).WriteTo(writer);
         return request.Http.Response.WriteAllAsync(ApiResponse.Json, body.ToArray());
     }
 
-    private static JsonObject Create()
+    private static JsonObject Create(PathPrefix prefix)
     {
         var paths = new JsonObject();
         var schemas = new JsonObject();
@@ -33,6 +33,7 @@ internal static class OpenApiDocument
         {
             ["openapi"] = "3.1.0",
             ["info"] = new JsonObject { ["title"] = "Coordination", ["version"] = "1" },
+            ["servers"] = new JsonArray(new JsonObject { ["url"] = prefix.Root }),
             ["paths"] = paths,
             ["components"] = new JsonObject
             {

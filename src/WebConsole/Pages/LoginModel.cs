@@ -40,7 +40,9 @@ public sealed record LoginModel(string? Message, string Name, string? ReturnUrl)
         return Task.CompletedTask;
     }
 
-    // Browsers take //host and /\host for another site, and ignore tabs and line breaks in a URL.
+    // Browsers take //host and /\host for another site, and ignore tabs and line breaks in a URL. Dot segments could
+    // lead out of the path prefix.
     private static bool IsLocal(string url) =>
-        url is ['/'] or ['/', not ('/' or '\\'), ..] && url.All(static character => character is > ' ' and <= '~');
+        url is ['/'] or ['/', not ('/' or '\\'), ..] && url.All(static character => character is > ' ' and <= '~')
+        && !url.Split('?', '#')[0].Split('/', '\\').Any(static segment => Uri.UnescapeDataString(segment) == "..");
 }

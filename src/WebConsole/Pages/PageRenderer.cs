@@ -61,6 +61,7 @@ internal sealed class PageRenderer(ILoggerFactory loggers)
         await using var renderer = new HtmlRenderer(_services, loggers);
         string html = await renderer.Dispatcher.InvokeAsync(async () =>
             (await renderer.RenderComponentAsync<TPage>(ParameterView.FromDictionary(parameters))).ToHtmlString());
+        html = request.Services.Settings.PathPrefix.AddToUrls(html);
         await request.Http.Response.WriteAllAsync("text/html; charset=utf-8", Encoding.UTF8.GetBytes(html));
     }
 }

@@ -1,6 +1,6 @@
 namespace Coordination.WebConsole.Pages;
 
-/// <summary>Builds the URLs of pages.</summary>
+/// <summary>Builds the URLs of pages. They begin at the root; <see cref="PathPrefix"/> completes them later.</summary>
 internal static class Urls
 {
     public static string Tree(string path) => path == "/" ? path : Of("tree", path);

@@ -29,6 +29,8 @@ public sealed class StartTests(SharedServers servers)
     [InlineData(
         "--console-anonymous-read true --enforce-auth-enabled true --enforce-auth-schemes digest",
         "--console-anonymous-read is true, but the silo requires clients to authenticate")]
+    [InlineData("--console-path-prefix /zk", "--console-path-prefix is for a proxy, so it needs --console true")]
+    [InlineData("--console true --console-path-prefix /a/../b", "--console-path-prefix is /a/../b, but must be a path such as")]
     [InlineData("--http-tls true", "--http-tls needs --tls-certificate")]
     public async Task Silo_rejects_an_invalid_option(string arguments, string message)
     {
@@ -41,6 +43,8 @@ public sealed class StartTests(SharedServers servers)
     [InlineData("--http-address 0.0.0.0", 2, "add --console true")]
     [InlineData("--users-file missing.txt", 2, "cannot read --users-file missing.txt")]
     [InlineData("--read-only misspelled", 2, "--read-only contains misspelled")]
+    [InlineData("--console-path-prefix /zk", 2, "needs --console true")]
+    [InlineData("--console --console-path-prefix zk", 2, "--console-path-prefix needs a path such as /coordination")]
     [InlineData("--http-port USED", 1, "cannot listen on 127.0.0.1:")]
     public async Task Tool_rejects_an_invalid_option(string arguments, int exitCode, string message)
     {

@@ -18,10 +18,14 @@ public sealed class Nginx : IAsyncDisposable
 
     /// <param name="console">The server behind the proxy.</param>
     /// <param name="directives">Further directives of the location.</param>
-    public static async Task<Nginx> StartAsync(Uri console, string directives = "")
+    public static Task<Nginx> StartAsync(Uri console, string directives = "") =>
+        StartAsync($"location / {{ proxy_pass http://{console.Authority}; {directives} }}");
+
+    /// <param name="locations">The content of the server block.</param>
+    public static async Task<Nginx> StartAsync(string locations)
     {
         var nginx = new Nginx();
-        nginx.Launch(console, directives);
+        nginx.Launch(locations);
         try
         {
             // nginx writes the file after it has opened its port.
@@ -45,7 +49,7 @@ public sealed class Nginx : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private void Launch(Uri console, string directives)
+    private void Launch(string locations)
     {
         // Before 1.29.7, the default version is 1.0.
         File.WriteAllText(_folder.Combine("nginx.conf"), $$"""
@@ -55,7 +59,8 @@ public sealed class Nginx : IAsyncDisposable
               fastcgi_temp_path t; scgi_temp_path t; uwsgi_temp_path t;
               server {
                 listen {{Url.Authority}};
-                location / { proxy_pass http://{{console.Authority}}; proxy_http_version 1.1; {{directives}} }
+                proxy_http_version 1.1;
+                {{locations}}
               }
             }
             """);

@@ -12,10 +12,12 @@ public sealed class SharedServers : IAsyncLifetime
     public async Task<ConsoleUnderTest> GetAsync(ServerKind kind = ServerKind.Silo) =>
         _consoles.GetValueOrDefault(kind) ?? (_consoles[kind] = await ConsoleUnderTest.StartAsync(kind));
 
+    public async Task<Tab> OpenAsync(Uri url) => await (_chromium ??= await Chromium.StartAsync()).OpenAsync(url);
+
     /// <summary>Opens a window with its own cookies.</summary>
     public async Task<Tab> OpenAsync(ConsoleUnderTest console, string? user = null)
     {
-        var tab = await (_chromium ??= await Chromium.StartAsync()).OpenAsync(console.Url);
+        var tab = await OpenAsync(console.Url);
         if (user is not null)
             await tab.LogInAsync(user);
         return tab;

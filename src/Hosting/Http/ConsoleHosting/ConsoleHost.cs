@@ -55,6 +55,7 @@ internal sealed class ConsoleHost(IServiceProvider services, SiloOptions options
         {
             AllowsRemote = options.Console.AllowsRemote,
             AllowsAnonymousRead = options.Console.AllowsAnonymousRead(options),
+            PathPrefix = new PathPrefix(options.Console.PathPrefix),
             OrleansDashboard = options.Console.HasOrleansDashboard ? OrleansDashboard.ServeAsync : null,
         };
         var console =
