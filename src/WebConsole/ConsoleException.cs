@@ -45,6 +45,8 @@ internal sealed class ConsoleException(int status, string message) : Exception(m
             (Status413PayloadTooLarge, $"The request is too long for the server: {e.Found}, {limit}."),
         { Code: ErrorCode.BadArguments } =>
             (Status400BadRequest, $"The server rejects {e.Path}: the path has a forbidden character, or belongs to the server."),
+        { Code: ErrorCode.InvalidAcl, Operation: "setACL" } =>
+            (Status400BadRequest, $"The server rejects the ACL for {e.Path}: it does not know a scheme, or an id is invalid."),
         { Code: ErrorCode.InvalidAcl } => (Status400BadRequest, $"The server rejects the ACL for {e.Path}."),
         _ => (Status503ServiceUnavailable, e.Message),
     };

@@ -40,4 +40,22 @@ public sealed class WriteCommandTests(Servers servers) : IClassFixture<Servers>
             run.Text);
         Assert.Equal("/edited theirs\n", await ReadAsync(servers[server], "/edited"));
     }
+
+    [Fact]
+    public async Task Editor_asks_before_it_saves_data_that_is_no_longer_valid()
+    {
+        string silo = servers[ServerKind.Silo];
+        await CreateAsync(silo, "/valid", "[1,\n2]"u8.ToArray());
+        using var folder = new TemporaryDirectory();
+        string edit = $"TMPDIR={folder.Path} EDITOR=\"sed -i s/2/x/\" coordination edit /valid";
+
+        var declined = await ToolRun.RunInTerminalAsync(silo, @"n\n", edit);
+        Assert.Contains("valid JSON, and no longer is. Line 2: 'x' is an invalid start of a value. Save it anyway?", declined.Text);
+        Assert.Equal(1, declined.ExitCode);
+        Assert.Equal("[1,\nx]", File.ReadAllText(Directory.GetFiles(folder.Path, "valid", SearchOption.AllDirectories).Single()));
+        Assert.Equal("[1,\n2]", (await ToolRun.RunAsync(silo, "get", "/valid")).Text.TrimEnd());
+
+        Assert.Equal(0, (await ToolRun.RunInTerminalAsync(silo, @"y\n", edit)).ExitCode);
+        Assert.Equal("[1,\nx]", (await ToolRun.RunAsync(silo, "get", "/valid")).Text.TrimEnd());
+    }
 }

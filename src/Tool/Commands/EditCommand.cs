@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
+using Coordination.Inspection.Formats;
 using Coordination.Tool.Commands.Coordinating.Programs;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -38,9 +39,15 @@ internal static class EditCommand
             await EditAsync(file, scope.CancellationToken);
             var data = WithoutAddedLineEnd(old.Data, await File.ReadAllBytesAsync(file, scope.CancellationToken));
             if (data.Span.SequenceEqual(old.Data.Span))
+            {
                 Messages.Hint($"{path} was not changed.");
+            }
             else
+            {
+                if (DataSyntax.FindBreakage(path, old.Data.Span, data.Span) is { } breakage)
+                    await Confirmation.AskAsync($"{breakage} Save it anyway?", scope.CancellationToken);
                 await client.SetDataAsync(path, data, old.Stat.Version, scope.CancellationToken);
+            }
         }
         catch (Exception exception) when (FailureMessage.Of(exception) is { } failure)
         {

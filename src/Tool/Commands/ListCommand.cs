@@ -18,7 +18,14 @@ internal static class ListCommand
         {
             Description = "show size, children, version, time and session of each child",
         };
-        var command = new Command("ls", "List the children of a znode.") { path, isLong };
+        // zkCli and the ls of Unix have this option, so it gets an error that names the alternative.
+        var isRecursive = new Option<bool>("--recursive", "-R", "-r") { Hidden = true };
+        var command = new Command("ls", "List the children of a znode.") { path, isLong, isRecursive };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(isRecursive) is { Implicit: false })
+                result.AddError("ls lists only the children. For all descendants, use 'coordination tree'.");
+        });
         CommandScope.SetAction(command, scope =>
             RunAsync(scope, scope.Arguments.GetValue(path)!, scope.Arguments.GetValue(isLong)));
         return command;

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Inspection.Formats;
 using Coordination.WebConsole.Reading;
 using DiffPlex;
 using DiffPlex.Chunkers;
@@ -13,9 +14,16 @@ public enum DiffKind
 
     /// <summary>Stands for text that is not shown.</summary>
     Omitted,
+
+    /// <summary>Names the format from which the text was decoded.</summary>
+    Format,
 }
 
-public sealed record DiffLine(DiffKind Kind, string Text);
+public sealed record DiffLine(DiffKind Kind, string Text)
+{
+    /// <summary>The changed words in <see cref="Text"/>, in order; empty if the line has no similar counterpart.</summary>
+    public IReadOnlyList<Range> Marks { get; init; } = [];
+}
 
 /// <summary>Compares two values line by line, within a limited time and length.</summary>
 internal static class DataDiff
@@ -27,7 +35,22 @@ internal static class DataDiff
     // The time of a comparison grows with the square of the lines.
     private const int MaxComparedLines = 2000;
 
+    /// <summary>Compares the content of known formats, such as queue items, and other data as it is stored.</summary>
     public static List<DiffLine> Of(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, int maxLines)
+    {
+        DecodedData? old = DecodedData.Of(before), now = DecodedData.Of(after);
+        ReadOnlySpan<byte> oldContent = old?.Content ?? before, newContent = now?.Content ?? after;
+        // Decoding leaves out details, which can be the only difference.
+        if ((old is null && now is null) || oldContent.SequenceEqual(newContent))
+            return OfStored(before, after, maxLines);
+        string oldName = old is null ? "not encoded" : DataView.NameOf(old);
+        string newName = now is null ? "not encoded" : DataView.NameOf(now);
+        string format = before.IsEmpty ? newName : after.IsEmpty || oldName == newName ? oldName : $"{oldName}; then {newName}";
+        return [new DiffLine(DiffKind.Format, format), .. OfStored(oldContent, newContent, maxLines)];
+    }
+
+    /// <summary>Compares data without decoding it, as the review of a change must.</summary>
+    public static List<DiffLine> OfStored(ReadOnlySpan<byte> before, ReadOnlySpan<byte> after, int maxLines)
     {
         bool isText = DataView.IsText(before) && DataView.IsText(after);
         string old = isText ? Encoding.UTF8.GetString(before) : EditableData.HexLines(before);
@@ -45,6 +68,7 @@ internal static class DataDiff
             lines.RemoveAt(lines.Count - 1);
         if (end > 0)
             lines.Add(new DiffLine(DiffKind.Omitted, $"{end:N0} equal characters"));
+        WordDiff.Mark(lines);
         return lines;
     }
 

@@ -1,3 +1,5 @@
+using Coordination.Inspection.Formats;
+
 namespace Coordination.WebConsole.Changing;
 
 /// <summary>Plans the changes of a single znode: create, edit and restore.</summary>
@@ -42,7 +44,8 @@ internal sealed class ZnodePlans(ConsoleRequest request, ICoordinationClient cli
         var change = new PlannedChange(PlannedChange.SetData, request.Path) { Data = data, Basis = znode.Stat };
         return new ChangePlan($"Set the data of {request.Path}, if it still has version {znode.Version}.", [change], request.Path)
         {
-            Diff = DataDiff.Of(znode.Data.Span, data, MaxDiffLines),
+            Diff = DataDiff.OfStored(znode.Data.Span, data, MaxDiffLines),
+            Risks = DataSyntax.FindBreakage(request.Path, znode.Data.Span, data) is { } breakage ? [breakage] : [],
             Warnings = openedZxid.Length > 0 && openedZxid != Ids.Format(znode.Stat.Mzxid)
                 ? ["Another client has changed this znode since you opened the editor. Saving replaces its change, as shown below."]
                 : [],
@@ -103,7 +106,7 @@ internal sealed class ZnodePlans(ConsoleRequest request, ICoordinationClient cli
         return missing;
     }
 
-    private static bool IsMasked(IReadOnlyList<Acl> acl) =>
+    public static bool IsMasked(IReadOnlyList<Acl> acl) =>
         acl.Any(static entry => entry.Identity.Scheme == "digest" && entry.Identity.Id.EndsWith(":x", StringComparison.Ordinal));
 
     private async Task<ChangePlan> CreateAsync(string summary, string path, byte[] data, CreateOptions options)
@@ -111,7 +114,7 @@ internal sealed class ZnodePlans(ConsoleRequest request, ICoordinationClient cli
         CheckLength(path, data);
         var create = new PlannedChange(PlannedChange.Create, path) { Data = data, Options = options };
         List<PlannedChange> changes = [.. await CreateParentsAsync(path), create];
-        return new ChangePlan(summary, changes, path) { Diff = DataDiff.Of([], data, MaxDiffLines) };
+        return new ChangePlan(summary, changes, path) { Diff = DataDiff.OfStored([], data, MaxDiffLines) };
     }
 
     private async Task<IReadOnlyList<Acl>> InheritAclAsync(string path)

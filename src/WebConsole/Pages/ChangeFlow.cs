@@ -8,6 +8,7 @@ namespace Coordination.WebConsole.Pages;
 internal static class ChangeFlow
 {
     private const string Confirm = "confirm";
+    private const string Accept = "accept";
     private const string Back = "back";
 
     public static async Task OpenAsync(ConsoleRequest request, string action)
@@ -19,6 +20,10 @@ internal static class ChangeFlow
                 var znode = await (await request.GetClientAsync()).GetDataAsync(request.Path, request.Token);
                 (fields["format"], fields["data"]) = EditableData.Encode(znode.Data.Span);
                 fields["opened"] = Ids.Format(znode.Stat.Mzxid);
+                break;
+            case "acl":
+                (var acl, fields["opened"]) = await new AclPlans(request, await request.GetClientAsync()).OpenAsync();
+                AclFields.Write(acl, fields);
                 break;
             case "copy" or "rename":
                 fields["target"] = request.Path;
@@ -34,20 +39,26 @@ internal static class ChangeFlow
     public static async Task SubmitAsync(ConsoleRequest request, string action)
     {
         var sent = await request.ReadFormAsync();
-        var form = new ChangeForm(action, sent.Where(static field => field.Key is not (Confirm or Back)).ToDictionary());
+        var form = new ChangeForm(action, sent.Where(static field => field.Key is not (Confirm or Accept or Back)).ToDictionary());
         try
         {
             if (!sent.ContainsKey(Back) || !form.HasInput)
                 form = form with { Plan = await PlanAsync(request, form) };
             if (form.Plan is { } plan && sent.TryGetValue(Confirm, out var reviewed))
             {
-                if (reviewed == plan.Fingerprint)
+                bool isCurrent = reviewed == plan.Fingerprint;
+                if (isCurrent && (plan.Risks.Count == 0 || sent.ContainsKey(Accept)))
                 {
                     request.Http.Response.SeeOther(Urls.Tree(await plan.ApplyAsync(request)).With(("done", action)));
                     return;
                 }
                 request.Http.Response.StatusCode = StatusCodes.Status409Conflict;
-                form = form with { Error = "Nothing was changed, because another client was faster. Review the new summary." };
+                form = form with
+                {
+                    Error = isCurrent
+                        ? "Nothing was changed, because you have not accepted the warning."
+                        : "Nothing was changed, because another client was faster. Review the new summary.",
+                };
             }
         }
         catch (Exception e) when (form.HasInput && ConsoleException.Of(e) is { } failure)
@@ -68,6 +79,7 @@ internal static class ChangeFlow
         {
             "create" => znodes.CreateAsync(form["name"], Data(), form["sequential"] == "true", form["access"]),
             "edit" => znodes.SetAsync(Data(), form["opened"]),
+            "acl" => new AclPlans(request, client).SetAsync(AclFields.Read(form), form["opened"]),
             "restore" => znodes.RestoreAsync(form["change"]),
             "copy" or "rename" => subtrees.CopyAsync(form["target"], isRename: form.Action == "rename"),
             _ when form["selection"] == "true" && selected.Length == 0 =>

@@ -8,7 +8,7 @@ namespace Coordination.WebConsole.Pages;
 /// <param name="Fields">The fields of the form.</param>
 public sealed record ChangeForm(string Action, IReadOnlyDictionary<string, StringValues> Fields)
 {
-    public static IReadOnlyList<string> Actions { get; } = ["create", "edit", "copy", "rename", "delete", "restore"];
+    public static IReadOnlyList<string> Actions { get; } = ["create", "edit", "acl", "copy", "rename", "delete", "restore"];
 
     /// <summary>Why the change was not applied; null if there was no error.</summary>
     public string? Error { get; init; }
@@ -19,7 +19,7 @@ public sealed record ChangeForm(string Action, IReadOnlyDictionary<string, Strin
     /// <summary>Whether the user enters something before the review.</summary>
     public bool HasInput => Action is not ("delete" or "restore");
 
-    public string Title => char.ToUpperInvariant(Action[0]) + Action[1..];
+    public string Title => Action == "acl" ? "Edit the ACL of" : char.ToUpperInvariant(Action[0]) + Action[1..];
 
     public string this[string name] => Fields.GetValueOrDefault(name).FirstOrDefault() ?? "";
 }

@@ -11,6 +11,7 @@ internal static class PageRoutes
     [
         Page<TreePage, TreeModel>("/", TreeModel.ReadAsync),
         Page<TreePage, TreeModel>("/tree/{path}", TreeModel.ReadAsync),
+        Page<BranchPage, BranchModel>("/branch/{path}", BranchModel.ReadAsync),
         Page<HistoryView, HistoryModel>("/history/{path}", HistoryModel.ReadAsync),
         Page<LocksPage, LocksModel>("/locks/{path}", async request =>
             new LocksModel(await RecipeReport.ReadAsync(request, request.Query("search")), request.Query("search"))),

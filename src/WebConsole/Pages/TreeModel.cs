@@ -7,6 +7,8 @@ public sealed record TreeModel(Stat Stat, DataView Data, ChildList Children, IRe
 {
     private const int PageSize = 100;
 
+    public IReadOnlyList<ChildRow> Rows { get; private init; } = [];
+
     public string Search { get; private init; } = "";
 
     public bool SearchesDescendants { get; private init; }
@@ -30,6 +32,7 @@ public sealed record TreeModel(Stat Stat, DataView Data, ChildList Children, IRe
         return new TreeModel(
             znode.Stat, data, children, acl.Entries, await QuotaUsage.ReadAsync(client, request.Path, request.Token))
         {
+            Rows = await ChildRow.ReadAsync(request, children),
             Search = search,
             SearchesDescendants = isDeep,
             IsFirstPage = after.Length == 0,

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using System.Xml;
 using System.Xml.Linq;
+using Coordination.Inspection.Formats;
 
 namespace Coordination.WebConsole.Reading;
 
@@ -14,30 +15,37 @@ namespace Coordination.WebConsole.Reading;
 /// <param name="IsTruncated">Whether the text is only the beginning.</param>
 public sealed record DataView(string View, IReadOnlyList<string> Views, string Text, bool IsTruncated)
 {
+    private const string Decoded = "decoded";
     private const int MaxPreview = 32 * 1024;
     private const int BytesPerLine = 16;
 
     // Indentation multiplies the length of deeply nested data.
     private const int MaxDepth = 32;
 
+    /// <summary>What the view "decoded" has recognized, for the reader; null in other views.</summary>
+    public string? Note { get; private init; }
+
     /// <summary>Creates the requested view, or the best one if that does not suit the data.</summary>
     internal static DataView Of(ReadOnlyMemory<byte> data, string requested, bool isComplete)
     {
-        var content = data.Span.StartsWith(Encoding.UTF8.Preamble) ? data[Encoding.UTF8.Preamble.Length..] : data;
-        var (kind, formatted) = content.Span.TrimStart(" \t\r\n"u8) switch
-        {
-            [(byte)'{' or (byte)'[', ..] => ("json", FormatJson(content)),
-            [(byte)'<', ..] => ("xml", FormatXml(content)),
-            _ => ("", null),
-        };
+        var decoded = DecodedData.Of(data.Span);
+        var (kind, formatted) = Format(data);
         string[] views =
             formatted is not null ? [kind, "text", "bytes"] : IsText(data.Span) ? ["text", "bytes"] : ["bytes", "text"];
+        if (decoded is not null)
+            views = [Decoded, .. views];
         string view = views.Contains(requested) ? requested : views[0];
-        var shown = view == kind ? formatted : data;
+        var shown = view == Decoded ? Format(decoded!.Content).Text ?? decoded.Content : view == kind ? formatted : data;
         int length = isComplete ? shown.Length : Math.Min(shown.Length, view == "bytes" ? MaxPreview / 4 : MaxPreview);
         return new DataView(
-            view, views, view == "bytes" ? Dump(shown.Span[..length]) : TextOf(shown.Span[..length]), length < shown.Length);
+            view, views, view == "bytes" ? Dump(shown.Span[..length]) : TextOf(shown.Span[..length]), length < shown.Length)
+        {
+            Note = view == Decoded ? $"Format: {NameOf(decoded!)}" : null,
+        };
     }
+
+    internal static string NameOf(DecodedData decoded) =>
+        decoded.IsTruncated ? $"{decoded.Format} (only the first {decoded.Content.Length:N0} bytes are decoded)" : decoded.Format;
 
     /// <summary>Whether data is UTF-8 with so few control characters that it is more readable as text than as bytes.</summary>
     internal static bool IsText(ReadOnlySpan<byte> data)
@@ -55,6 +63,17 @@ public sealed record DataView(string View, IReadOnlyList<string> Views, string T
         for (int end; (end = data.IndexOf("\r\n"u8)) >= 0; data = data[(end + 2)..])
             text.Append(Printable.Data(data[..end])).Append('\n');
         return text.Append(Printable.Data(data)).ToString();
+    }
+
+    private static (string Kind, byte[]? Text) Format(ReadOnlyMemory<byte> data)
+    {
+        var content = data.Span.StartsWith(Encoding.UTF8.Preamble) ? data[Encoding.UTF8.Preamble.Length..] : data;
+        return content.Span.TrimStart(" \t\r\n"u8) switch
+        {
+            [(byte)'{' or (byte)'[', ..] => ("json", FormatJson(content)),
+            [(byte)'<', ..] => ("xml", FormatXml(content)),
+            _ => ("", null),
+        };
     }
 
     private static byte[]? FormatJson(ReadOnlyMemory<byte> data)

@@ -40,7 +40,9 @@ public sealed class AppearanceTests(SharedServers servers)
         foreach (string page in pages)
             await VisitAsync(page, page == "history" ? "/history/conf/x" : $"/{page}");
         await VisitAsync("session", $"/session?id={session}");
-        await VisitAsync("tree", "/tree/conf");
+        await tab.GoAsync("/tree/conf");
+        await ExpandAsync("regions");
+        await CheckAsync("tree");
         await using (await SampleSchedulers.StartAsync(console, ""))
             await VisitAsync("jobs", "/jobs");
         await tab.GoAsync("/cluster");
@@ -57,6 +59,18 @@ public sealed class AppearanceTests(SharedServers servers)
             await tab.Field("Data").FillAsync("size=1024m\nttl=300\n");
             await tab.PressAsync("Review");
             await CheckAsync("review");
+            await tab.GoAsync("/edit/conf");
+            await tab.Field("Data").FillAsync(SampleData.Database.Replace("5432", "6432").Replace("\"db4\"", "db5"));
+            await tab.PressAsync("Review");
+            await CheckAsync("invalid");
+            await VisitAsync("acl", "/acl/conf/secrets");
+            await tab.Field("admin for entry 1").UncheckAsync();
+            await tab.PressAsync("Review");
+            await CheckAsync("lock-out");
+            await VisitAsync("decoded", "/tree/jobs/invoices");
+            await tab.GoAsync("/");
+            await ExpandAsync("jobs", "mail", "queue", "services", "api");
+            await CheckAsync("expanded");
         }
         Assert.True(problems.Count == 0, string.Join('\n', problems));
 
@@ -64,6 +78,15 @@ public sealed class AppearanceTests(SharedServers servers)
         {
             await tab.GoAsync(url);
             await CheckAsync(name);
+        }
+
+        async Task ExpandAsync(params string[] names)
+        {
+            foreach (var button in names.Select(name => tab.Button($"Children of {name}")))
+            {
+                await button.ClickAsync();
+                await Expect(button).ToHaveAttributeAsync("aria-expanded", "true");
+            }
         }
 
         async Task CheckAsync(string name) =>

@@ -153,6 +153,32 @@ public sealed class ChangeTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Breaking_valid_JSON_asks_first_and_the_diff_marks_the_words()
+    {
+        const string valid = "{\n  \"host\": \"db1\"\n}", broken = "{\n  \"host\": <b>db2\n}";
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync(valid);
+        await using var tab = await servers.OpenAsync(console, "editor");
+        await tab.GoAsync($"/edit{root}");
+        await tab.Field("Data").FillAsync(valid.Replace("db1", "db2"));
+        await tab.PressAsync("Review");
+        await Expect(tab["mark"]).ToHaveTextAsync(["db1", "db2"]);
+        Assert.Equal("  \"host\": \"db2\"", await tab["ins"].TextContentAsync());
+        await Expect(tab.Field("Save anyway")).ToHaveCountAsync(0);
+
+        await tab.PressAsync("Back");
+        await tab.Field("Data").FillAsync(broken);
+        await tab.PressAsync("Review");
+        await tab.ShowsAsync("The data was valid JSON, and no longer is. Line 2: '<' is an invalid start of a value.");
+        await tab.Button("Save").ClickAsync();
+        await Expect(tab.Field("Save anyway")).ToBeFocusedAsync();
+        Assert.Equal(valid, (await console.Client.GetDataAsync(root)).Text);
+        await tab.Field("Save anyway").CheckAsync();
+        await tab.PressAsync("Save");
+        Assert.Equal(broken, (await console.Client.GetDataAsync(root)).Text);
+    }
+
+    [Fact]
     public async Task Read_only_user_sees_no_actions()
     {
         var console = await servers.GetAsync();
@@ -165,7 +191,7 @@ public sealed class ChangeTests(SharedServers servers)
         await tab.Field("Password").FillAsync(PasswordOf("viewer"));
         await tab.PressAsync("Log in");
         await Expect(tab["h1"]).ToHaveTextAsync("/zookeeper");
-        await Expect(tab["main .button, main button"]).ToHaveCountAsync(0);
+        await Expect(tab["main .button, main button:not(.expand)"]).ToHaveCountAsync(0);
     }
 
     [Fact]

@@ -29,6 +29,7 @@ public sealed partial class PathPrefixTests(SharedServers servers)
         Assert.Superset(
             new HashSet<string> { "api", "assets", "cluster", "delete", "download", "edit", "jobs", "locks", "session", "size" },
             pages);
+        Assert.Superset(new HashSet<string> { "acl", "branch" }, pages);
         Assert.Equal(kind == ServerKind.Silo, pages.Contains("history"));
         Assert.Contains("login", await CrawlAsync(anonymous, nginx.Url, "/"));
     }
@@ -40,7 +41,7 @@ public sealed partial class PathPrefixTests(SharedServers servers)
         await console.Server.ExpectOutputAsync($"console at {Prefix}/");
         const string markup = """<a href="/tree" src="/x"> action="/y""";
         await console.Client.CreateAsync("/conf", markup);
-        await console.Client.EnsurePathAsync("/conf/first");
+        await console.Client.EnsurePathAsync("/conf/first/nested");
         await console.Client.EnsurePathAsync("/conf/second");
         await using var nginx = await StartNginxAsync(console);
         await using var tab = await servers.OpenAsync(nginx.Url);
@@ -54,6 +55,8 @@ public sealed partial class PathPrefixTests(SharedServers servers)
         await Expect(tab["#data"]).ToHaveTextAsync(markup);
         Assert.Equal(Prefix, Assert.Single(await tab.Page.Context.CookiesAsync()).Path);
 
+        await tab.Button("Children of first").ClickAsync();
+        await Expect(tab.Link("nested")).ToHaveAttributeAsync("href", $"{Prefix}/tree/conf/first/nested");
         await tab.Field("Search names").FillAsync("sec");
         await Expect(tab.Page).ToHaveURLAsync($"{Prefix}/tree/conf?search=sec");
         await tab.FollowAsync("second");

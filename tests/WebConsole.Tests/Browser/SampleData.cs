@@ -28,7 +28,9 @@ internal static class SampleData
         await deploy.CreateAsync("/conf/x", "endpoint=payments.example.org");
         await deploy.CreateAsync("/conf/secrets", "", ConsoleUnderTest.OnlyFor(ConsoleUnderTest.DigestOf("editor")));
         await deploy.CreateAsync("/conf/ترجمة", "مرحبا بالعالم");
-        await deploy.EnsurePathAsync("/conf/regions/eu-west");
+        await deploy.EnsurePathAsync("/conf/regions");
+        await deploy.CreateAsync("/conf/regions/eu-west", "zones: [a, b, c]\nweight: 70\n");
+        await deploy.CreateAsync("/conf/regions/us-east", "zones: [a, b]\nweight: 30\n");
         await deploy.EnsurePathAsync("/services/api");
         await deploy.EnsurePathAsync("/reports");
         for (int i = 0; i < 6; i++)

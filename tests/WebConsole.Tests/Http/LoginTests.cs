@@ -121,7 +121,7 @@ public sealed class LoginTests(SharedServers servers)
                 "Basic", (await console.Api().SendAsync(method, $"znodes{root}")).Expect(401).Header("WWW-Authenticate"));
             (await console.Api("viewer").SendAsync(method, $"znodes{root}")).Expect(403);
         }
-        foreach (string action in (string[])["create", "edit", "copy", "rename", "delete", "restore"])
+        foreach (string action in (string[])["create", "edit", "acl", "copy", "rename", "delete", "restore"])
         {
             (await console.Api().SendAsync("POST", $"/{action}{root}", Form())).Expect(401);
             (await console.Api("viewer").SendAsync("POST", $"/{action}{root}", Form())).Expect(403);
