@@ -11,6 +11,6 @@ fi
 cd "$(dirname "$0")"
 COORDINATION_TESTS=all COORDINATION_SCREENSHOTS=$all \
   dotnet test -c Release --no-build ../../tests/WebConsole.Tests --filter "FullyQualifiedName~AppearanceTests&DisplayName~Silo"
-for picture in tree-light acl-light history-light locks-light jobs-light cluster-dark; do
+for picture in tree-light history-light locks-light jobs-light cluster-dark; do
   pngquant --force --strip --nofs --output "${picture%-*}.png" 48 "$all/silo-$picture-1200.png"
 done

@@ -33,7 +33,7 @@ internal static class SchedulingText
         string first = result.FirstTick == result.Tick ? "" : $"{Time(result.FirstTick)} to ";
         yield return $"{label}: {first}{Time(result.Tick)}, {result.Outcome.ToString().ToLowerInvariant()}";
         if (result.Owner is not null)
-            yield return $"Run: by {result.Owner} from {Time(result.Started)} to {Time(result.Finished)}, attempt {result.Attempts}";
+            yield return $"Run: by {result.Owner}, {Time(result.Started)} to {Time(result.Finished)}, attempt {result.Attempts}";
         if (result.Message is not null)
             yield return $"Message: {result.Message}";
     }
