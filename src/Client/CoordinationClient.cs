@@ -338,6 +338,10 @@ public sealed class CoordinationClient : ICoordinationClient
     internal ValueTask<TResult> SendAsync<TResult>(PendingRequest<TResult> request, CancellationToken cancellationToken) =>
         _requests.SendAsync(request, cancellationToken);
 
+    /// <summary>Whether the servers have an extension, which Apache ZooKeeper never does.</summary>
+    internal async ValueTask<bool> HasAsync(Extension extension, CancellationToken cancellationToken) =>
+        await _sessions.HasAsync(extension, cancellationToken).ConfigureAwait(false);
+
     /// <summary>Creates the root of the connection string and its parents, if they do not exist.</summary>
     internal async ValueTask EnsureRootAsync(CreateOptions? options, CancellationToken cancellationToken)
     {

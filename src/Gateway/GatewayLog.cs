@@ -50,6 +50,9 @@ internal sealed partial class GatewayLog(ILogger<GatewayLog> logger)
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot complete the backup for {Remote}")]
     public partial void BackupFailed(Exception e, EndPoint? remote);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "Cannot search the log for {Remote}")]
+    public partial void SearchFailed(Exception e, EndPoint? remote);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "Connection {Remote} failed unexpectedly; closing it")]
     public partial void Failed(Exception e, EndPoint? remote);
 }

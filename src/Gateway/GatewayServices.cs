@@ -1,6 +1,7 @@
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Connections;
 using Coordination.Gateway.FourLetterWords;
+using Coordination.Gateway.History;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Serving;
 using Coordination.Gateway.Updates;
@@ -21,7 +22,7 @@ internal static class GatewayServices
         services.AddSingleton<ConnectionReads.Factory>().AddSingleton<ConnectionWrites.Factory>();
         services.AddSingleton<RequestExecutor.Factory>().AddSingleton<UpdateWatches.Factory>().AddSingleton<SaslLogin.Factory>();
         services.AddSingleton<ConnectionTable>().AddSingleton<ConnectionThrottle>().AddSingleton<SessionIds>();
-        services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>();
+        services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>().AddSingleton<PastSearches>();
         services.AddSingleton<ServingState>().AddSingleton<ServingMonitor>().AddSingleton<ReadOnlySessions>();
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<BalanceControl>();

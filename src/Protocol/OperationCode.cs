@@ -116,6 +116,9 @@ public enum OperationCode
     /// <summary>Reads a chunk of a backup.</summary>
     Backup = 7006,
 
+    /// <summary>Searches the log for past changes or a past state, and reads a chunk of the result.</summary>
+    History = 7012,
+
     /// <summary>Controls a silo that follows a ZooKeeper ensemble.</summary>
     Migrate = 7007,
 

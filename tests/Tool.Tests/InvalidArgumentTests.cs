@@ -5,6 +5,8 @@ namespace Coordination.Tool.Tests;
 [Trait("Length", "long")]
 public sealed class InvalidArgumentTests
 {
+    private const string Units = " A number is in seconds, or has a unit: 90s, 10m, 1h30m or '2 hours'.";
+
     // No server listens here, and no invalid argument may get as far as a connection.
     private readonly string _servers = $"127.0.0.1:{FreePort.Take()}";
 
@@ -20,8 +22,8 @@ public sealed class InvalidArgumentTests
     [InlineData("ls / --servers '/a/ /'", "the root '/a/ ' in --servers is not a path: it ends with a space")]
     [InlineData("ls / --digest ann", "--digest needs USER:PASSWORD")]
     [InlineData("ls / --sasl :secret", "--sasl needs USER:PASSWORD")]
-    [InlineData("ls / --timeout 1e-9", "--timeout needs a number of seconds from 0.001 to 86400, not '1e-9'")]
-    [InlineData("ls / --timeout soon", "--timeout needs a number of seconds from 0.001 to 86400, not 'soon'")]
+    [InlineData("ls / --timeout 1e-9", "--timeout needs a number of seconds from 0.001 to 86400, not '1e-9'." + Units)]
+    [InlineData("ls / --timeout soon", "--timeout needs a number of seconds from 0.001 to 86400, not 'soon'." + Units)]
     [InlineData("ls / --tls-ca ''", "--tls-ca needs the name of a file.")]
     [InlineData("ls / --tls-key key.pem", "--tls-key needs --tls-cert")]
     [InlineData("ls ''", "The path is empty; / is the root.")]
@@ -33,15 +35,15 @@ public sealed class InvalidArgumentTests
     [InlineData("rm //", "The root cannot be deleted; delete its children one by one.")]
     [InlineData("lock a//b -- true", "'a//b' is not a path: it has an empty name between two slashes.")]
     [InlineData("lock / -- true", "The root cannot be a lock; give the PATH of another znode.")]
-    [InlineData("lock /a --wait long -- true", "--wait needs a number from 0 to 2592000 or 'forever', not 'long'.")]
+    [InlineData("lock /a --wait long -- true", "--wait needs a number from 0 to 2592000 or 'forever', not 'long'." + Units)]
     [InlineData("ls / --jute-max-buffer 4MB", "--jute-max-buffer needs a number of bytes from 1024, not '4MB'")]
     [InlineData("txn 'rm /a -h'", "in 'rm /a -h': Unrecognized command or argument '-h'.")]
     [InlineData("set /a x --version new", "--version needs a number from -1, not 'new'.")]
     [InlineData("set /a x --version 99999999999", "--version needs a number from -1, not '99999999999'.")]
     [InlineData("set /a --file ''", "--file needs the name of a file.")]
     [InlineData("set /a --verison", "there is no option '--verison'; if it is data, put -- before it")]
-    [InlineData("create /a --ttl 1e300", "--ttl needs a number from 0.001 to 1099511627, not '1e300'.")]
-    [InlineData("create /a --ttl NaN", "--ttl needs a number from 0.001 to 1099511627, not 'NaN'.")]
+    [InlineData("create /a --ttl 1e300", "--ttl needs a number from 0.001 to 1099511627, not '1e300'." + Units)]
+    [InlineData("create /a --ttl NaN", "--ttl needs a number from 0.001 to 1099511627, not 'NaN'." + Units)]
     [InlineData("create /a --container --ttl 5", "--container excludes --sequential and --ttl.")]
     [InlineData("txn 'sett /a b'", "in 'sett /a b': an operation is create, set, rm or check")]
     [InlineData("txn 'rm /a' 'set /a'", "in 'set /a': DATA or --file FILE is missing")]
@@ -54,6 +56,18 @@ public sealed class InvalidArgumentTests
     [InlineData(
         "restore file --data-dir new --log old --until 01/02/2026",
         "--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '01/02/2026'")]
+    [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]
+    [InlineData(
+        "history / --since 600",
+        "--since needs a time, not '600'. Examples: 10m, '2 hours ago', 14:05, 2026-01-31T12:00:00Z or a zxid such as 0x100000002.")]
+    [InlineData("history / --since 1m --until 2m", "--since is later than --until")]
+    [InlineData("history / --change create,set", "--change needs create, update, delete or acl, not 'set'.")]
+    [InlineData(
+        "get /a --at 2999-01-01",
+        "--at 2999-01-01 is in the future. A time is UTC, unless it ends with an offset or with 'local'.")]
+    [InlineData("undo /a", "undo needs --to, --before or --backup; 'history' shows the times and zxids")]
+    [InlineData("undo /a --to 1m --before 2m", "--to excludes --before")]
+    [InlineData("undo /a --to 1m", "undo asks for a confirmation, which needs a terminal and text output; use --yes or --dry-run")]
     [InlineData("completion tcsh", "SHELL is bash, zsh, fish or powershell, not 'tcsh'.")]
     [InlineData("ls / / /", "Unrecognized command or argument '/'.")]
     [InlineData("unlist /a", "There is no command 'unlist'.")]

@@ -7,7 +7,7 @@ namespace Coordination.Gateway.Connections;
 /// <summary>Starts the backups that clients read, and limits them.</summary>
 /// <remarks>A backup can need 100 MB of memory. While it is read, the WAL of the checkpoint, or dead rows in PostgreSQL,
 /// accumulate.</remarks>
-internal sealed class ClientBackups(BackupProducer producer, GatewayLog log)
+internal sealed class ClientBackups(BackupProducer producer, GatewayLog log) : ITransferSource
 {
     private const int MaxConcurrent = 2;
 

@@ -149,7 +149,7 @@ internal sealed class ConnectionReads(
 
     // Requests that must wait for earlier writes, or are not answered from the state.
     private static bool IsBarrier(OperationCode operation) =>
-        WriteDecoder.IsWrite(operation) || WatchRenewal.IsRenewal(operation)
+        WriteDecoder.IsWrite(operation) || WatchRenewal.IsRenewal(operation) || operation == OperationCode.History
         || operation is OperationCode.Sync or OperationCode.Backup or OperationCode.CloseSession or OperationCode.Sasl
             or OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble or OperationCode.Balance;
 

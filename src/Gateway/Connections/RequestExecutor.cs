@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Engine.Security;
 using Coordination.Gateway.Authentication;
+using Coordination.Gateway.History;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Serving;
 using Coordination.Protocol;
@@ -12,12 +13,13 @@ namespace Coordination.Gateway.Connections;
 /// <summary>Carries out the steps that take time. No thread is blocked, and no lock is held for long.</summary>
 internal sealed class RequestExecutor(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher,
-    Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, GatewayOptions options,
+    Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, PastSearches past, GatewayOptions options,
     ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, IFollowerControl? follower,
     IEnsembleControl? ensemble)
 {
     private readonly Outbox _outbox = channel.Outbox;
-    private ConnectionBackup? _backup;
+    private ConnectionTransfer? _backup;
+    private ConnectionTransfer? _search;
     private SaslLogin? _login;
 
     public bool HasSentBackup => _backup is not null;
@@ -32,16 +34,18 @@ internal sealed class RequestExecutor(
         RequestStepKind.Sasl =>
             (_login ??= logins.Create(channel, authentication)).AnswerAsync(step.Xid, step.Record, cancellationToken),
         RequestStepKind.Backup => SendBackupAsync(step.Xid, step.Chunk, cancellationToken),
+        RequestStepKind.History => SendHistoryAsync(step.Xid, step.HistoryRequest, cancellationToken),
         RequestStepKind.Control => ControlAsync(step.Xid, step.ControlRequest, cancellationToken),
         RequestStepKind.SetWatches => SetWatchesAsync(step.Watches, cancellationToken),
         RequestStepKind.CompleteRead => CompleteAsync(step.Read, cancellationToken),
         _ => throw new UnreachableException(),
     };
 
-    /// <summary>Ends the backup that the client was reading, and its login.</summary>
+    /// <summary>Ends the backup and the search that the client was reading, and its login.</summary>
     public void ConnectionLost()
     {
         _backup?.End();
+        _search?.End();
         _login?.Dispose();
     }
 
@@ -93,14 +97,29 @@ internal sealed class RequestExecutor(
         var error = ErrorCode.NoAuth;
         if (AccessRules.IsSuperuser(authentication.Caller.Identities))
         {
-            _backup ??= new ConnectionBackup(backups, channel.Remote);
+            _backup ??= new ConnectionTransfer(backups, channel.Remote);
             error = await _backup.ReadAsync(chunk, cancellationToken);
         }
+        SendChunk(xid, error, _backup);
+    }
+
+    private async Task SendHistoryAsync(int xid, (int Chunk, byte[] Search) request, CancellationToken cancellationToken)
+    {
+        if (request.Chunk == 0)
+        {
+            _search?.End();
+            _search = new ConnectionTransfer(past.Create(request.Search, authentication.Caller.Identities), channel.Remote);
+        }
+        SendChunk(xid, _search is null ? ErrorCode.HistoryLost : await _search.ReadAsync(request.Chunk, cancellationToken), _search);
+    }
+
+    private void SendChunk(int xid, ErrorCode error, ConnectionTransfer? transfer)
+    {
         lock (_outbox.Gate)
         {
             int start = ResponseFrame.Begin(_outbox.Buffer, xid, replica.LastZxid, error);
             if (error == ErrorCode.Ok)
-                _backup!.WriteRecord(_outbox.Buffer);
+                transfer!.WriteRecord(_outbox.Buffer);
             ResponseFrame.End(_outbox.Buffer, start);
         }
         channel.Count(0, 1);
@@ -215,14 +234,15 @@ internal sealed class RequestExecutor(
 
     /// <remarks>There is a follower only during a migration, and an ensemble only without a database.</remarks>
     public sealed class Factory(
-        Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, GatewayOptions options,
+        Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, PastSearches past,
+        GatewayOptions options,
         ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, IFollowerControl? follower = null,
         IEnsembleControl? ensemble = null)
     {
         public RequestExecutor Create(
             ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher) =>
             new(
-                channel, authentication, reads, watcher, replica, pipeline, tail, backups, options, statistics, balance, logins,
-                follower, ensemble);
+                channel, authentication, reads, watcher, replica, pipeline, tail, backups, past, options, statistics, balance,
+                logins, follower, ensemble);
     }
 }

@@ -84,6 +84,8 @@ internal sealed class RequestReader(
             step = RequestStep.Sasl(header.Xid, record.ReadBufferAsArray() ?? []);
         else if (header.Operation == OperationCode.Backup)
             step = RequestStep.Backup(header.Xid, record.ReadInt());
+        else if (header.Operation == OperationCode.History)
+            step = RequestStep.History(header.Xid, record.ReadInt(), record.ReadBufferAsArray() ?? []);
         else if (header.Operation is OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble
             or OperationCode.Balance)
             step = RequestStep.Control(header, record.Take(record.Remaining).ToArray());

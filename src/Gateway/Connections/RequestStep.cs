@@ -36,6 +36,9 @@ internal enum RequestStepKind
     /// <summary>Send a chunk of a backup.</summary>
     Backup,
 
+    /// <summary>Send a chunk of the result of a search of the log.</summary>
+    History,
+
     /// <summary>Pass an operator's request on: a migrate, a reconfig, a balance, or a command for the ensemble.</summary>
     Control,
 
@@ -66,7 +69,7 @@ internal readonly struct RequestStep
 
     public RequestStepKind Kind { get; }
 
-    /// <summary>The xid of a sync, a sasl request, a backup, a control request or a closeSession.</summary>
+    /// <summary>The xid of a sync, a sasl request, a backup, a search, a control request or a closeSession.</summary>
     public int Xid { get; }
 
     /// <summary>The record of a sync, or the token of a sasl request.</summary>
@@ -77,6 +80,9 @@ internal readonly struct RequestStep
 
     /// <summary>The number of the chunk of a backup.</summary>
     public int Chunk => (int)_data!;
+
+    /// <summary>The number of the chunk of a search, and the search that the first one begins.</summary>
+    public (int Chunk, byte[] Search) HistoryRequest => ((int, byte[]))_data!;
 
     /// <summary>The watches of a setWatches.</summary>
     public WatchRenewal Watches => (WatchRenewal)_data!;
@@ -91,6 +97,8 @@ internal readonly struct RequestStep
     public static RequestStep Sasl(int xid, byte[] token) => new(RequestStepKind.Sasl, xid, token);
 
     public static RequestStep Backup(int xid, int chunk) => new(RequestStepKind.Backup, xid, chunk);
+
+    public static RequestStep History(int xid, int chunk, byte[] search) => new(RequestStepKind.History, xid, (chunk, search));
 
     public static RequestStep Control(RequestHeader header, byte[] record) =>
         new(RequestStepKind.Control, header.Xid, (header.Operation, record));

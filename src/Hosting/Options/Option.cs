@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Inspection.Times;
 using System.Net;
 
 namespace Coordination.Hosting.Options;
@@ -57,7 +58,7 @@ internal class NumberOption(string name, Func<IConfiguration, int> defaultValue,
             return otherwise;
         bool isNumber = text is ['0', 'x' or 'X', .. var hex]
             ? int.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out int number) && number >= 0
-            : int.TryParse(text, out number);
+            : int.TryParse(text, out number) || TryParseWithUnit(text, out number);
         if (NegativeIsZero)
             number = Math.Max(0, number);
         return isNumber && number >= min && number <= max
@@ -66,6 +67,12 @@ internal class NumberOption(string name, Func<IConfiguration, int> defaultValue,
     }
 
     public override void Check(IConfiguration values) => Read(values);
+
+    protected virtual bool TryParseWithUnit(string text, out int number)
+    {
+        number = 0;
+        return false;
+    }
 }
 
 internal sealed class MillisecondsOption(string name, Func<IConfiguration, int> defaultValue, int min, int max)
@@ -73,6 +80,13 @@ internal sealed class MillisecondsOption(string name, Func<IConfiguration, int> 
 {
     public MillisecondsOption(string name, int defaultValue, int min, int max)
         : this(name, _ => defaultValue, min, max) => ExampleValue = $"{defaultValue}";
+
+    protected override bool TryParseWithUnit(string text, out int number)
+    {
+        bool isValid = DurationText.TryParseMilliseconds(text, out double milliseconds) && milliseconds <= int.MaxValue;
+        number = isValid ? (int)Math.Round(milliseconds) : 0;
+        return isValid;
+    }
 }
 
 internal sealed class MegabytesOption(string name, Func<IConfiguration, int> defaultValue, int min, int max)

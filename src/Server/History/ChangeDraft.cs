@@ -12,16 +12,19 @@ internal sealed class ChangeDraft
     private static readonly PastData _noZnode = new(PastDataStatus.NoZnode);
 
     private readonly PastScope _scope;
+    private readonly HistoryFilter _filter;
     private PastChange _change;
-    private bool _needsData, _needsOrigin;
+    private bool _needsData, _needsOrigin, _needsOwner, _isExcluded;
 
     /// <param name="data">A copy of the data that it has written.</param>
     /// <param name="needsPastAcl">Whether the ACL at the time of the change is needed.</param>
-    public ChangeDraft(in LoggedChange logged, PastData data, PastScope scope, bool needsPastAcl)
+    /// <param name="needsOwner">Whether the filter needs to know whether the znode is ephemeral.</param>
+    public ChangeDraft(
+        in LoggedChange logged, PastData data, PastScope scope, HistoryFilter filter, bool needsPastAcl, bool needsOwner)
     {
         var kind = logged.Change.Kind;
         var origin = OriginOf(logged);
-        _scope = scope;
+        (_scope, _filter, _needsOwner) = (scope, filter, needsOwner);
         _needsData = kind != EntryKind.Create;
         AllowedThen = needsPastAcl ? null : true;
         // A silo that did not know the client has closed the session. The creation of the ephemeral names the client.
@@ -42,14 +45,16 @@ internal sealed class ChangeDraft
             After = kind == EntryKind.Delete ? _noZnode : data,
         };
         CheckAcl(logged.Change);
+        _isExcluded = !_needsOrigin && !filter.IncludesClientOf(_change);
     }
 
     /// <summary>Whether the ACL at the time of the change allows the reader to read; null while it is unknown.</summary>
     public bool? AllowedThen { get; private set; }
 
-    public bool IsHidden => AllowedThen == false;
+    /// <summary>Whether the ACL or the filter excludes the change.</summary>
+    public bool IsHidden => AllowedThen == false || _isExcluded;
 
-    public bool IsComplete => IsHidden || !(_needsData || AllowedThen is null || _needsOrigin);
+    public bool IsComplete => IsHidden || !(_needsData || AllowedThen is null || _needsOrigin || _needsOwner);
 
     /// <summary>Whether an earlier change of the znode has something that is missing.</summary>
     public bool Needs(EntryKind kind) =>
@@ -70,8 +75,22 @@ internal sealed class ChangeDraft
         {
             _change = _change with { Origin = OriginOf(earlier) };
             _needsOrigin = false;
+            _isExcluded |= !_filter.IncludesClientOf(_change);
+        }
+        if (_needsOwner && kind == EntryKind.Create)
+        {
+            _needsOwner = false;
+            _isExcluded |= EphemeralType.SessionOf(earlier.Change.SessionId) != 0;
         }
         CheckAcl(earlier.Change);
+    }
+
+    /// <summary>Spares the search for the earlier data, which the page does not show.</summary>
+    public void OmitBefore()
+    {
+        if (_needsData)
+            SetBefore(new PastData(PastDataStatus.NotSearched));
+        _needsData = false;
     }
 
     /// <summary>Ends the search.</summary>
@@ -80,6 +99,7 @@ internal sealed class ChangeDraft
     {
         if (_needsData)
             SetBefore(new PastData(isLogExhausted ? PastDataStatus.OutsideLog : PastDataStatus.NotSearched));
+        _isExcluded |= !_filter.IncludesClientOf(_change);
         return _change;
     }
 

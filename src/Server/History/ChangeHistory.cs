@@ -1,6 +1,5 @@
 using System.Text;
 using Coordination.Engine;
-using Coordination.Engine.Log;
 using Coordination.Protocol;
 using Coordination.Storage;
 
@@ -12,11 +11,11 @@ namespace Coordination.Server.History;
 internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? limits = null) : IDisposable
 {
     private const int MaxSearches = 2;
-    private const int MaxTrims = 8;
 
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(30);
 
     private readonly HistoryLimits _limits = limits ?? new HistoryLimits();
+    private readonly LogPoints _points = new(log, replica);
     private readonly SemaphoreSlim _searches = new(MaxSearches);
 
     /// <summary>Reads a page of the changes that this silo has applied, and that the ACLs allow the reader to see.</summary>
@@ -45,47 +44,36 @@ internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? li
 
     /// <summary>Reads how far back the history reaches; null if the log is empty.</summary>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
-    public async Task<HistoryReach?> ReadReachAsync(CancellationToken cancellationToken)
+    public Task<HistoryReach?> ReadReachAsync(CancellationToken cancellationToken) => _points.ReadReachAsync(cancellationToken);
+
+    /// <summary>Finds the last zxid of a time, or checks a zxid.</summary>
+    /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
+    public Task<LogPlace> FindAsync(LogPoint point, CancellationToken cancellationToken) =>
+        _points.FindAsync(point, cancellationToken);
+
+    /// <summary>Reads how a znode or a subtree differed from the present at a zxid, as far as the reader may see it.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public Task<PastState> ReadStateAsync(
+        string path, bool isRecursive, long zxid, Identity[] reader, CancellationToken cancellationToken)
     {
-        for (int trims = 0; trims < MaxTrims; trims++)
-        {
-            long first = await log.ReadFirstPositionAsync(cancellationToken);
-            if (await log.ReadTailAtAsync(first - 1, cancellationToken) is not { } trimmed)
-                continue;
-            try
-            {
-                await foreach (var row in log.ReadAsync(trimmed, cancellationToken))
-                {
-                    if (new BatchReader(row.Body).TryRead(out var entry))
-                        return new HistoryReach(entry.Header.Zxid, DateTimeOffset.FromUnixTimeMilliseconds(entry.Header.Time));
-                }
-                return null;
-            }
-            catch (LogHistoryChangedException)
-            {
-                // The first row was trimmed meanwhile.
-            }
-        }
-        throw new LogUnavailableException("cannot read the beginning of the log, which is being trimmed");
+        var search = new PastStateSearch(log, replica, ScopeOf(path, isRecursive, reader), zxid, _limits);
+        return LimitAsync(() => search.RunAsync(cancellationToken), cancellationToken);
     }
 
     public void Dispose() => _searches.Dispose();
 
-    private async Task<(List<PastChange> Changes, HistoryCursor? Next)> SearchAsync(
-        HistoryQuery query, long maxCost, CancellationToken cancellationToken)
+    private static PastScope ScopeOf(string path, bool isRecursive, Identity[] reader) =>
+        Encoding.UTF8.GetBytes(path) is var top && ZnodePath.IsValid(top)
+            ? new PastScope(top, isRecursive, reader)
+            : throw new ArgumentException("the path is not a valid path of a znode", nameof(path));
+
+    private async Task<T> LimitAsync<T>(Func<Task<T>> search, CancellationToken cancellationToken)
     {
-        var scope = new PastScope(Encoding.UTF8.GetBytes(query.Path), query.IsRecursive, query.Reader);
-        if (!ZnodePath.IsValid(scope.Top))
-            throw new ArgumentException("the path is not a valid path of a znode", nameof(query));
-        if (query.Limit is < 1 or > HistoryQuery.MaxLimit)
-            throw new ArgumentException($"the limit must be between 1 and {HistoryQuery.MaxLimit}", nameof(query));
         if (!await _searches.WaitAsync(_maxWait, cancellationToken))
             throw new LogUnavailableException("too many searches of the history are running");
         try
         {
-            var page = new PageBuilder(log, replica, scope, query.Limit, _limits);
-            var end = await FillAsync(page, query.Before, maxCost, cancellationToken);
-            return (await page.EndAsync(end, cancellationToken), page.Last ?? end);
+            return await search();
         }
         finally
         {
@@ -93,36 +81,13 @@ internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? li
         }
     }
 
-    // Returns where the search has ended; null at the beginning of the log.
-    private async Task<HistoryCursor?> FillAsync(
-        PageBuilder page, HistoryCursor? before, long maxCost, CancellationToken cancellationToken)
+    private Task<(List<PastChange> Changes, HistoryCursor? Next)> SearchAsync(
+        HistoryQuery query, long maxCost, CancellationToken cancellationToken)
     {
-        // Not the replica's tail, which does not include a row until all of its writes are answered.
-        var rowChanges = new RowChanges(replica.LastZxid, page.Needs);
-        long tail = (await log.ReadTailAsync(cancellationToken)).Position;
-        var cursor = before is { } given && given.Position <= tail ? given : HistoryCursor.EndOf(tail);
-        var rows = new BackwardLogReader(log, cursor.Position);
-        long repeatedBytes = 0;
-        while (await rows.ReadAsync(cancellationToken) is { } row)
-        {
-            bool hasMore;
-            do
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                var changes = rowChanges.Read(row, cursor.Index, out hasMore);
-                foreach (var change in changes)
-                {
-                    page.Add(change);
-                    if (page.IsComplete)
-                        return change.Cursor;
-                }
-                cursor = hasMore ? changes[^1].Cursor : HistoryCursor.EndOf(row.Position - 1);
-                repeatedBytes += hasMore ? row.Body.Length : 0;
-                if (rows.Cost + repeatedBytes >= maxCost)
-                    return cursor;
-            }
-            while (hasMore);
-        }
-        return null;
+        var scope = ScopeOf(query.Path, query.IsRecursive, query.Reader);
+        if (query.Limit is < 1 or > HistoryQuery.MaxLimit)
+            throw new ArgumentException($"the limit must be between 1 and {HistoryQuery.MaxLimit}", nameof(query));
+        var search = new PageSearch(log, replica, scope, query, _limits, maxCost);
+        return LimitAsync(() => search.RunAsync(cancellationToken), cancellationToken);
     }
 }

@@ -13,6 +13,9 @@ internal sealed record HistoryLimits
     /// twice as many.</summary>
     public long PageBytes { get; init; } = 8 << 20;
 
+    /// <summary>How much memory the past state of a subtree may take.</summary>
+    public long StateBytes { get; init; } = 64 << 20;
+
     public const int RowCost = 128;
 
     /// <summary>How much memory a search for ACLs takes. Each path counts as <see cref="AclOverhead"/> bytes more than it

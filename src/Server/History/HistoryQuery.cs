@@ -17,4 +17,9 @@ internal sealed record HistoryQuery(string Path, Identity[] Reader)
 
     /// <summary>Only changes before this cursor are returned; null for the newest changes.</summary>
     public HistoryCursor? Before { get; init; }
+
+    public HistoryFilter Filter { get; init; } = HistoryFilter.None;
+
+    /// <summary>Whether a page has one change for each path, as <see cref="ChangeGroups"/> describes.</summary>
+    public bool IsGrouped { get; init; }
 }

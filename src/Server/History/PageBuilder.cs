@@ -8,7 +8,9 @@ namespace Coordination.Server.History;
 /// <summary>Builds a page from the changes of the log, which it receives newest first.</summary>
 /// <remarks>Entries do not contain what they replace. So after the page is full, the search continues for the earlier changes of
 /// its znodes.</remarks>
-internal sealed class PageBuilder(ILog log, Replica replica, PastScope scope, int limit, HistoryLimits limits)
+/// <param name="groups">The groups of a grouped page; otherwise null.</param>
+internal sealed class PageBuilder(
+    ILog log, Replica replica, PastScope scope, ChangeSelector selector, ChangeGroups? groups, int limit, HistoryLimits limits)
 {
     private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost);
     private readonly List<ChangeDraft> _drafts = [];
@@ -19,16 +21,25 @@ internal sealed class PageBuilder(ILog log, Replica replica, PastScope scope, in
     /// <summary>The last change of a full page; null while the page takes more.</summary>
     public HistoryCursor? Last { get; private set; }
 
-    public bool IsComplete => Last is not null && (_incomplete.Dictionary.Count == 0 || _bytes >= 2 * limits.PageBytes);
+    /// <summary>Whether the search has passed the earliest time of the filter before the page was full.</summary>
+    public bool HasPassedFilter { get; private set; }
+
+    public bool IsComplete => !TakesMore && (_incomplete.Dictionary.Count == 0 || _bytes >= 2 * limits.PageBytes);
+
+    private bool TakesMore => Last is null && !HasPassedFilter;
 
     /// <summary>Whether the page needs the changes of a path.</summary>
-    public bool Needs(ReadOnlySpan<byte> path) => scope.Includes(path) && (Last is null || _incomplete.ContainsKey(path));
+    public bool Needs(ReadOnlySpan<byte> path) => scope.Includes(path) && (TakesMore || _incomplete.ContainsKey(path));
+
+    /// <summary>Notes that all changes after a zxid were added.</summary>
+    public void Reach(long zxid) => HasPassedFilter |= Last is null && zxid <= selector.After;
 
     public void Add(in LoggedChange logged)
     {
         var path = logged.Change.Path.Span;
-        bool needsPastAcl = false;
-        bool isTaken = Last is null && _access.MayBeVisible(path, logged.Header.Zxid, out needsPastAcl);
+        bool needsPastAcl = false, needsOwner = false;
+        bool isTaken = TakesMore && selector.MayInclude(logged, out needsOwner)
+            && _access.MayBeVisible(path, logged.Header.Zxid, out needsPastAcl);
         _incomplete.TryGetValue(path, out var later);
         // What the oldest change of a znode does not need, the newer ones have received already.
         if (!isTaken && later?[^1].Needs(logged.Change.Kind) != true)
@@ -40,8 +51,11 @@ internal sealed class PageBuilder(ILog log, Replica replica, PastScope scope, in
         // Hidden changes take no room in the page.
         if (later.Exists(static draft => draft.IsHidden))
             _drafts.RemoveAll(static draft => draft.IsHidden);
-        if (isTaken && new ChangeDraft(logged, data, scope, needsPastAcl) is { IsHidden: false } taken)
+        if (isTaken && new ChangeDraft(logged, data, scope, selector.Filter, needsPastAcl, needsOwner) is { IsHidden: false } taken)
         {
+            // A change of the ACL keeps its need for data, on which newer changes of its znode rely.
+            if (groups?.IsRepeated(logged.Change) == true && logged.Change.Kind != EntryKind.SetAcl)
+                taken.OmitBefore();
             _drafts.Add(taken);
             later.Add(taken);
         }
@@ -66,6 +80,8 @@ internal sealed class PageBuilder(ILog log, Replica replica, PastScope scope, in
         foreach (var draft in Enumerable.Reverse(_drafts))
         {
             var change = draft.End(isLogExhausted: end is null);
+            if (draft.IsHidden)
+                continue;
             byte[] path = Encoding.UTF8.GetBytes(change.Path);
             long position = change.Cursor.Position;
             var visibility = await _access.DecideAsync(path, change.Zxid, position, draft.AllowedThen, cancellationToken);

@@ -35,6 +35,9 @@ internal sealed record PastChange
     public required PastData Before { get; init; }
 
     public required PastData After { get; init; }
+
+    /// <summary>The changes for which this one stands on a grouped page; null on other pages.</summary>
+    public ChangeGroup? Group { get; init; }
 }
 
 internal enum ChangeCause

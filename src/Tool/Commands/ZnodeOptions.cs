@@ -17,8 +17,8 @@ internal sealed class ZnodeOptions
     private readonly Option<bool> _isContainer =
         new("--container", "-c") { Description = "let the server delete the znode some time after its last child" };
 
-    private readonly Option<double?> _timeToLive = NumberOption.CreateOptional(
-        "--ttl", "SECONDS", "let the server delete the znode if it has no children and has not changed for so long",
+    private readonly Option<double?> _timeToLive = DurationOption.CreateOptional(
+        "--ttl", "let the server delete the znode if it has no children and has not changed for so long",
         minimum: 0.001, MaxTimeToLive);
 
     private readonly Option<Acl[]> _acl = new("--acl")

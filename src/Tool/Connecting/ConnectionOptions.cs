@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Inspection.Times;
+using Coordination.Tool.Commands;
 using Coordination.Inspection.Servers;
 
 namespace Coordination.Tool.Connecting;
@@ -43,8 +44,8 @@ internal static class ConnectionOptions
 
     private static readonly Option<string> s_timeout = new("--timeout")
     {
-        Description = $"how long to wait for a server, in seconds ({TimeoutVariable}; default {DefaultTimeout})",
-        HelpName = "SECONDS",
+        Description = $"how long to wait for a server, in seconds or with a unit ({TimeoutVariable}; default {DefaultTimeout})",
+        HelpName = DurationOption.HelpName,
         Recursive = true,
     };
 
@@ -150,9 +151,8 @@ internal static class ConnectionOptions
 
     private static TimeSpan ReadTimeout(string? text) =>
         text is null ? TimeSpan.FromSeconds(DefaultTimeout)
-        : double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double seconds)
-            && seconds is >= MinTimeout and <= MaxTimeout
+        : DurationText.TryParseSeconds(text, out double seconds) && seconds is >= MinTimeout and <= MaxTimeout
             ? TimeSpan.FromSeconds(seconds)
             : throw new ToolException(ExitCode.Usage, FormattableString.Invariant(
-                $"--timeout needs a number of seconds from {MinTimeout} to {MaxTimeout}, not '{text}'"));
+                $"--timeout needs a number of seconds from {MinTimeout} to {MaxTimeout}, not '{text}'. {DurationOption.Advice}"));
 }

@@ -43,6 +43,13 @@ internal sealed record StatJson(string Path, [property: JsonIgnore] Stat Stat) :
     public string Pzxid => ZnodeText.Hex(Stat.Pzxid);
 }
 
+/// <summary>The result of <c>get --at</c>, with the last zxid of that moment.</summary>
+internal sealed record PastDataJson(
+    string Path,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Text,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
+    string Zxid) : JsonRecord;
+
 // ls, rm, txn, acl, quota
 internal sealed record ChildJson(string Name, string Path) : JsonRecord;
 internal sealed record RemovalJson(string Path, long Deleted) : JsonRecord;

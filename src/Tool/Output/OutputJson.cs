@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Coordination.Tool.Commands.Balancing;
 using Coordination.Tool.Commands.Data.Searching;
+using Coordination.Tool.Commands.Past;
 
 namespace Coordination.Tool.Output;
 
@@ -14,6 +15,7 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(QuotaJson)), JsonSerializable(typeof(TreeSize)), JsonSerializable(typeof(MatchJson))]
 [JsonSerializable(typeof(ExportJson)), JsonSerializable(typeof(MoveJson)), JsonSerializable(typeof(ChangeJson))]
 [JsonSerializable(typeof(UpdateJson)), JsonSerializable(typeof(WatchJson)), JsonSerializable(typeof(ContenderJson))]
+[JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(PastDataJson))]
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(StatusJson)), JsonSerializable(typeof(EnsembleStatusJson))]
 [JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]

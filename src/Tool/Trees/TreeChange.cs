@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Tool.Trees;
 
 internal enum ChangeKind
@@ -14,6 +16,9 @@ internal enum ChangeKind
 /// <param name="After">The content of the copy; null for a deletion.</param>
 internal sealed record TreeChange(ChangeKind Kind, string Path, ZnodeContent? Before = null, ZnodeContent? After = null)
 {
+    /// <summary>The Stat that the znode had when it was compared; null if it did not exist.</summary>
+    public Stat? Stat { get; init; }
+
     public bool ChangesData { get; } = After is not null && (Before is null || !Before.Data.Span.SequenceEqual(After.Data.Span));
 
     public bool ChangesAcl { get; } = After is not null && (Before is null || !ZnodeContent.AreEqual(Before.Acl, After.Acl));

@@ -14,6 +14,9 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
     /// <summary>How many znodes were equal.</summary>
     public long Unchanged { get; private set; }
 
+    /// <summary>Whether an ephemeral znode at the path of a copy is an update with its Stat, instead of an error.</summary>
+    public bool ReportsEphemerals { get; init; }
+
     /// <summary>Compares the znodes in the order of the copies, of which it reads some ahead.</summary>
     /// <exception cref="AccessDeniedException">A znode cannot be compared.</exception>
     public async IAsyncEnumerable<TreeChange> CompareAsync(
@@ -57,16 +60,24 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
             var znode = await client.GetDataAsync(copy.Path, cancellationToken);
             if (znode.Stat.EphemeralOwner != 0)
             {
+                if (ReportsEphemerals)
+                    return new TreeChange(ChangeKind.Update, copy.Path, After: copy) { Stat = znode.Stat };
                 throw new ToolException(
                     ExitCode.ConditionFailed, $"{copy.Path} is an ephemeral znode of a client, so it cannot be replaced");
             }
             var acl = await client.GetAclAsync(copy.Path, cancellationToken);
-            var change = new TreeChange(ChangeKind.Update, copy.Path, new ZnodeContent(copy.Path, znode.Data, acl.Entries), copy);
+            var after = copy with { Data = copy.KeepsData ? znode.Data : copy.Data, Acl = copy.KeepsAcl ? acl.Entries : copy.Acl };
+            var change = new TreeChange(ChangeKind.Update, copy.Path, new ZnodeContent(copy.Path, znode.Data, acl.Entries), after)
+            {
+                Stat = znode.Stat,
+            };
             return change.ChangesData || change.ChangesAcl ? change : null;
         }
         catch (NoNodeException)
         {
-            return new TreeChange(ChangeKind.Create, copy.Path, After: copy);
+            return copy.KeepsData || copy.KeepsAcl
+                ? throw new ToolException(ExitCode.ConditionFailed, $"another client has deleted {copy.Path} meanwhile")
+                : new TreeChange(ChangeKind.Create, copy.Path, After: copy);
         }
     }
 }

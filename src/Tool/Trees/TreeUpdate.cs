@@ -60,16 +60,18 @@ internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client,
         _deleted += surplus.Paths.Count;
     }
 
-    public void Report()
+    public void Report() => Report(scope, new UpdateJson(_writer.Created, _writer.Updated, _deleted, _comparison.Unchanged));
+
+    public static void Report(CommandScope scope, UpdateJson counts)
     {
         if (scope.IsJson)
         {
-            JsonOutput.Write(new UpdateJson(_writer.Created, _writer.Updated, _deleted, _comparison.Unchanged));
+            JsonOutput.Write(counts);
             return;
         }
         using var output = StandardOutput.OpenText();
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"created {_writer.Created}, updated {_writer.Updated}, deleted {_deleted}, unchanged {_comparison.Unchanged}"));
+            $"created {counts.Created}, updated {counts.Updated}, deleted {counts.Deleted}, unchanged {counts.Unchanged}"));
     }
 }

@@ -13,13 +13,20 @@ namespace Coordination.Tool.Trees;
 /// <param name="newRoot">The first znode, if it must not exist; otherwise null.</param>
 internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
 {
+    private const int MaxBytesInFlight = 16 << 20;
+    private const int AnyVersion = ICoordinationClient.AnyVersion;
     private const Permissions NeededPermissions = Permissions.Create | Permissions.Delete | Permissions.Write;
 
     private static readonly Acl[] s_authenticated = [new Acl(Permissions.All, new Identity("auth", ""))];
 
     private readonly Queue<Task> _writes = new();
-    private readonly Stack<(string Path, IReadOnlyList<Acl> Acl)> _finalAcls = new();
+    private readonly Stack<(string Path, IReadOnlyList<Acl> Acl, int Version)> _finalAcls = new();
     private IReadOnlyList<Acl>? _ownAcl;
+    private long _bytesInFlight;
+
+    /// <summary>Whether each write fails unless its znode still has the versions of <see cref="TreeChange.Stat"/>, or is still
+    /// missing. Parents are not created then.</summary>
+    public bool IsConditional { get; init; }
 
     public long Created { get; private set; }
 
@@ -35,15 +42,21 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
         if (_writes.Count == ReadAhead.MaxInFlight)
             await _writes.Dequeue();
         var content = change.After!;
+        _bytesInFlight += content.Data.Length;
+        // Without a comparison that reads ahead, nothing else limits them.
+        if (IsConditional && _bytesInFlight > MaxBytesInFlight)
+            await WaitAsync();
+        var expected = IsConditional ? change.Stat : null;
         bool isCreated = change.Kind == ChangeKind.Create;
-        if (isCreated && Created + Updated == 0)
+        if (isCreated && Created + Updated == 0 && !IsConditional)
             await CreateParentAsync(content.Path, cancellationToken);
         var acl = change.ChangesAcl && (content.HasChildren || content.Counter > 0 || !isCreated)
-            ? await TemporaryAclAsync(content, cancellationToken) : content.Acl;
+            ? await TemporaryAclAsync(content, IsConditional ? expected?.Aversion + 1 ?? 0 : AnyVersion, cancellationToken)
+            : content.Acl;
         // The client sends requests in the order of the calls, so a parent exists before its children without waiting for it.
         _writes.Enqueue(isCreated
             ? CreateAsync(content, acl, cancellationToken)
-            : UpdateAsync(content, change.ChangesAcl ? acl : null, change.ChangesData, cancellationToken));
+            : UpdateAsync(content, change.ChangesAcl ? acl : null, change.ChangesData, expected, cancellationToken));
         // If it exists, its children belong to another client.
         if (content.Path == newRoot)
             await WaitAsync();
@@ -61,7 +74,7 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
         {
             if (_writes.Count == ReadAhead.MaxInFlight)
                 await _writes.Dequeue();
-            _writes.Enqueue(client.SetAclAsync(final.Path, final.Acl, cancellationToken: cancellationToken).AsTask());
+            _writes.Enqueue(client.SetAclAsync(final.Path, final.Acl, final.Version, cancellationToken).AsTask());
         }
         await WaitAsync();
         HasTemporaryAcls = false;
@@ -72,11 +85,12 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
     {
         while (_writes.TryDequeue(out var write))
             await write;
+        _bytesInFlight = 0;
     }
 
     private async Task CreateAsync(ZnodeContent content, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
-        var options = new CreateOptions { Acl = acl };
+        var options = content.Options with { Acl = acl };
         for (bool hasParent = false; ; hasParent = true)
         {
             try
@@ -84,14 +98,14 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
                 await client.CreateAsync(content.Path, content.Data, options, cancellationToken);
                 return;
             }
-            catch (NoNodeException) when (!hasParent)
+            catch (NoNodeException) when (!hasParent && !IsConditional)
             {
                 await CreateParentAsync(content.Path, cancellationToken);
             }
-            catch (NodeExistsException) when (content.Path != newRoot || content.Path == "/")
+            catch (NodeExistsException) when (!IsConditional && (content.Path != newRoot || content.Path == "/"))
             {
                 // It was created as the parent of another znode, by another client, or as the root of the connection string.
-                await UpdateAsync(content, acl, isDataChanged: true, cancellationToken);
+                await UpdateAsync(content, acl, isDataChanged: true, expected: null, cancellationToken);
                 return;
             }
         }
@@ -102,20 +116,21 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
 
     // The ACL comes first, so that clients without permission never read the new data.
     private async Task UpdateAsync(
-        ZnodeContent content, IReadOnlyList<Acl>? acl, bool isDataChanged, CancellationToken cancellationToken)
+        ZnodeContent content, IReadOnlyList<Acl>? acl, bool isDataChanged, Stat? expected, CancellationToken cancellationToken)
     {
         if (acl is not null)
-            await client.SetAclAsync(content.Path, acl, cancellationToken: cancellationToken);
+            await client.SetAclAsync(content.Path, acl, expected?.Aversion ?? AnyVersion, cancellationToken);
         if (isDataChanged)
-            await client.SetDataAsync(content.Path, content.Data, cancellationToken: cancellationToken);
+            await client.SetDataAsync(content.Path, content.Data, expected?.Version ?? AnyVersion, cancellationToken);
     }
 
-    private async ValueTask<IReadOnlyList<Acl>> TemporaryAclAsync(ZnodeContent content, CancellationToken cancellationToken)
+    private async ValueTask<IReadOnlyList<Acl>> TemporaryAclAsync(
+        ZnodeContent content, int finalVersion, CancellationToken cancellationToken)
     {
         if (content.Acl.Any(static entry => entry.Identity == Identity.Anyone && entry.Permissions.HasFlag(NeededPermissions)))
             return content.Acl;
         _ownAcl ??= await ReadOwnAclAsync(content.Path, cancellationToken);
-        _finalAcls.Push((content.Path, content.Acl));
+        _finalAcls.Push((content.Path, content.Acl, finalVersion));
         HasTemporaryAcls = true;
         return [.. content.Acl, .. _ownAcl];
     }

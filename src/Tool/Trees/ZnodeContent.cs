@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Client;
 using Coordination.Protocol;
 
 namespace Coordination.Tool.Trees;
@@ -15,6 +16,15 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
 
     /// <summary>The number of its next sequential child; null if only the names of its children indicate it.</summary>
     public int? Counter { get; init; }
+
+    /// <summary>The mode in which it is created. The ACL of these options is not used.</summary>
+    public CreateOptions Options { get; init; } = CreateOptions.Persistent;
+
+    /// <summary>Whether the data is that of the existing znode, instead of <see cref="Data"/>.</summary>
+    public bool KeepsData { get; init; }
+
+    /// <summary>Whether the ACL is that of the existing znode, instead of <see cref="Acl"/>.</summary>
+    public bool KeepsAcl { get; init; }
 
     /// <summary>Whether the data is null. ZooKeeper distinguishes that from empty data.</summary>
     public bool HasNullData => Data.Equals(default);

@@ -24,7 +24,7 @@ public sealed class ConnectionBackupTests
     public async Task Backup_ends_when_the_client_is_too_slow(bool isIdle)
     {
         var limit = TimeSpan.FromMilliseconds(200);
-        var backup = new ConnectionBackup(isIdle ? Create(idleTimeout: limit) : Create(maxDuration: limit), remote: null);
+        var backup = new ConnectionTransfer(isIdle ? Create(idleTimeout: limit) : Create(maxDuration: limit), remote: null);
         int chunk = 0;
         var error = ErrorCode.Ok;
         await Wait.UntilAsync(
@@ -44,7 +44,7 @@ public sealed class ConnectionBackupTests
     public async Task Third_backup_is_rejected_until_one_ends()
     {
         var backups = Create();
-        ConnectionBackup[] connections = [.. Enumerable.Range(0, 3).Select(_ => new ConnectionBackup(backups, remote: null))];
+        ConnectionTransfer[] connections = [.. Enumerable.Range(0, 3).Select(_ => new ConnectionTransfer(backups, remote: null))];
         Assert.Equal(ErrorCode.Ok, await ReadAsync(connections[0], 0));
         Assert.Equal(ErrorCode.Ok, await ReadAsync(connections[1], 0));
         Assert.Equal(ErrorCode.LimitExceeded, await ReadAsync(connections[2], 0));
@@ -61,7 +61,7 @@ public sealed class ConnectionBackupTests
         var time = new ManualTimeProvider();
         var resumed = new TaskCompletionSource();
         _store.Pause = resumed.Task;
-        var backup = new ConnectionBackup(Create(time: time), remote: null);
+        var backup = new ConnectionTransfer(Create(time: time), remote: null);
         var wait = TimeSpan.FromMilliseconds(100);
         for (int chunk = 0; chunk < 3; chunk++)
         {
@@ -89,7 +89,7 @@ public sealed class ConnectionBackupTests
             Time = time ?? TimeProvider.System,
         };
 
-    private async Task<ErrorCode> ReadAsync(ConnectionBackup backup, int chunk)
+    private async Task<ErrorCode> ReadAsync(ConnectionTransfer backup, int chunk)
     {
         _response.Clear();
         var error = await backup.ReadAsync(chunk, default);

@@ -1,4 +1,4 @@
-using System.Globalization;
+using Coordination.Inspection.Times;
 using Coordination.Server.Backups;
 
 namespace Coordination.Tool.Commands.Backups;
@@ -11,17 +11,11 @@ internal static class ReplayLimits
     {
         if (text is null)
             return default;
-        bool isHex = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
-        if (long.TryParse(
-            isHex ? text[2..] : text, isHex ? NumberStyles.AllowHexSpecifier : NumberStyles.None, CultureInfo.InvariantCulture,
-            out long zxid))
-        {
+        // Unlike other options, this one takes every decimal number for a zxid.
+        if (MomentText.TryParseZxid(text, out long zxid))
             return new ReplayLimit(Zxid: zxid);
-        }
-        // Other forms are ambiguous, such as 01/02/2026.
-        return text is [_, _, _, _, '-', ..] && text[..4].All(char.IsAsciiDigit)
-            && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? new ReplayLimit(Time: time)
+        return MomentText.TryParse(text, DateTimeOffset.UtcNow, out var moment, TimeZoneInfo.Local)
+            ? new ReplayLimit(moment.Zxid, moment.Time)
             : throw new ToolException(
                 ExitCode.Usage, $"--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '{text}'");
     }

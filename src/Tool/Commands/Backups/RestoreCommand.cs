@@ -22,7 +22,7 @@ internal sealed class RestoreCommand
     private readonly Option<string> _logCluster = StoreOptions.CreateCluster("--log-cluster", "the name of the original cluster");
     private readonly Option<string?> _until = new("--until")
     {
-        Description = "with --log: stop after this zxid (0x...) or this time (2026-01-31T12:00:00Z)",
+        Description = "with --log: stop after this zxid (0x...) or this time (2026-01-31T12:00:00Z, 14:05, 10m)",
         HelpName = "ZXID|TIME",
     };
 

@@ -30,8 +30,8 @@ internal sealed class CronCommand
     };
 
     private readonly Option<string> _missed = Choice("--missed", "which missed ticks to run", "latest", "all", "skip");
-    private readonly Option<double> _missedAfter = NumberOption.Create(
-        "--missed-after", "SECONDS", "how late a tick can start before it counts as missed", 1, 60.0, MaxMissedAfter);
+    private readonly Option<double> _missedAfter = DurationOption.Create(
+        "--missed-after", "how late a tick can start before it counts as missed", 1, 60.0, MaxMissedAfter);
 
     private readonly Option<string> _overlap = Choice("--overlap", "what a tick does while an earlier one runs", "wait", "skip");
     private readonly Option<double> _grace = HoldCommand.CreateGraceOption("claim of the tick");

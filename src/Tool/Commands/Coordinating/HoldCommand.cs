@@ -52,8 +52,8 @@ internal sealed class HoldCommand
         Arity = ArgumentArity.OneOrMore,
     };
 
-    public static Option<double> CreateGraceOption(string held) => NumberOption.Create(
-        "--grace", "SECONDS", $"how long after SIGTERM the program is killed, if the {held} is lost", 0, DefaultGrace, MaxGrace);
+    public static Option<double> CreateGraceOption(string held) => DurationOption.Create(
+        "--grace", $"how long after SIGTERM the program is killed, if the {held} is lost", 0, DefaultGrace, MaxGrace);
 
     public static Option<string> CreateNameOption() => new("--name")
     {

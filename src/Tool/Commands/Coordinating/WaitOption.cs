@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
+using Coordination.Inspection.Times;
 
 namespace Coordination.Tool.Commands.Coordinating;
 
@@ -16,7 +16,7 @@ internal static class WaitOption
     public static Option<TimeSpan?> Create(int minSeconds) => new("--wait")
     {
         Description = $"how long to wait for other clients, or {Forever} [default: {DefaultSeconds}]",
-        HelpName = "SECONDS",
+        HelpName = DurationOption.HelpName,
         CustomParser = result => Parse(result, minSeconds),
     };
 
@@ -29,12 +29,10 @@ internal static class WaitOption
         string text = result.Tokens[0].Value;
         if (text == Forever)
             return Timeout.InfiniteTimeSpan;
-        if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double seconds)
-            && seconds >= minSeconds && seconds <= MaxSeconds)
-        {
+        if (DurationText.TryParseSeconds(text, out double seconds) && seconds >= minSeconds && seconds <= MaxSeconds)
             return TimeSpan.FromSeconds(seconds);
-        }
-        result.AddError($"--wait needs a number from {minSeconds} to {MaxSeconds} or '{Forever}', not '{text}'.");
+        result.AddError(
+            $"--wait needs a number from {minSeconds} to {MaxSeconds} or '{Forever}', not '{text}'. {DurationOption.Advice}");
         return null;
     }
 }

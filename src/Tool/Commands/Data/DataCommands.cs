@@ -3,10 +3,11 @@ using Coordination.Tool.Commands.Data.Copying;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Commands.Data.Searching;
 using Coordination.Tool.Commands.Data.Watching;
+using Coordination.Tool.Commands.Past;
 
 namespace Coordination.Tool.Commands.Data;
 
-/// <summary>The commands that search, watch, copy and export subtrees.</summary>
+/// <summary>The commands that search, watch, copy, export and undo subtrees.</summary>
 internal static class DataCommands
 {
     public static IEnumerable<Command> CreateAll() =>
@@ -18,6 +19,8 @@ internal static class DataCommands
         ImportCommand.Create(),
         DiffCommand.Create(),
         WatchCommand.Create(),
+        HistoryCommand.Create(),
+        UndoCommand.Create(),
         CopyCommand.Create(),
         MoveCommand.Create(),
         MirrorCommand.Create(),

@@ -27,7 +27,7 @@ internal sealed class FindCommand
         NumberOption.CreateOptional("--min-size", "BYTES", "only znodes with at least so much data", 0);
 
     private readonly Option<double?> _modifiedWithin =
-        NumberOption.CreateOptional("--modified-within", "SECONDS", "only znodes whose data was set in the last SECONDS", 0.0);
+        DurationOption.CreateOptional("--modified-within", "only znodes whose data was set in the last DURATION, such as 10m", 0);
 
     public static Command Create()
     {

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
 
-/// <summary>The backup that a client reads chunk by chunk.</summary>
-internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
+/// <summary>A backup, or the result of a search of the log, that a client reads chunk by chunk.</summary>
+internal sealed class ConnectionTransfer(ITransferSource source, EndPoint? remote)
 {
     private const int MaxChunkLength = 64 << 10;
     private const int MaxBufferedLength = 1 << 20;
@@ -26,9 +26,9 @@ internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
     private bool _isComplete;
 
     /// <summary>Reads a chunk for <see cref="WriteRecord"/>.</summary>
-    /// <param name="chunk">The number of the chunk. 0 begins a new backup.</param>
-    /// <returns>Ok; LimitExceeded if too many backups are being written; HistoryLost if it is not the next chunk; RequestTimeout if
-    /// the client was too slow; SystemError if the backup has failed.</returns>
+    /// <param name="chunk">The number of the chunk. 0 begins a new transfer.</param>
+    /// <returns>Ok; LimitExceeded if too many transfers are running; HistoryLost if it is not the next chunk; RequestTimeout if
+    /// the client was too slow; SystemError if the source has failed.</returns>
     public async Task<ErrorCode> ReadAsync(int chunk, CancellationToken cancellationToken)
     {
         if (chunk == 0 && !TryBegin())
@@ -52,7 +52,7 @@ internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            backups.LogFailed(e, remote);
+            source.LogFailed(e, remote);
             End();
             return ErrorCode.SystemError;
         }
@@ -71,7 +71,7 @@ internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
             _reader!.AdvanceTo(bytes.End);
     }
 
-    /// <summary>Ends the backup.</summary>
+    /// <summary>Ends the transfer.</summary>
     public void End()
     {
         if (_reader is null)
@@ -86,23 +86,23 @@ internal sealed class ConnectionBackup(ClientBackups backups, EndPoint? remote)
     {
         End();
         var pipe = new Pipe(_options);
-        _ending = new CancellationTokenSource(Timeout.InfiniteTimeSpan, backups.Time);
+        _ending = new CancellationTokenSource(Timeout.InfiniteTimeSpan, source.Time);
         _ending.Token.Register(pipe.Writer.CancelPendingFlush);
-        if (!backups.TryStart(pipe.Writer, remote, _ending.Token))
+        if (!source.TryStart(pipe.Writer, remote, _ending.Token))
             return false;
-        (_reader, _started, _nextChunk, _isComplete) = (pipe.Reader, backups.Time.GetTimestamp(), 0, false);
+        (_reader, _started, _nextChunk, _isComplete) = (pipe.Reader, source.Time.GetTimestamp(), 0, false);
         return true;
     }
 
     private void ExtendTimeout()
     {
-        var left = backups.MaxDuration - backups.Time.GetElapsedTime(_started);
-        _ending!.CancelAfter(left < TimeSpan.Zero ? TimeSpan.Zero : left < backups.IdleTimeout ? left : backups.IdleTimeout);
+        var left = source.MaxDuration - source.Time.GetElapsedTime(_started);
+        _ending!.CancelAfter(left < TimeSpan.Zero ? TimeSpan.Zero : left < source.IdleTimeout ? left : source.IdleTimeout);
     }
 
     private async Task<ReadResult> ReadNextAsync(PipeReader reader, CancellationToken cancellationToken)
     {
-        using var timeout = new CancellationTokenSource(_maxWait, backups.Time);
+        using var timeout = new CancellationTokenSource(_maxWait, source.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         try
         {

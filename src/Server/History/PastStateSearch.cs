@@ -1,0 +1,136 @@
+using System.Text;
+using Coordination.Engine;
+using Coordination.Engine.Log;
+using Coordination.Storage;
+
+namespace Coordination.Server.History;
+
+/// <summary>Reads the log backwards to find how the znodes of a scope differed from the present at a zxid.</summary>
+/// <remarks>The changes after the zxid show which znodes differ. Entries do not contain what they replace, so the search then
+/// continues for the last earlier data and ACL of these znodes.</remarks>
+internal sealed class PastStateSearch(ILog log, Replica replica, PastScope scope, long zxid, HistoryLimits limits)
+{
+    private const int ZnodeOverhead = 192;
+
+    private readonly Dictionary<byte[], PastZnodeDraft>.AlternateLookup<ReadOnlySpan<byte>> _drafts =
+        new Dictionary<byte[], PastZnodeDraft>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+    private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost);
+    private long _bytes;
+    private int _incomplete;
+
+    // The position of the oldest row with an entry after the zxid.
+    private long _position;
+
+    /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
+    public async Task<PastState> RunAsync(CancellationToken cancellationToken) =>
+        await SearchAsync(cancellationToken) is var failure and not PastGaps.None
+            ? new PastState([], failure)
+            : await DecideAsync(cancellationToken);
+
+    private async Task<PastGaps> SearchAsync(CancellationToken cancellationToken)
+    {
+        bool hasReachedZxid = false;
+        var rowChanges = new RowChanges(replica.LastZxid, path => hasReachedZxid ? _drafts.ContainsKey(path) : scope.Includes(path));
+        _position = (await log.ReadTailAsync(cancellationToken)).Position;
+        var rows = new BackwardLogReader(log, _position);
+        while (await rows.ReadAsync(cancellationToken) is { } row)
+        {
+            bool hasMore = true;
+            for (int before = int.MaxValue; hasMore;)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                foreach (var change in rowChanges.Read(row, before, out hasMore))
+                {
+                    Add(change);
+                    before = change.Cursor.Index;
+                }
+                if (_bytes > limits.StateBytes)
+                    return PastGaps.TooLarge;
+            }
+            _position = row.LastZxid > zxid ? row.Position : _position;
+            hasReachedZxid = row.FirstZxid - 1 <= zxid;
+            if (hasReachedZxid && _incomplete == 0)
+                break;
+            if (rows.Cost >= limits.ChangeCost)
+                return hasReachedZxid ? PastGaps.None : PastGaps.TooLarge;
+        }
+        return hasReachedZxid ? PastGaps.None : PastGaps.Trimmed;
+    }
+
+    private void Add(in LoggedChange logged)
+    {
+        var path = logged.Change.Path.Span;
+        _drafts.TryGetValue(path, out var draft);
+        bool wasIncomplete = draft is { IsComplete: false };
+        if (logged.Header.Zxid > zxid)
+        {
+            if (draft is null)
+            {
+                _drafts[path] = draft = new PastZnodeDraft(existsNow: logged.Change.Kind != EntryKind.Delete);
+                _bytes += path.Length + ZnodeOverhead;
+            }
+            draft.Undo(logged, scope);
+            // Short-lived znodes, such as those of locks, must not fill the memory.
+            if (draft is { Existed: false, ExistsNow: false } && _drafts.Remove(path))
+                _bytes -= path.Length + ZnodeOverhead;
+        }
+        else if (wasIncomplete)
+        {
+            _bytes += draft!.Complete(logged.Change);
+        }
+        _incomplete += (draft is { IsComplete: false } ? 1 : 0) - (wasIncomplete ? 1 : 0);
+    }
+
+    private async Task<PastState> DecideAsync(CancellationToken cancellationToken)
+    {
+        var znodes = new List<PastZnode>();
+        var gaps = PastGaps.None;
+        foreach (var (path, draft) in _drafts.Dictionary)
+        {
+            if (!draft.Existed && !draft.ExistsNow)
+                continue;
+            bool mayReadNow = ReadPresent(path, draft);
+            var visibility = draft.Existed
+                ? await DecideAsync(path, draft, cancellationToken)
+                : mayReadNow ? PastVisibility.Full : PastVisibility.Hidden;
+            string text = Encoding.UTF8.GetString(path);
+            if (visibility is PastVisibility.Full or PastVisibility.WithoutData)
+                znodes.Add(draft.Existed ? draft.End(text, scope, visibility == PastVisibility.Full) : new PastZnode(text, false));
+            else if (!draft.WasEphemeral)
+                gaps |= await GapOfAsync(path, draft, visibility, cancellationToken);
+        }
+        znodes.Sort(static (one, other) => string.CompareOrdinal(one.Path, other.Path));
+        return new PastState(znodes, gaps);
+    }
+
+    // The past state is what the first later change has replaced, so the same rule applies.
+    private ValueTask<PastVisibility> DecideAsync(byte[] path, PastZnodeDraft? draft, CancellationToken cancellationToken) =>
+        _access.DecideAsync(path, zxid + 1, _position, draft?.AllowedThen(scope), cancellationToken);
+
+    // A reader of the parent could see that a child was deleted, and must learn that an undo would lack it. The parent of the scope
+    // has no draft, and counts only if its ACL is unchanged.
+    private async ValueTask<PastGaps> GapOfAsync(
+        byte[] path, PastZnodeDraft draft, PastVisibility visibility, CancellationToken cancellationToken)
+    {
+        if (visibility == PastVisibility.Gap)
+            return draft.AllowedThen(scope) is null ? PastGaps.UnknownAcl : PastGaps.Forbidden;
+        if (draft.ExistsNow)
+            return PastGaps.None;
+        byte[] parent = ZnodePath.ParentOf(path) is { IsEmpty: false } name ? name.ToArray() : ZnodePath.Root.ToArray();
+        return await DecideAsync(parent, _drafts.Dictionary.GetValueOrDefault(parent), cancellationToken) == PastVisibility.Full
+            ? PastGaps.Forbidden
+            : PastGaps.None;
+    }
+
+    // Returns whether a znode has the path, and the reader may read it.
+    private bool ReadPresent(byte[] path, PastZnodeDraft draft)
+    {
+        using (replica.Lock.EnterRead())
+        {
+            if (replica.State.Tree.Find(path) is not { } node)
+                return false;
+            draft.Complete(node, zxid);
+            return scope.Allows(replica.State.Tree.Acls[node.AclId]);
+        }
+    }
+}

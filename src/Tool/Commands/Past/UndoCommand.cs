@@ -1,0 +1,82 @@
+using System.CommandLine;
+using Coordination.Inspection.Times;
+using Coordination.Tool.Commands.Backups;
+using Coordination.Tool.Commands.Data;
+using Coordination.Tool.Output;
+using Coordination.Tool.Trees;
+
+namespace Coordination.Tool.Commands.Past;
+
+/// <summary><c>undo</c>: returns a subtree of a running service to an earlier state.</summary>
+internal sealed class UndoCommand
+{
+    private readonly Argument<string> _path = PathArgument.Create("the subtree, which need not exist any more");
+    private readonly Option<Moment?> _to = MomentOption.Create("--to", "restore the state of this moment, such as 10m or 14:05");
+    private readonly Option<Moment?> _before =
+        MomentOption.Create("--before", "restore the state just before this change, whose zxid 'history' shows");
+
+    private readonly Option<string> _backup = FileOption.Create(
+        "--backup", "restore the state of this backup; with --to or --before, take only what the log lacks from it");
+
+    private readonly Option<bool> _keepsNew = new("--keep-new") { Description = "do not delete the znodes that were created since" };
+    private readonly Option<bool> _isPartial =
+        new("--partial") { Description = "restore the other znodes if the earlier state of some is unknown" };
+
+    private readonly Option<bool> _isDryRun = new("--dry-run") { Description = "only show the changes" };
+    private readonly Option<bool> _isConfirmed = new("--yes", "-y") { Description = "do not ask for the confirmation" };
+
+    public static Command Create()
+    {
+        var undo = new UndoCommand();
+        var command = new Command("undo", "Return a znode and everything below it to an earlier state, from the log or a backup.")
+        {
+            undo._path, undo._to, undo._before, undo._backup, undo._keepsNew, undo._isPartial, undo._isDryRun, undo._isConfirmed,
+        };
+        BackupCommands.SetAction(command, undo.RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(CommandScope scope)
+    {
+        var arguments = scope.Arguments;
+        string path = arguments.GetValue(_path)!;
+        string? backup = arguments.GetValue(_backup);
+        var moment = ReadMoment(arguments);
+        bool isDryRun = arguments.GetValue(_isDryRun), asks = !isDryRun && !arguments.GetValue(_isConfirmed);
+        if (moment is null && backup is null)
+            throw new ToolException(ExitCode.Usage, "undo needs --to, --before or --backup; 'history' shows the times and zxids");
+        if (ServerPaths.Contains(path) && !ServerPaths.AreHidden(scope))
+            throw new ToolException(ExitCode.Usage, $"{path} belongs to the server; 'quota' sets quotas");
+        if (asks && (Console.IsInputRedirected || scope.IsJson || backup == "-"))
+        {
+            throw new ToolException(
+                ExitCode.Usage, "undo asks for a confirmation, which needs a terminal and text output; use --yes or --dry-run");
+        }
+        var client = await scope.ConnectAsync(isReadOnly: isDryRun && backup is not null && moment is null);
+        var earlier = new EarlierTree(scope, client, path);
+        await (moment is { } given ? earlier.ReadLogAsync(given, backup) : earlier.ReadBackupAsync(backup!, !arguments.GetValue(_keepsNew)));
+        var plan = await UndoPlan.CreateAsync(client, earlier, arguments.GetValue(_keepsNew), scope.CancellationToken);
+        Messages.Hint($"Changes that return {path} to its state {earlier.Description}:");
+        if (isDryRun || !scope.IsJson)
+            await ChangeList.WriteAsync(scope, plan.Changes.ToAsyncEnumerable(), []);
+        plan.ReportNotes();
+        int exitCode = earlier.Gaps.Report();
+        if (isDryRun)
+            return exitCode;
+        if (exitCode != ExitCode.Success && !arguments.GetValue(_isPartial))
+            throw new ToolException(exitCode, "nothing was changed" + (plan.Changes.Count > 0 ? "; --partial restores the rest" : ""));
+        if (asks && plan.Changes.Count > 0)
+            await Confirmation.AskAsync($"Apply these changes ({plan.Summary})?", scope.CancellationToken);
+        await new UndoWriter(scope, client, plan).WriteAsync(earlier.Repetition);
+        return exitCode;
+    }
+
+    private Moment? ReadMoment(ParseResult arguments)
+    {
+        if (arguments.GetValue(_before) is not { } before)
+            return arguments.GetValue(_to);
+        return arguments.GetValue(_to) is not null ? throw new ToolException(ExitCode.Usage, "--to excludes --before")
+            : before.Zxid is { } zxid ? new Moment(Math.Max(0, zxid - 1))
+            : new Moment(Time: DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, before.Time!.Value.ToUnixTimeMilliseconds() - 1)));
+    }
+}

@@ -1,0 +1,93 @@
+using Coordination.Client;
+using Coordination.Inspection.Trees;
+using Coordination.Protocol;
+using Coordination.Tool.Output;
+using Coordination.Tool.Trees;
+
+namespace Coordination.Tool.Commands.Past;
+
+/// <summary>Applies a plan, unless another client has changed one of its znodes since the user has seen it.</summary>
+internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client, UndoPlan plan)
+{
+    private readonly TreeWriter _writer = new(client, newRoot: null) { IsConditional = true };
+    private readonly CancellationToken _cancellationToken = scope.CancellationToken;
+
+    /// <param name="repetition">The command that completes an interrupted undo.</param>
+    /// <exception cref="ToolException">Another client has changed a znode.</exception>
+    public async Task WriteAsync(string repetition)
+    {
+        await CheckAsync();
+        if (plan.Changes.Count > 0)
+            scope.BeginWrites();
+        try
+        {
+            await ApplyAsync();
+        }
+        catch (Exception e)
+        {
+            Messages.Hint($"Some changes may have been applied. {repetition} shows the remaining ones and completes the undo.");
+            if (_writer.HasTemporaryAcls)
+                Messages.Hint("Until it is complete, the ACLs of some znodes have an additional entry for this client.");
+            if (e is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
+                throw new ToolException(ExitCode.ConditionFailed, ChangedMeanwhile(((CoordinationException)e).Path));
+            throw;
+        }
+        TreeUpdate.Report(scope, new UpdateJson(_writer.Created, _writer.Updated, plan.Count(ChangeKind.Delete), plan.Unchanged));
+    }
+
+    private static string ChangedMeanwhile(string? path) => $"another client has changed {path} meanwhile";
+
+    // A version alone would also match a znode that was created again.
+    private static bool IsSame(TreeChange change, Stat? now) => (change.Stat, now) switch
+    {
+        ({ } seen, { } found) => (seen.Czxid, seen.Mzxid, seen.Aversion) == (found.Czxid, found.Mzxid, found.Aversion)
+            && (change.Kind != ChangeKind.Delete || seen.Pzxid == found.Pzxid),
+        (null, null) => true,
+        _ => false,
+    };
+
+    // The user may have taken minutes to confirm. A conflict of that time must be found before the first write.
+    private async Task CheckAsync()
+    {
+        if (plan.Changes.Count > 0)
+            await client.SyncAsync("/", _cancellationToken);
+        await foreach (var (change, now) in
+            ReadAhead.SelectAsync(plan.Changes, change => client.ExistsAsync(change.Path, _cancellationToken).AsTask()))
+        {
+            if (!IsSame(change, now))
+            {
+                throw new ToolException(
+                    ExitCode.ConditionFailed, $"{ChangedMeanwhile(change.Path)}, so nothing was changed. Repeat the command");
+            }
+        }
+    }
+
+    private async Task ApplyAsync()
+    {
+        using var progress = new Progress("znodes written");
+        var counters = new SequenceCounters(client, scope.MaxRequestLength);
+        foreach (var change in plan.Changes.Where(static change => change.Kind != ChangeKind.Delete))
+        {
+            if (change.Kind == ChangeKind.Create)
+                counters.Add(change.After!);
+            await _writer.WriteAsync(change, _cancellationToken);
+            progress.Add();
+        }
+        await _writer.WaitAsync();
+        // Before the final ACLs, which may forbid the deletions and the counters.
+        var deletions = plan.Changes.Where(static change => change.Kind == ChangeKind.Delete).Reverse();
+        await foreach (var _ in ReadAhead.SelectAsync(deletions, DeleteAsync))
+            progress.Add();
+        string? warning = await counters.AdvanceAsync(static () => { }, _cancellationToken);
+        await _writer.CompleteAsync(_cancellationToken);
+        progress.Dispose();
+        if (warning is not null)
+            Messages.Warning(warning);
+    }
+
+    private async Task<bool> DeleteAsync(TreeChange change)
+    {
+        await client.DeleteAsync(change.Path, change.Stat!.Value.Version, _cancellationToken);
+        return true;
+    }
+}
