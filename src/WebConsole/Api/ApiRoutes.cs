@@ -72,7 +72,17 @@ internal static class ApiRoutes
         new("getAcl", "Read the ACL of a znode.", Json.AclBody, Read("/acl/{path}", ReadResources.AclAsync)),
         new("getHistory", "List past changes, newest first.", Json.HistoryBody, Read("/history/{path}", ReadResources.HistoryAsync))
         {
-            Parameters = [new("before", "string", "The value of next in the previous page."), _recursive, _limit],
+            Parameters =
+            [
+                new("before", "string", "The value of next in the previous page."), _recursive, _limit,
+                new("since", "string", "Only changes since this time, such as 10m or 2026-01-31T12:00:00Z, or after this zxid."),
+                new("until", "string", "Only changes up to this time or zxid."),
+                new("operation", "string", "Only these operations, separated by commas: create, setData, delete, setAcl."),
+                new("client", "string", "Only the client with this session or address, or with this text in its name or identity."),
+                new("search", "string", "Only paths that contain this text, in any case."),
+                new("ephemeral", "boolean", "Include ephemeral descendants; default true."),
+                new("group", "boolean", "List only the newest change of each path, with the number of its changes."),
+            ],
         },
         new("getEvents", "Receive changes as server-sent events.", Json.EventBody, Read("/events/{path}", EventStream.SendAsync))
         {

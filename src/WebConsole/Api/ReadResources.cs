@@ -1,5 +1,6 @@
 using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Reading;
+using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Api;
 
@@ -25,11 +26,13 @@ internal static class ReadResources
 
     public static async Task HistoryAsync(ConsoleRequest request)
     {
-        var page = await request.History.ReadAsync(request, request.Flag("recursive"), request.Query("before"), LimitOf(request));
+        var page = await request.History.ReadAsync(
+            request, HistorySearch.Of(request, request.Flag("recursive"), LimitOf(request), withEphemerals: true));
         var changes = page.Changes.Select(static change => new PastChangeBody(
             Ids.Format(change.Zxid), change.Time, EventStream.NameOf(change.Kind), change.Path,
             change.Session == 0 ? null : Ids.Format(change.Session), change.Cause, change.Identities, change.Address,
-            EncodedData.OfKnown(change.Before), EncodedData.OfKnown(change.After), change.MissingData, change.ClientName));
+            EncodedData.OfKnown(change.Before), EncodedData.OfKnown(change.After), change.MissingData, change.ClientName,
+            change.Group));
         await ApiResponse.WriteAsync(
             request, new HistoryBody([.. changes], page.Next, page.ReachesBackTo), ApiJson.Default.HistoryBody);
     }

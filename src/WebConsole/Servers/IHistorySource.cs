@@ -4,11 +4,7 @@ namespace Coordination.WebConsole.Servers;
 internal interface IHistorySource
 {
     /// <summary>Returns the changes of the request's znode that the visitor may read, newest first.</summary>
-    /// <param name="request">The request.</param>
-    /// <param name="withDescendants">Whether the changes of descendants are included.</param>
-    /// <param name="cursor">The <see cref="HistoryPage.Next"/> of the previous page; empty for the newest changes.</param>
-    /// <param name="max">The maximum number of changes.</param>
-    Task<HistoryPage> ReadAsync(ConsoleRequest request, bool withDescendants, string cursor, int max);
+    Task<HistoryPage> ReadAsync(ConsoleRequest request, HistorySearch search);
 
     /// <summary>Returns a change of the request's znode with its ACL, and searches further than a page for its earlier
     /// data.</summary>
@@ -50,4 +46,14 @@ public sealed record HistoryEntry(string Id, long Zxid, DateTimeOffset Time, Zno
 
     /// <summary>The ACL of the znode at that time, without the hashes of passwords; null if it is unknown.</summary>
     public IReadOnlyList<Acl>? Acl { get; init; }
+
+    /// <summary>The changes for which this one stands on a grouped page; null on other pages.</summary>
+    public HistoryGroup? Group { get; init; }
 }
+
+/// <summary>The changes of a path on one page.</summary>
+/// <param name="Pattern">The path, with * for the generated parts of its name.</param>
+/// <param name="Count">The number of changes.</param>
+/// <param name="Since">The time of the oldest one.</param>
+/// <param name="Descendants">How many descendants the newest change has deleted, too.</param>
+public sealed record HistoryGroup(string Pattern, int Count, DateTimeOffset Since, int Descendants);

@@ -15,13 +15,24 @@ internal sealed class SiloHistory(ChangeHistory history, Func<ConsoleRequest, Id
 {
     private const int MaxAclPages = 8;
 
-    public async Task<HistoryPage> ReadAsync(ConsoleRequest request, bool withDescendants, string cursor, int max)
+    public async Task<HistoryPage> ReadAsync(ConsoleRequest request, HistorySearch search)
     {
         var query = new HistoryQuery(request.Path, identitiesOf(request))
         {
-            IsRecursive = withDescendants,
-            Limit = max,
-            Before = cursor.Length == 0 ? null : Parse(cursor),
+            IsRecursive = search.WithDescendants,
+            Limit = search.Max,
+            Before = search.Cursor.Length == 0 ? null : Parse(search.Cursor),
+            IsGrouped = search.IsGrouped,
+            Filter = new HistoryFilter
+            {
+                Since = search.Since is { } since ? new LogPoint(since.Zxid, since.Time) : null,
+                Until = search.Until is { } until ? new LogPoint(until.Zxid, until.Time) : null,
+                // Both have the numbers of the extension watch-from.
+                Kinds = search.Kinds?.Select(static kind => (ZnodeUpdateKind)kind).ToArray(),
+                Client = search.Client,
+                PathPart = search.PathPart,
+                HidesEphemerals = !search.WithEphemerals,
+            },
         };
         var page = await SearchAsync(request, () => history.ReadAsync(query, request.Token));
         return new HistoryPage([.. page.Changes.Select(Convert)], page.Next?.ToString(), page.Reach?.Time);
@@ -80,6 +91,7 @@ internal sealed class SiloHistory(ChangeHistory history, Func<ConsoleRequest, Id
         After = BytesOf(change.After),
         MissingData = ReasonOf(change.Before) ?? ReasonOf(change.After),
         Acl = change.Acl,
+        Group = change.Group is { } group ? new HistoryGroup(group.Pattern, group.Count, group.Since, group.Descendants) : null,
     };
 
     private static ZnodeChangeKind KindOf(PastChange change) => change.Operation switch
