@@ -48,6 +48,8 @@ public sealed class AppearanceTests(SharedServers servers)
         await CheckAsync("cluster");
         if (kind == ServerKind.Silo)
         {
+            await VisitAsync("history-all", "/history?since=10m&group=true");
+            await VisitAsync("history-invalid", "/history?since=soon");
             await VisitAsync("bytes", "/tree/reports/2026-01");
             await VisitAsync("missing", $"/tree/conf/{new string('x', 200)}");
             await VisitAsync("create", "/create/conf");
@@ -94,7 +96,7 @@ public sealed class AppearanceTests(SharedServers servers)
         await tab.Field("Update every second").UncheckAsync();
     }
 
-    private static async Task<List<string>> FindProblemsAsync(IPage page, string name)
+    internal static async Task<List<string>> FindProblemsAsync(IPage page, string name)
     {
         var problems = new List<string>();
         await page.EvaluateAsync($"() => {{ {s_axe}\n }}");

@@ -27,7 +27,7 @@ public sealed class ClientNameTests(SharedServers servers)
 
         string session = $"{client.Session}";
         await client.DisposeAsync();
-        await tab.GoAsync($"/history{root}/lock");
+        await tab.GoAsync($"/history{root}/lock?ephemeral=true");
         await Expect(tab[".history li:has-text('at the end of')"]).ToContainTextAsync(
             $"the session of a client without a login from 127.0.0.1 · session {session} · calls itself {Name}");
     }

@@ -48,6 +48,10 @@ public sealed class HistoryTests(SharedServers servers)
         await tab.GoAsync("/history");
         await tab.Field("Path, also of a deleted znode").FillAsync(root);
         await tab.PressAsync("Show history");
+        await Expect(tab[".history li"]).ToHaveCountAsync(1);
+        await tab.FollowAsync("Every change");
+        await tab.Field("Ephemeral znodes").CheckAsync();
+        await tab.PressAsync("Filter");
         await Expect(tab[".history li"].First).ToContainTextAsync("at the end of the session of digest:worker");
         await tab.FollowAsync("Older changes");
         await Expect(tab[".history li"]).ToHaveCountAsync(11);

@@ -42,7 +42,7 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         var point = PastReader.PointOf(moment)!.Value;
         long zxid = await reader.FindZxidAsync(point, UseBackup);
         Description = $"at {PastReader.Describe(point)}" + (point.Time is null ? "" : $" (zxid {ZnodeText.Hex(zxid)})");
-        Repetition = $"The same command with --to {ZnodeText.Hex(zxid)}";
+        Repetition = $"The same command, with --to {ZnodeText.Hex(zxid)} as its moment,";
         var state = await reader.ReadStateAsync(path, isRecursive: true, zxid, UseBackup);
         var znodes = state.Znodes.Where(znode => !BelongsToServer(znode.Path)).ToList();
         var saved = file is null ? [] : await ReadOlderValuesAsync(file, znodes, zxid, reader);

@@ -22,8 +22,10 @@ internal static class PastReads
         var state = await reader.ReadStateAsync(path, isRecursive: false, zxid);
         string when = PastReader.Describe(point);
         var past = state.Znodes.SingleOrDefault();
-        if (past is { Existed: false } || (past is null && current is null && state.Gaps == PastGaps.None))
+        if (past is { Existed: false })
             throw new ToolException(ExitCode.NotFound, $"{path} did not exist at {when}");
+        if (past is null && current is null && state.Gaps == PastGaps.None)
+            throw new ToolException(ExitCode.NotFound, $"{path} did not exist at {when}, or its ACL hides it");
         return past?.DataStatus switch
         {
             PastValue.Known => (past.Data, zxid),

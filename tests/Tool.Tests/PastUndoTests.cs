@@ -1,0 +1,181 @@
+using System.Text.RegularExpressions;
+using Coordination.Testing.Following;
+using Coordination.Testing.RawProtocol;
+using static Coordination.Tool.Tests.DataTesting;
+using static Coordination.Tool.Tests.PastTesting;
+
+namespace Coordination.Tool.Tests;
+
+[Trait("Length", "long")]
+public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDisposable
+{
+    private readonly TemporaryDirectory _files = new();
+
+    private string Silo => servers[ServerKind.Silo];
+
+    public void Dispose() => _files.Dispose();
+
+    [Theory]
+    [InlineData(ClusterMode.Standalone)]
+    [InlineData(ClusterMode.Postgres)]
+    [InlineData(ClusterMode.Ensemble)]
+    public async Task Undo_restores_a_deleted_tree_with_data_and_ACLs(ClusterMode mode)
+    {
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts);
+        string first = $"{cluster.EndPoints[0]}", last = $"{cluster.EndPoints[^1]}";
+        await CreateAsync(first, "/config", "/config/db", "/config/db/item-0000000007");
+        await CreateAsync(first, "/config/large", [.. Enumerable.Range(0, 900_000).Select(static i => (byte)(i * 31))]);
+        await SetAsync(first, "/config/db", "host=db2");
+        await SetPermissionsAsync(first, "/config/db", Permissions.Read | Permissions.Delete);
+        await RunAsync(0, first, ["create", "/config/key", "secret", "--acl", "auth::cdrwa", .. Alice]);
+        string before = (await RunAsync(0, first, ["export", "/config", "-", .. Alice])).Text;
+        await RunAsync(0, first, ["rm", "-r", "/config", "--yes", .. Alice]);
+
+        string newest = (await RunAsync(0, last, ["history", "/config", "--since", "10m", "--group", .. Alice])).Text;
+        Assert.Contains("delete /config (descendants: 4)\n", newest);
+        string zxid = Regex.Match(newest, @"zxid (\w+)").Groups[1].Value;
+        var undo = await RunAsync(0, last, ["undo", "/config", "--before", zxid, "--yes", .. Alice]);
+        Assert.Contains("create /config/db\n  + host=db2\n  + acl world:anyone:dr\n", undo.Text);
+        Assert.EndsWith("created 5, updated 0, deleted 0, unchanged 0\n", undo.Text);
+        Assert.Equal(before, (await RunAsync(0, last, ["export", "/config", "-", .. Alice])).Text);
+        await using var client = await ConnectAsync(last);
+        var stat = (await client.GetDataAsync("/config/db")).Value.Stat;
+        Assert.Equal(8, (stat.Cversion + stat.NumChildren) / 2);
+    }
+
+    [Fact]
+    public async Task Undo_repairs_a_tree_and_leaves_ephemerals_alone()
+    {
+        await CreateAsync(Silo, "/damaged", "/damaged/a", "/damaged/b", "/damaged/c");
+        await using var worker = await ConnectAsync(Silo);
+        worker.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.True((await worker.CreateAsync("/damaged/old", [], CreateMode.Ephemeral)).IsOk);
+        Assert.True((await worker.CreateAsync("/damaged/released", [], CreateMode.Ephemeral)).IsOk);
+        string mark = await MarkAsync(Silo);
+        await SetAsync(Silo, "/damaged/a", "wrong");
+        await SetAsync(Silo, "/damaged/old", "alive");
+        await SetPermissionsAsync(Silo, "/damaged/b", Permissions.Read | Permissions.Admin);
+        await DeleteAsync(Silo, "/damaged/c");
+        await DeleteAsync(Silo, "/damaged/released");
+        await CreateAsync(Silo, "/damaged/new", "/damaged/new/child", "/damaged/used");
+        Assert.True((await worker.CreateAsync("/damaged/used/lock", [], CreateMode.Ephemeral)).IsOk);
+        string damaged = await ReadAsync(Silo, "/damaged");
+
+        var preview = await RunAsync(0, $"{Silo}/damaged", "undo", "/", "--to", mark, "--dry-run");
+        Assert.Equal(
+            "update /a\n  - wrong\n  + a\nupdate /b\n  - acl world:anyone:ra\n  + acl world:anyone:cdrwa\ncreate /c\n  + c\n"
+            + "delete /new\ndelete /new/child\n",
+            preview.Text);
+        Assert.Contains("such as /used", preview.Error);
+        var declined = await ToolRun.RunInTerminalAsync(Silo, @"n\n", $"coordination undo /damaged --to {mark}");
+        Assert.Contains("Apply these changes (create 1, update 2, delete 2)?", declined.Text);
+        Assert.Equal(damaged, await ReadAsync(Silo, "/damaged"));
+
+        Expect(0, await ToolRun.RunInTerminalAsync(Silo, @"y\n", $"coordination undo /damaged --to {mark}"));
+        Assert.Equal(
+            "/damaged damaged\n/damaged/a a\n/damaged/b b\n/damaged/c c\n/damaged/old alive\n/damaged/used used\n/damaged/used/lock \n",
+            await ReadAsync(Silo, "/damaged"));
+        Assert.Equal("[]\n", (await RunAsync(0, Silo, "undo", "/damaged", "--to", mark, "--dry-run", "-o", "json")).Text);
+    }
+
+    [Fact]
+    public async Task Undo_neither_replaces_an_ephemeral_nor_invents_a_parent()
+    {
+        await CreateAsync(Silo, "/taken", "/taken/a", "/taken/dir", "/taken/dir/b");
+        string mark = await MarkAsync(Silo);
+        await DeleteAsync(Silo, "/taken/a");
+        await DeleteTreeAsync(Silo, "/taken/dir");
+        await using var worker = await ConnectAsync(Silo);
+        worker.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.True((await worker.CreateAsync("/taken/a", [], CreateMode.Ephemeral)).IsOk);
+        await CreateAsync(Silo, "/taken/new");
+
+        Assert.Contains("their parents are missing", (await RunAsync(3, Silo, "undo", "/taken/dir/b", "--to", mark, "-y")).Error);
+        Assert.Contains("at their path\n  /taken/a\n", (await RunAsync(4, Silo, "undo", "/taken", "--to", mark, "-y")).Error);
+        Assert.Equal("", await ReadAsync(Silo, "/taken/dir"));
+        await RunAsync(4, Silo, "undo", "/taken", "--to", mark, "-y", "--partial", "--keep-new");
+        Assert.Equal("/taken taken\n/taken/a \n/taken/dir dir\n/taken/dir/b b\n/taken/new new\n", await ReadAsync(Silo, "/taken"));
+    }
+
+    [Theory]
+    [InlineData("confirm", "set", "so nothing was changed")]
+    [InlineData("write", "set", "completes the undo")]
+    [InlineData("write", "create", "completes the undo")]
+    [InlineData("write", "new", "completes the undo")]
+    public async Task Undo_never_overwrites_a_concurrent_change(string moment, string name, string message)
+    {
+        string root = $"/race-{moment}-{name}", path = $"{root}/{name}";
+        await CreateAsync(Silo, root, $"{root}/create", $"{root}/set");
+        string mark = await MarkAsync(Silo);
+        await DeleteAsync(Silo, $"{root}/create");
+        await SetAsync(Silo, $"{root}/set", "wrong");
+        await CreateAsync(Silo, $"{root}/new");
+        bool hasChanged = false;
+        await using var relay = new RequestRelay(Silo, async request =>
+        {
+            if (hasChanged || !(moment == "confirm" ? request.Operation == OperationCode.Sync : request.IsWrite(path)))
+                return;
+            hasChanged = true;
+            await (name == "create" ? CreateAsync(Silo, path, "theirs"u8.ToArray()) : SetAsync(Silo, path, "theirs"));
+        });
+
+        var run = await RunAsync(4, relay.Address, "undo", root, "--to", mark, "--yes");
+        Assert.Contains($"another client has changed {path} meanwhile", run.Error);
+        Assert.Contains(message, run.Error);
+        Assert.Equal($"{path} theirs\n", await ReadAsync(Silo, path));
+        Assert.Equal(moment == "confirm", await ReadAsync(Silo, $"{root}/create") == "");
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Undo_restores_a_subtree_of_a_backup(ServerKind kind)
+    {
+        // A backup reads the whole server, which must not contain the znodes of other tests.
+        await using var source = await BackupSilo.StartAsync();
+        string server = servers[kind], file = _files.Combine("backup");
+        await CreateAsync(source.ConnectionString, "/saved", "/saved/a", "/saved/a/b", "/saved/c", "/saved-other");
+        await SetPermissionsAsync(source.ConnectionString, "/saved/a", Permissions.Read);
+        await BackupSilo.RunAsync(source.ConnectionString, "backup", file);
+        await CreateAsync(server, "/saved", "/saved/c", "/saved/new");
+        await SetAsync(server, "/saved/c", "wrong");
+
+        Assert.Contains("no persistent znode /saved/new", (await RunAsync(3, server, "undo", "/saved/new", "--backup", file, "-y")).Error);
+        byte[] bytes = await File.ReadAllBytesAsync(file);
+        Expect(1, await ToolRun.RunWithInputAsync(server, bytes[..^10], "undo", "/saved", "--backup", "-", "-y"));
+        Assert.EndsWith(
+            "created 2, updated 1, deleted 1, unchanged 1\n", (await RunAsync(0, server, "undo", "/saved", "--backup", file, "-y")).Text);
+        Assert.Equal(await ReadAsync(source.ConnectionString, "/saved"), await ReadAsync(server, "/saved"));
+        Assert.Equal("", await ReadAsync(server, "/saved-other"));
+    }
+
+    [Fact]
+    public async Task Undo_reports_a_short_log_and_completes_it_with_a_backup()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            ClusterMode.Standalone, TrimmedLog.Options with { Arguments = static _ => ["--log-retention", "1", .. BackupSilo.Option] });
+        string server = $"{cluster.EndPoints[0]}", file = _files.Combine("backup");
+        await CreateAsync(server, "/config", "/config/old", "/config/recent");
+        string trimmed = await MarkAsync(server);
+        await TrimmedLog.UntilItBeginsAfterAsync(cluster, Convert.ToInt64(trimmed, 16));
+        await BackupSilo.RunAsync(server, "backup", file);
+        await SetAsync(server, "/config/recent", "after the backup");
+        string before = await ReadAsync(server, "/config"), mark = await MarkAsync(server);
+        await DeleteTreeAsync(server, "/config");
+
+        Assert.Matches(
+            $@"the log does not reach back to zxid {trimmed}: it begins at \S+Z, zxid 0x",
+            (await RunAsync(4, server, "undo", "/config", "--to", trimmed, "-y")).Error);
+        Assert.Contains("does not reach back", (await RunAsync(0, server, "history", "/config", "--since", "1h")).Error);
+        var watch = await RunAsync(0, server, ["watch", "/config", "--from", "1h", "--count", "1", .. BackupSilo.Superuser]);
+        Assert.Contains("does not reach back", watch.Error);
+        Assert.Contains("update /config/recent", watch.Text);
+        Assert.Contains("does not reach back", (await RunAsync(4, server, "get", "/config", "--at", mark)).Error);
+        Assert.Contains("does not reach back to their ACLs", (await RunAsync(4, server, "undo", "/config", "--to", mark, "-y")).Error);
+        var lacking = await RunAsync(4, server, ["undo", "/config", "--to", mark, "-y", .. BackupSilo.Superuser]);
+        Assert.Contains("supplies older values\n  /config\n  /config/old\n  /config/recent\n", lacking.Error);
+        Assert.Equal("", await ReadAsync(server, "/config"));
+        await BackupSilo.RunAsync(server, "undo", "/config", "--to", mark, "--backup", file, "-y");
+        Assert.Equal(before, await ReadAsync(server, "/config"));
+    }
+}
