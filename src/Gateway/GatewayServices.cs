@@ -22,7 +22,8 @@ internal static class GatewayServices
         services.AddSingleton<ConnectionReads.Factory>().AddSingleton<ConnectionWrites.Factory>();
         services.AddSingleton<RequestExecutor.Factory>().AddSingleton<UpdateWatches.Factory>().AddSingleton<SaslLogin.Factory>();
         services.AddSingleton<ConnectionTable>().AddSingleton<ConnectionThrottle>().AddSingleton<SessionIds>();
-        services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>().AddSingleton<PastSearches>();
+        services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>();
+        services.AddSingleton<PastSearches>();
         services.AddSingleton<ServingState>().AddSingleton<ServingMonitor>().AddSingleton<ReadOnlySessions>();
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<BalanceControl>();

@@ -59,7 +59,8 @@ public sealed class InvalidArgumentTests
     [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]
     [InlineData(
         "history / --since 600",
-        "--since needs a time, not '600'. Examples: 10m, '2 hours ago', 14:05, 2026-01-31T12:00:00Z or a zxid such as 0x100000002.")]
+        "--since needs a time, not '600'. "
+        + "Examples: 10m, '2 hours ago', 14:05, 2026-01-31T12:00:00Z or a zxid such as 0x100000002.")]
     [InlineData("history / --since 1m --until 2m", "--since is later than --until")]
     [InlineData("history / --change create,set", "--change needs create, update, delete or acl, not 'set'.")]
     [InlineData(

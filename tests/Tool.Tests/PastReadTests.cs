@@ -65,7 +65,8 @@ public sealed class PastReadTests(Servers servers) : IClassFixture<Servers>
     public async Task Past_shows_nothing_that_the_ACLs_forbid()
     {
         await CreateAsync(Silo, "/vault");
-        await RunAsync(0, Silo, ["txn", "create /vault/key top-secret --acl auth::cdrwa", "create /vault/closed top-secret", .. Alice]);
+        await RunAsync(
+            0, Silo, ["txn", "create /vault/key top-secret --acl auth::cdrwa", "create /vault/closed top-secret", .. Alice]);
         string mark = await MarkAsync(Silo);
         await RunAsync(0, Silo, ["acl", "/vault/closed", "auth::cdrwa", .. Alice]);
         await RunAsync(0, Silo, ["rm", "-r", "/vault", "--yes", .. Alice]);

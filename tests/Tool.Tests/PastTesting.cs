@@ -32,6 +32,7 @@ internal static class PastTesting
     public static async Task<string[]> ListAsync(string server, params string[] arguments)
     {
         using var changes = JsonDocument.Parse((await RunAsync(0, server, ["history", .. arguments, "-o", "json"])).Text);
-        return [.. changes.RootElement.EnumerateArray().Select(static one => $"{one.GetProperty("change")} {one.GetProperty("path")}")];
+        return [.. changes.RootElement.EnumerateArray()
+            .Select(static one => $"{one.GetProperty("change")} {one.GetProperty("path")}")];
     }
 }

@@ -73,7 +73,8 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
 
         Expect(0, await ToolRun.RunInTerminalAsync(Silo, @"y\n", $"coordination undo /damaged --to {mark}"));
         Assert.Equal(
-            "/damaged damaged\n/damaged/a a\n/damaged/b b\n/damaged/c c\n/damaged/old alive\n/damaged/used used\n/damaged/used/lock \n",
+            "/damaged damaged\n/damaged/a a\n/damaged/b b\n/damaged/c c\n/damaged/old alive\n"
+            + "/damaged/used used\n/damaged/used/lock \n",
             await ReadAsync(Silo, "/damaged"));
         Assert.Equal("[]\n", (await RunAsync(0, Silo, "undo", "/damaged", "--to", mark, "--dry-run", "-o", "json")).Text);
     }
@@ -140,11 +141,13 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
         await CreateAsync(server, "/saved", "/saved/c", "/saved/new");
         await SetAsync(server, "/saved/c", "wrong");
 
-        Assert.Contains("no persistent znode /saved/new", (await RunAsync(3, server, "undo", "/saved/new", "--backup", file, "-y")).Error);
+        Assert.Contains(
+            "no persistent znode /saved/new", (await RunAsync(3, server, "undo", "/saved/new", "--backup", file, "-y")).Error);
         byte[] bytes = await File.ReadAllBytesAsync(file);
         Expect(1, await ToolRun.RunWithInputAsync(server, bytes[..^10], "undo", "/saved", "--backup", "-", "-y"));
         Assert.EndsWith(
-            "created 2, updated 1, deleted 1, unchanged 1\n", (await RunAsync(0, server, "undo", "/saved", "--backup", file, "-y")).Text);
+            "created 2, updated 1, deleted 1, unchanged 1\n",
+            (await RunAsync(0, server, "undo", "/saved", "--backup", file, "-y")).Text);
         Assert.Equal(await ReadAsync(source.ConnectionString, "/saved"), await ReadAsync(server, "/saved"));
         Assert.Equal("", await ReadAsync(server, "/saved-other"));
     }
@@ -153,7 +156,8 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
     public async Task Undo_reports_a_short_log_and_completes_it_with_a_backup()
     {
         await using var cluster = await TestCluster.StartAsync(
-            ClusterMode.Standalone, TrimmedLog.Options with { Arguments = static _ => ["--log-retention", "1", .. BackupSilo.Option] });
+            ClusterMode.Standalone,
+            TrimmedLog.Options with { Arguments = static _ => ["--log-retention", "1", .. BackupSilo.Option] });
         string server = $"{cluster.EndPoints[0]}", file = _files.Combine("backup");
         await CreateAsync(server, "/config", "/config/old", "/config/recent");
         string trimmed = await MarkAsync(server);
@@ -171,7 +175,8 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
         Assert.Contains("does not reach back", watch.Error);
         Assert.Contains("update /config/recent", watch.Text);
         Assert.Contains("does not reach back", (await RunAsync(4, server, "get", "/config", "--at", mark)).Error);
-        Assert.Contains("does not reach back to their ACLs", (await RunAsync(4, server, "undo", "/config", "--to", mark, "-y")).Error);
+        Assert.Contains(
+            "does not reach back to their ACLs", (await RunAsync(4, server, "undo", "/config", "--to", mark, "-y")).Error);
         var lacking = await RunAsync(4, server, ["undo", "/config", "--to", mark, "-y", .. BackupSilo.Superuser]);
         Assert.Contains("supplies older values\n  /config\n  /config/old\n  /config/recent\n", lacking.Error);
         Assert.Equal("", await ReadAsync(server, "/config"));

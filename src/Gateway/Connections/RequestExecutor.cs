@@ -110,7 +110,8 @@ internal sealed class RequestExecutor(
             _search?.End();
             _search = new ConnectionTransfer(past.Create(request.Search, authentication.Caller.Identities), channel.Remote);
         }
-        SendChunk(xid, _search is null ? ErrorCode.HistoryLost : await _search.ReadAsync(request.Chunk, cancellationToken), _search);
+        var error = _search is null ? ErrorCode.HistoryLost : await _search.ReadAsync(request.Chunk, cancellationToken);
+        SendChunk(xid, error, _search);
     }
 
     private void SendChunk(int xid, ErrorCode error, ConnectionTransfer? transfer)

@@ -30,7 +30,8 @@ internal sealed class PastStateSearch(ILog log, Replica replica, PastScope scope
     private async Task<PastGaps> SearchAsync(CancellationToken cancellationToken)
     {
         bool hasReachedZxid = false;
-        var rowChanges = new RowChanges(replica.LastZxid, path => hasReachedZxid ? _drafts.ContainsKey(path) : scope.Includes(path));
+        var rowChanges = new RowChanges(
+            replica.LastZxid, path => hasReachedZxid ? _drafts.ContainsKey(path) : scope.Includes(path));
         _position = (await log.ReadTailAsync(cancellationToken)).Position;
         var rows = new BackwardLogReader(log, _position);
         while (await rows.ReadAsync(cancellationToken) is { } row)

@@ -22,7 +22,12 @@ internal static class DurationOption
         };
 
     public static Option<double?> CreateOptional(string name, string description, double minimum, double? maximum = null) =>
-        new(name) { Description = description, HelpName = HelpName, CustomParser = result => Parse(result, name, minimum, maximum) };
+        new(name)
+        {
+            Description = description,
+            HelpName = HelpName,
+            CustomParser = result => Parse(result, name, minimum, maximum),
+        };
 
     private static double Parse(ArgumentResult result, string name, double minimum, double? maximum)
     {

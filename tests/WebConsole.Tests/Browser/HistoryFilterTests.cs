@@ -76,7 +76,8 @@ public sealed class HistoryFilterTests(SharedServers servers)
         foreach (var (name, seconds) in s_sampleJobs)
         {
             await new DistributedJob(console.Client, $"/taier/jobs/{name}", CronSchedule.Parse($"0/{seconds} * * * * ?"))
-                .RunTickAsync(DateTimeOffset.FromUnixTimeSeconds((now - 600) / seconds * seconds), static (_, _) => Task.CompletedTask);
+                .RunTickAsync(
+                    DateTimeOffset.FromUnixTimeSeconds((now - 600) / seconds * seconds), static (_, _) => Task.CompletedTask);
         }
         using var folder = new TemporaryDirectory();
         var output = new ProcessOutput();
@@ -94,7 +95,8 @@ public sealed class HistoryFilterTests(SharedServers servers)
             foreach (string url in (string[])["/history", "/history?since=10m"])
             {
                 await tab.GoAsync(url);
-                await Expect(tab[$".history li:has(.strong:has-text('{Setting}'))"].Locator("del, ins")).ToHaveTextAsync(["20", "45"]);
+                await Expect(tab[$".history li:has(.strong:has-text('{Setting}'))"].Locator("del, ins"))
+                    .ToHaveTextAsync(["20", "45"]);
                 await Expect(tab[".history"]).Not.ToContainTextAsync("/claim-");
             }
             Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-history-groups"));
@@ -118,7 +120,8 @@ public sealed class HistoryFilterTests(SharedServers servers)
         [
             "node", "--Scheduler:Node=node-1", $"--Scheduler:Folder={folder}", "--Coordination:Transport=zookeeper",
             $"--Coordination:ConnectionString={console.Server.HostAndPort}", "--Coordination:SessionTimeoutSeconds=60",
-            .. s_sampleJobs.SelectMany(static job => (string[])[$"--Jobs:{job.Name}:Batches=1", $"--Jobs:{job.Name}:BatchSeconds=0.001"]),
+            .. s_sampleJobs.SelectMany(static job =>
+                (string[])[$"--Jobs:{job.Name}:Batches=1", $"--Jobs:{job.Name}:BatchSeconds=0.001"]),
         ];
         foreach (string argument in arguments)
             startInfo.ArgumentList.Add(argument);

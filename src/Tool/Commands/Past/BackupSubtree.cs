@@ -41,6 +41,7 @@ internal static class BackupSubtree
     /// <summary>The mode of a znode that has an owner other than a session.</summary>
     public static CreateOptions OptionsOf(long owner) =>
         owner == EphemeralType.Container ? CreateOptions.Container
-        : EphemeralType.IsTimeToLive(owner) ? CreateOptions.WithTimeToLive(TimeSpan.FromMilliseconds(EphemeralType.TimeToLiveOf(owner)))
+        : EphemeralType.IsTimeToLive(owner)
+            ? CreateOptions.WithTimeToLive(TimeSpan.FromMilliseconds(EphemeralType.TimeToLiveOf(owner)))
         : CreateOptions.Persistent;
 }

@@ -56,7 +56,8 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         if (state.Gaps.HasFlag(PastGaps.UnknownAcl))
         {
             Gaps.Add(
-                $"the log does not reach back to their ACLs, so only the superuser may list them{UseBackup}", ExitCode.ConditionFailed);
+                $"the log does not reach back to their ACLs, so only the superuser may list them{UseBackup}",
+                ExitCode.ConditionFailed);
         }
         if (state.Gaps.HasFlag(PastGaps.Forbidden))
             Gaps.Add("ACLs hide them from you; use --digest or --sasl", ExitCode.AccessDenied);
@@ -103,7 +104,8 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         string made = $"{ZnodeText.Time(header.Time.ToUnixTimeMilliseconds())}, zxid {ZnodeText.Hex(header.State.Zxid)}";
         if (header.State.Zxid > zxid)
             throw new ToolException(ExitCode.Usage, $"the backup is later than the state to restore: it is of {made}{UseBackup}");
-        var missing = znodes.Where(static znode => znode is { DataStatus: PastValue.OutsideLog } or { AclStatus: PastValue.OutsideLog })
+        var missing = znodes
+            .Where(static znode => znode is { DataStatus: PastValue.OutsideLog } or { AclStatus: PastValue.OutsideLog })
             .Select(static znode => znode.Path).ToHashSet();
         var saved = await BackupSubtree.ReadAsync(input.Backup, _root, path, scope.CancellationToken)
             .Where(znode => missing.Contains(znode.Path)).ToDictionaryAsync(static znode => znode.Path);
@@ -127,7 +129,8 @@ internal sealed class EarlierTree(CommandScope scope, CoordinationClient client,
         }
         else if (znode.DataStatus == PastValue.Withheld)
         {
-            Gaps.Add("their ACLs are older than the log, so only the superuser may read their data", ExitCode.AccessDenied, znode.Path);
+            Gaps.Add(
+                "their ACLs are older than the log, so only the superuser may read their data", ExitCode.AccessDenied, znode.Path);
         }
         else if (znode.AclStatus == PastValue.Withheld)
         {

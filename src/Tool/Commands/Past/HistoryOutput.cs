@@ -60,11 +60,12 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
 
     private static void Print(TextWriter output, PastChange change)
     {
-        string descendants = change.Group is { Descendants: > 0 } deleted ? Invariant($" (descendants: {deleted.Descendants:N0})") : "";
+        string descendants =
+            change.Group is { Descendants: > 0 } deleted ? Invariant($" (descendants: {deleted.Descendants:N0})") : "";
         output.WriteLine($"{TimeOf(change.Time)} {NameOf(change)} {Printable.Line(change.Path)}{descendants}");
         output.WriteLine(Printable.Line($"  zxid {ZnodeText.Hex(change.Zxid)}, {AuthorOf(change)}"));
-        if (change.Group is { Count: > 1 } group)
-            output.WriteLine(Printable.Line(Invariant($"  {group.Count:N0} changes of {group.Pattern} since {TimeOf(group.Since)}")));
+        if (change.Group is (var pattern, > 1 and var count, var since, _))
+            output.WriteLine(Invariant($"  {count:N0} changes of {Printable.Line(pattern)} since {TimeOf(since)}"));
         if (change.Operation == ZnodeUpdateKind.AclSet)
         {
             ChangeList.PrintDifference(output, [], [.. change.Acl!.Select(static entry => $"acl {AclText.Format(entry)}")]);
@@ -107,7 +108,8 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
         TimeOf(change.Time), NameOf(change), change.Path, ZnodeText.Hex(change.Zxid), ZnodeText.Session(change.SessionId),
         CauseOf(change), (change.Origin?.Identities ?? []).Select(static identity => identity.ToString()),
         change.Origin?.Address, change.Origin?.ClientName, ToJson(change.After), ToJson(change.Before),
-        change.Acl?.Select(static entry => new AclEntryJson(entry.Identity.Scheme, entry.Identity.Id, AclText.Format(entry.Permissions))),
+        change.Acl?.Select(static entry =>
+            new AclEntryJson(entry.Identity.Scheme, entry.Identity.Id, AclText.Format(entry.Permissions))),
         change.Group?.Pattern, change.Group?.Count, change.Group?.Descendants);
 
     private static JsonElement? ToJson(PastData data) => data switch

@@ -116,11 +116,13 @@ internal sealed class PastReader(CommandScope scope, CoordinationClient client, 
         {
             throw new ToolException(ExitCode.NoConnection, "the connection was lost while the silo searched its log");
         }
-        catch (CoordinationException e) when (e.Code is ErrorCode.SystemError or ErrorCode.RequestTimeout)
+        catch (CoordinationException e) when (e.Code == ErrorCode.SystemError)
         {
-            throw new ToolException(
-                ExitCode.Failure,
-                e.Code == ErrorCode.SystemError ? "the silo cannot search its log; its output has the cause" : "the search took too long");
+            throw new ToolException(ExitCode.Failure, "the silo cannot search its log; its output has the cause");
+        }
+        catch (CoordinationException e) when (e.Code == ErrorCode.RequestTimeout)
+        {
+            throw new ToolException(ExitCode.Failure, "the silo has ended the search, because it took too long");
         }
         bytes.Position = 0;
         return bytes;

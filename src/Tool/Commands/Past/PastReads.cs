@@ -34,7 +34,8 @@ internal static class PastReads
                 ExitCode.ConditionFailed,
                 $"the log does not reach back to the write of the data that {path} had at {when}: {reader.ReachText}"),
             PastValue.Withheld => throw new ToolException(
-                ExitCode.AccessDenied, $"the ACL that {path} had at {when} is older than the log, so only the superuser may read it"),
+                ExitCode.AccessDenied,
+                $"the ACL that {path} had at {when} is older than the log, so only the superuser may read it"),
             _ => throw new ToolException(ExitCode.AccessDenied, $"the ACL of {path} does not allow reading its data of {when}"),
         };
     }

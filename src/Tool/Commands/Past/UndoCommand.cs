@@ -18,7 +18,8 @@ internal sealed class UndoCommand
     private readonly Option<string> _backup = FileOption.Create(
         "--backup", "restore the state of this backup; with --to or --before, take only what the log lacks from it");
 
-    private readonly Option<bool> _keepsNew = new("--keep-new") { Description = "do not delete the znodes that were created since" };
+    private readonly Option<bool> _keepsNew =
+        new("--keep-new") { Description = "do not delete the znodes that were created since" };
     private readonly Option<bool> _isPartial =
         new("--partial") { Description = "restore the other znodes if the earlier state of some is unknown" };
 
@@ -54,7 +55,10 @@ internal sealed class UndoCommand
         }
         var client = await scope.ConnectAsync(isReadOnly: isDryRun && backup is not null && moment is null);
         var earlier = new EarlierTree(scope, client, path);
-        await (moment is { } given ? earlier.ReadLogAsync(given, backup) : earlier.ReadBackupAsync(backup!, !arguments.GetValue(_keepsNew)));
+        if (moment is { } given)
+            await earlier.ReadLogAsync(given, backup);
+        else
+            await earlier.ReadBackupAsync(backup!, findsAbsent: !arguments.GetValue(_keepsNew));
         var plan = await UndoPlan.CreateAsync(client, earlier, arguments.GetValue(_keepsNew), scope.CancellationToken);
         Messages.Hint($"Changes that return {path} to its state {earlier.Description}:");
         if (isDryRun || !scope.IsJson)
@@ -64,7 +68,10 @@ internal sealed class UndoCommand
         if (isDryRun)
             return exitCode;
         if (exitCode != ExitCode.Success && !arguments.GetValue(_isPartial))
-            throw new ToolException(exitCode, "nothing was changed" + (plan.Changes.Count > 0 ? "; --partial restores the rest" : ""));
+        {
+            string advice = plan.Changes.Count > 0 ? "; --partial restores the rest" : "";
+            throw new ToolException(exitCode, $"nothing was changed{advice}");
+        }
         if (asks && plan.Changes.Count > 0)
             await Confirmation.AskAsync($"Apply these changes ({plan.Summary})?", scope.CancellationToken);
         await new UndoWriter(scope, client, plan).WriteAsync(earlier.Repetition);
@@ -77,6 +84,6 @@ internal sealed class UndoCommand
             return arguments.GetValue(_to);
         return arguments.GetValue(_to) is not null ? throw new ToolException(ExitCode.Usage, "--to excludes --before")
             : before.Zxid is { } zxid ? new Moment(Math.Max(0, zxid - 1))
-            : new Moment(Time: DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, before.Time!.Value.ToUnixTimeMilliseconds() - 1)));
+            : new Moment(Time: PastReader.PointOf(before)!.Value.JustBeforeTime().Time);
     }
 }

@@ -19,8 +19,8 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
     /// <summary>How many of the compared znodes need no change.</summary>
     public long Unchanged { get; private set; }
 
-    public string Summary =>
-        Invariant($"create {Count(ChangeKind.Create):N0}, update {Count(ChangeKind.Update):N0}, delete {Count(ChangeKind.Delete):N0}");
+    public string Summary => Invariant(
+        $"create {Count(ChangeKind.Create):N0}, update {Count(ChangeKind.Update):N0}, delete {Count(ChangeKind.Delete):N0}");
 
     public static async Task<UndoPlan> CreateAsync(
         ICoordinationClient client, EarlierTree earlier, bool keepsNew, CancellationToken cancellationToken)
@@ -41,7 +41,7 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
         if (_kept.Count > 0)
         {
             Messages.Hint(Invariant(
-                $"New znodes stay if they have ephemeral or hidden children: {_kept.Count:N0}, such as {Printable.Line(_kept[0])}."));
+                $"New znodes stay if they have ephemeral or hidden children: {_kept.Count:N0}, such as {_kept[0]}."));
         }
     }
 

@@ -26,7 +26,8 @@ public sealed class HistoryFilterTests : HistoryTest
         await WriteAsync(Alice, Writes.Create("/a", "1"), Writes.Create("/b"), Writes.Set("/a", "2"), Writes.Delete("/b"));
         long attached = (await Silo.OpenSessionAsync(7)).AttachZxid;
         string[] locks = [.. Enumerable.Range(0, 200).Select(static i => $"/lock{i}")];
-        await WriteInSessionAsync(attached, Writes.Multi([.. locks.Select(static path => Writes.Create(path, "", CreateMode.Ephemeral))]));
+        await WriteInSessionAsync(
+            attached, Writes.Multi([.. locks.Select(static path => Writes.Create(path, "", CreateMode.Ephemeral))]));
         await WriteInSessionAsync(attached, Writes.Multi([.. locks.Select(static path => Writes.Set(path, "x"))]));
         await WriteInSessionAsync(attached, Writes.Multi([.. locks.Skip(1).Select(static path => Writes.Delete(path))]));
 

@@ -52,12 +52,14 @@ public sealed class PastStateTests(ITestOutputHelper output) : PastAccessTest
     [Fact]
     public async Task Hashes_of_others_need_the_permission_admin()
     {
-        Acl[] acl = [new(Permissions.All, Alice[1]), new(Permissions.Read, Bob[1]), new(Permissions.Read, new("digest", "carol:hash"))];
+        Acl[] acl =
+            [new(Permissions.All, Alice[1]), new(Permissions.Read, Bob[1]), new(Permissions.Read, new("digest", "carol:hash"))];
         await WriteAsync(Alice, Create("/a", "data", acl));
         StartHere();
         await WriteAsync(Alice, Writes.Delete("/a"));
         Assert.Equal(acl, (await ReadStateAsync("/a", Alice)).Znodes.Single().Acl);
-        Assert.True((await ReadStateAsync("/a", Bob)).Znodes.Single() is { AclStatus: PastValue.Withheld, Acl: null, Data: not null });
+        Assert.True(
+            (await ReadStateAsync("/a", Bob)).Znodes.Single() is { AclStatus: PastValue.Withheld, Acl: null, Data: not null });
     }
 
     [Fact]

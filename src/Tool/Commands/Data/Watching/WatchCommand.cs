@@ -26,7 +26,8 @@ internal static class WatchCommand
             path, count, from,
         };
         CommandScope.SetAction(command, scope => RunAsync(
-            scope, scope.Arguments.GetValue(path)!, scope.Arguments.GetValue(count) ?? long.MaxValue, scope.Arguments.GetValue(from)));
+            scope, scope.Arguments.GetValue(path)!, scope.Arguments.GetValue(count) ?? long.MaxValue,
+            scope.Arguments.GetValue(from)));
         return command;
     }
 
