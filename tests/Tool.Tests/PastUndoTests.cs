@@ -82,20 +82,20 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
     [Fact]
     public async Task Undo_neither_replaces_an_ephemeral_nor_invents_a_parent()
     {
-        await CreateAsync(Silo, "/taken", "/taken/a", "/taken/dir", "/taken/dir/b");
+        await CreateAsync(Silo, "/occupied", "/occupied/a", "/occupied/dir", "/occupied/dir/b");
         string mark = await MarkAsync(Silo);
-        await DeleteAsync(Silo, "/taken/a");
-        await DeleteTreeAsync(Silo, "/taken/dir");
+        await DeleteAsync(Silo, "/occupied/a");
+        await DeleteTreeAsync(Silo, "/occupied/dir");
         await using var worker = await ConnectAsync(Silo);
         worker.KeepAlive(TimeSpan.FromSeconds(1));
-        Assert.True((await worker.CreateAsync("/taken/a", [], CreateMode.Ephemeral)).IsOk);
-        await CreateAsync(Silo, "/taken/new");
+        Assert.True((await worker.CreateAsync("/occupied/a", [], CreateMode.Ephemeral)).IsOk);
+        await CreateAsync(Silo, "/occupied/new");
 
-        Assert.Contains("their parents are missing", (await RunAsync(3, Silo, "undo", "/taken/dir/b", "--to", mark, "-y")).Error);
-        Assert.Contains("at their path\n  /taken/a\n", (await RunAsync(4, Silo, "undo", "/taken", "--to", mark, "-y")).Error);
-        Assert.Equal("", await ReadAsync(Silo, "/taken/dir"));
-        await RunAsync(4, Silo, "undo", "/taken", "--to", mark, "-y", "--partial", "--keep-new");
-        Assert.Equal("/taken taken\n/taken/a \n/taken/dir dir\n/taken/dir/b b\n/taken/new new\n", await ReadAsync(Silo, "/taken"));
+        Assert.Contains("their parents are missing", (await RunAsync(3, Silo, "undo", "/occupied/dir/b", "--to", mark, "-y")).Error);
+        Assert.Contains("at their path\n  /occupied/a\n", (await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y")).Error);
+        Assert.Equal("", await ReadAsync(Silo, "/occupied/dir"));
+        await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y", "--partial", "--keep-new");
+        Assert.Equal("/occupied taken\n/occupied/a \n/occupied/dir dir\n/occupied/dir/b b\n/occupied/new new\n", await ReadAsync(Silo, "/occupied"));
     }
 
     [Theory]

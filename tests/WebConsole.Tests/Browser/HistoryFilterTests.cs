@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 
 namespace Coordination.WebConsole.Tests.Browser;
