@@ -91,11 +91,14 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
         Assert.True((await worker.CreateAsync("/occupied/a", [], CreateMode.Ephemeral)).IsOk);
         await CreateAsync(Silo, "/occupied/new");
 
-        Assert.Contains("their parents are missing", (await RunAsync(3, Silo, "undo", "/occupied/dir/b", "--to", mark, "-y")).Error);
+        Assert.Contains(
+            "their parents are missing", (await RunAsync(3, Silo, "undo", "/occupied/dir/b", "--to", mark, "-y")).Error);
         Assert.Contains("at their path\n  /occupied/a\n", (await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y")).Error);
         Assert.Equal("", await ReadAsync(Silo, "/occupied/dir"));
         await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y", "--partial", "--keep-new");
-        Assert.Equal("/occupied taken\n/occupied/a \n/occupied/dir dir\n/occupied/dir/b b\n/occupied/new new\n", await ReadAsync(Silo, "/occupied"));
+        Assert.Equal(
+            "/occupied occupied\n/occupied/a \n/occupied/dir dir\n/occupied/dir/b b\n/occupied/new new\n",
+            await ReadAsync(Silo, "/occupied"));
     }
 
     [Theory]

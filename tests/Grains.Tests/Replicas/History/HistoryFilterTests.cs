@@ -52,7 +52,9 @@ public sealed class HistoryFilterTests : HistoryTest
         Assert.Null(page.Next);
         page = await ReadAsync(Query(new()
         {
-            Since = new(Time: older.Time), Until = new(Time: newer.Time), Kinds = [ZnodeUpdateKind.DataSet],
+            Since = new(Time: older.Time),
+            Until = new(Time: newer.Time),
+            Kinds = [ZnodeUpdateKind.DataSet],
         }));
         Assert.Equal(
             all[..^1].Where(change => change.Time >= older.Time && change.Time <= newer.Time).Select(TextOf),
