@@ -131,7 +131,8 @@ internal sealed class ListOption(string name, Func<IConfiguration, string> defau
     }
 
     public HashSet<string> Read(IConfiguration values) =>
-        (values[Name] ?? defaultValue(values)).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
+        (values[Name] ?? defaultValue(values)).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .ToHashSet();
 }
 
 /// <summary>An option cannot be used; the message is for the operator.</summary>
