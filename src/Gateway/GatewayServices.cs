@@ -13,7 +13,8 @@ namespace Coordination.Gateway;
 internal static class GatewayServices
 {
     /// <summary>Adds the services for ZooKeeper's protocol. The host adds the <see cref="GatewayOptions"/>, the
-    /// <see cref="Administrators"/> and the <see cref="Drain"/>.</summary>
+    /// <see cref="Administrators"/>, the <see cref="Drain"/>, the <see cref="ITopControl"/> and the
+    /// <see cref="ISessionControl"/>.</summary>
     public static IServiceCollection AddGateway(this IServiceCollection services)
     {
         services.AddSingleton<ZooKeeperConnectionHandler>().AddSingleton<ConnectRequestHandler>().AddSingleton<GatewayLog>();

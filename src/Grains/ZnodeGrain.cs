@@ -6,6 +6,7 @@ using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 using Coordination.Grains.Messages;
 using Coordination.Server;
+using Coordination.Server.Activity;
 using Coordination.Server.Writing;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
@@ -21,12 +22,16 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
     private readonly SiloWriter _writer;
     private readonly ReplicaReader _reader;
     private readonly TicketVerifier _verifier;
+    private readonly ActivityRecorder _activity;
     private readonly ZnodeSubscriptions _subscriptions;
     private readonly ZnodeSubscriptions _recursiveSubscriptions;
     private byte[] _path = [];
 
-    public ZnodeGrain(SiloWriter writer, Replica replica, ReplicaReader reader, TicketVerifier verifier, ILogger<ZnodeGrain> logger)
+    public ZnodeGrain(
+        SiloWriter writer, Replica replica, ReplicaReader reader, TicketVerifier verifier, ActivityRecorder activity,
+        ILogger<ZnodeGrain> logger)
     {
+        _activity = activity;
         _writer = writer;
         _reader = reader;
         _verifier = verifier;
@@ -128,23 +133,14 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
         {
             DelayDeactivation(ZnodeSubscriptions.Duration);
             return subscriptions.Subscribe(_path, observer, identities, scheduler);
-        });
+        }, watches: 1);
     }
 
     // A missing znode may have been created on another silo, by a client that has notified this one. So it is looked up again after
     // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
-    private async Task<T> ReadAsync<T>(
-        SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, Identity[], T> read)
+    private Task<T> ReadAsync<T>(SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, Identity[], T> read)
     {
-        try
-        {
-            return await LookAsync(ticket, Look);
-        }
-        catch (ZnodeException error) when (error.Code == ErrorCode.NoNode && _reader.IsShared)
-        {
-            await _reader.TryCatchUpAsync(Path);
-        }
-        return await LookAsync(ticket, Look);
+        return LookAsync(ticket, Look, confirmsMissing: _reader.IsShared);
 
         T Look(CoordinationState state, Identity[] identities)
         {
@@ -153,10 +149,40 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
         }
     }
 
-    private async Task<T> LookAsync<T>(SessionTicket? ticket, Func<CoordinationState, Identity[], T> look)
+    private async Task<T> LookAsync<T>(
+        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look, bool confirmsMissing = false, int watches = 0)
     {
-        var identities = (await _verifier.VerifyAsync(Path, ticket)).Identities;
-        return await _reader.LookAsync(Path, ticket?.Seen ?? 0, state => look(state, identities));
+        var caller = await _verifier.VerifyAsync(Path, ticket);
+        T result;
+        try
+        {
+            result = await _reader.LookAsync(Path, ticket?.Seen ?? 0, state => look(state, caller.Identities));
+        }
+        catch (ZnodeException error) when (error.Code == ErrorCode.NoNode && confirmsMissing)
+        {
+            await _reader.TryCatchUpAsync(Path);
+            return await LookAsync(ticket, look);
+        }
+        catch (ZnodeException)
+        {
+            Count(caller, new Usage(1, _path.Length, 0, 1));
+            throw;
+        }
+        int bytes = result switch
+        {
+            ZnodeData znode => znode.Data?.Length ?? 0,
+            Messages.ZnodeChildren children => children.Names.Sum(static name => name.Length),
+            _ => 0,
+        };
+        Count(caller, new Usage(1, _path.Length + bytes, watches, 0));
+        return result;
+    }
+
+    // Orleans does not reveal the sizes of messages, so the bytes are those of paths, names and data.
+    private void Count(Caller caller, in Usage usage, WriteOperation? write = null)
+    {
+        if (_activity.IsSample(usage, out double gap))
+            _activity.Add(caller, null, write is null ? SampledPath.Of(_path) : SampledPath.Of(write), usage, gap);
     }
 
     private Znode Checked(CoordinationState state, Znode node, Identity[] identities, Permissions needed) =>
@@ -166,7 +192,10 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
 
     private async Task<WriteReply> WriteAsync(WriteOperation operation, SessionTicket? ticket)
     {
-        var reply = await _writer.WriteAsync(await _verifier.VerifyAsync(Path, ticket), operation);
+        var caller = await _verifier.VerifyAsync(Path, ticket);
+        var reply = await _writer.WriteAsync(caller, operation);
+        byte[]? data = (operation as CreateOperation)?.Data ?? (operation as SetDataOperation)?.Data;
+        Count(caller, new Usage(1, _path.Length + (data?.Length ?? 0), 0, reply.Error == ErrorCode.Ok ? 0 : 1), operation);
         if (reply.IsUnknown)
             throw new TimeoutException($"the ensemble has not decided the write of {Path} in time; it may still be applied");
         return reply.Error == ErrorCode.Ok ? reply : throw new ZnodeException(reply.Error, Path, reply.Zxid);

@@ -1,5 +1,6 @@
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Activity;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
@@ -37,6 +38,8 @@ internal static class SiloServices
         bool hasSuperuser =
             options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;
         builder.Services.AddSingleton(mode.Drain).AddSingleton(new Administrators(state.Replica, hasSuperuser));
+        builder.Services.AddSingleton<TopControl>().AddSingleton<ISessionControl, SessionControl>()
+            .AddSingleton<ITopControl>(static provider => provider.GetRequiredService<TopControl>());
         builder.AddOrleansSupervisor(ports);
         builder.WebHost.Listen(ports);
         mode.AddServices(builder.Services);

@@ -124,4 +124,10 @@ public enum OperationCode
 
     /// <summary>Moves the connections of clients to other silos.</summary>
     Balance = 7009,
+
+    /// <summary>Reports the busiest clients and paths.</summary>
+    Top = 7020,
+
+    /// <summary>Ends the session of another client.</summary>
+    EndSession = 7021,
 }

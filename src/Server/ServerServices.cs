@@ -1,3 +1,4 @@
+using Coordination.Server.Activity;
 using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
@@ -24,7 +25,7 @@ internal static class ServerServices
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
         services.AddSingleton<GrainReadiness>().AddSingleton<ExtensionsPublisher>().AddSingleton<ConfigPublisher>();
-        services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>();
+        services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>().AddSingleton<ActivityRecorder>();
         services.AddSingleton<IProcessMemory, ProcessMemory>().AddSingleton<MemoryMonitor>();
         return services.AddSingleton(new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System) { Replica = replica });
     }

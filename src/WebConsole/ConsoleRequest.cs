@@ -33,6 +33,13 @@ internal sealed class ConsoleRequest(HttpContext http, ConsoleServices services,
     /// <summary>Cancelled when the browser disconnects, the console stops, or the request takes too long.</summary>
     public CancellationToken Token => timeout.Token;
 
+    /// <summary>Rejects the request unless the console is that of a silo, which alone has a history.</summary>
+    public void RequireSilo(string ability)
+    {
+        if (Server.History is null)
+            throw new ConsoleException(StatusCodes.Status404NotFound, $"Only the console of a silo {ability}.");
+    }
+
     public void ExtendTimeout(TimeSpan limit) => timeout.CancelAfter(limit);
 
     /// <summary>A parameter of the URL; empty if it is missing.</summary>

@@ -19,6 +19,10 @@ internal static class AuditLine
         .Add("operation", operation).Add("sessions", sessions > 0 ? sessions.ToString(CultureInfo.InvariantCulture) : null)
         .End(isSuccess);
 
+    /// <summary>The line for an administrator's attempt to end a session. Its result is null if the outcome is unknown.</summary>
+    public static string OfSessionEnd(Caller caller, long session, bool? isSuccess) =>
+        new Builder(caller).Add("operation", "endSession").Add("ended_session", $"0x{session:x}").End(isSuccess);
+
     /// <summary>The line for an ephemeral znode that was deleted with its session.</summary>
     public static string OfEphemeral(long session, ReadOnlySpan<byte> path) => new Builder(session, Environment.UserName)
         .Add("operation", "ephemeralZNodeDeletionOnSessionCloseOrExpire").Add("znode", path).End(isSuccess: true);
@@ -101,6 +105,7 @@ internal static class AuditLine
             return this;
         }
 
-        public string End(bool isSuccess) => _text.Append(isSuccess ? "\tresult=success" : "\tresult=failure").ToString();
+        public string End(bool? isSuccess) =>
+            _text.Append("\tresult=").Append(isSuccess switch { true => "success", false => "failure", _ => "unknown" }).ToString();
     }
 }

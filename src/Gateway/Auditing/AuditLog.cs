@@ -84,6 +84,9 @@ internal sealed class AuditLog : IWriteAudit, IAsyncDisposable
     public void TakeCommand(Caller caller, string operation, int sessions, bool isSuccess) =>
         Enqueue(AuditLine.OfCommand(caller, operation, sessions, isSuccess));
 
+    /// <summary>Logs a line of <see cref="AuditLine"/>.</summary>
+    public void TakeLine(string line) => Enqueue(line);
+
     private void Enqueue(string? line)
     {
         if (line is not null && !_queue.Writer.TryWrite(line))

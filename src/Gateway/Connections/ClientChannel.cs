@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using Coordination.Gateway.Activity;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Sessions;
@@ -12,7 +13,8 @@ namespace Coordination.Gateway.Connections;
 /// responses to writes, events and updates, is flushed once per batch.</remarks>
 internal sealed class ClientChannel(
     AttachedSession session, PipeReader input, Outbox outbox, Action abort, EndPoint? remote, ConnectionTraffic traffic,
-    Replica replica, SessionTracker tracker, GatewayOptions options, ServerStatistics statistics, GatewayLog log) : IAfterApply
+    ConnectionActivity activity, Replica replica, SessionTracker tracker, GatewayOptions options, ServerStatistics statistics,
+    GatewayLog log) : IAfterApply
 {
     private TaskCompletionSource? _writesAnswered;
     private int _writesInFlight;
@@ -24,6 +26,8 @@ internal sealed class ClientChannel(
     public AttachedSession Session => session;
 
     public Outbox Outbox => outbox;
+
+    public ConnectionActivity Activity => activity;
 
     /// <summary>The client's address.</summary>
     public EndPoint? Remote => remote;

@@ -1,8 +1,10 @@
 using Coordination.Engine.Requests;
+using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Serving;
 using Coordination.Gateway.Updates;
 using Coordination.Server;
+using Coordination.Server.Activity;
 using Coordination.Server.Sessions;
 
 namespace Coordination.Gateway.Connections;
@@ -11,7 +13,7 @@ namespace Coordination.Gateway.Connections;
 internal sealed class ClientConnectionFactory(
     AttachedSession.Factory sessionFactory, UpdateWatches.Factory updatesFactory, ConnectionReads.Factory readsFactory,
     ConnectionWrites.Factory writesFactory, RequestExecutor.Factory executorFactory, Replica replica, SessionTracker tracker,
-    GatewayOptions options, ServerStatistics statistics, GatewayLog log)
+    GatewayOptions options, ServerStatistics statistics, GatewayLog log, ActivityRecorder recorder)
 {
     public ClientConnection Create(
         ConnectingClient client, Outbox outbox, long sessionId, long attachZxid, ReadOnlySession? readOnly = null)
@@ -20,9 +22,10 @@ internal sealed class ClientConnectionFactory(
         Action abort = client.Connection.Abort;
         var caller = new Caller(sessionId, attachZxid, client.GetIdentities(options.Authentication));
         var session = sessionFactory.Create(caller, readOnly);
-        var channel = new ClientChannel(
-            session, input, outbox, abort, client.Remote, client.Traffic, replica, tracker, options, statistics, log);
         var authentication = new ConnectionAuthentication(options.Authentication, caller);
+        var activity = new ConnectionActivity(recorder, authentication, client.Remote);
+        var channel = new ClientChannel(
+            session, input, outbox, abort, client.Remote, client.Traffic, activity, replica, tracker, options, statistics, log);
         var watcher = new ConnectionWatcher(channel, authentication, replica);
         var updates = updatesFactory.Create(channel, watcher);
         var reads = readsFactory.Create(channel, authentication, watcher, updates);

@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Updates;
@@ -19,6 +20,9 @@ internal sealed class ConnectionReads(
     private static readonly TimeSpan _catchUpTimeout = TimeSpan.FromMilliseconds(100);
 
     private readonly Outbox _outbox = channel.Outbox;
+    private readonly ConnectionActivity _activity = channel.Activity;
+    // The rest of the response that was just begun, until its request is counted.
+    private DeferredResponse? _deferred;
     private bool _hasCaughtUp;
 
     /// <summary>Answers requests until one needs something else first.</summary>
@@ -47,7 +51,8 @@ internal sealed class ConnectionReads(
                         step = RequestStepKind.AwaitSettled;
                         break;
                     }
-                    int start = _outbox.Buffer.Length;
+                    var responses = _outbox.Buffer;
+                    int start = responses.Length;
                     step = Answer(header, ref record, maxCopiedBytes: int.MaxValue);
                     // A deferred response can only be this one, since the outbox had room.
                     bool isWritten = step.Kind == RequestStepKind.Continue && !_outbox.HasDeferred;
@@ -62,6 +67,7 @@ internal sealed class ConnectionReads(
                     // The size of a response that is completed later is not known.
                     if (isWritten)
                         sizes.Add(_outbox.Buffer.Length - start);
+                    Count(header.Operation, frame, responses, start, readAt);
                     frames.Take(frame.Length);
                     last = header;
                     answered++;
@@ -81,11 +87,16 @@ internal sealed class ConnectionReads(
     /// <summary>Answers a queued read in one step, since the next entry cannot wait. The caller holds the replica's lock and the
     /// outbox's gate, and no entry is applied in part.</summary>
     /// <exception cref="MalformedRecordException">The response would be too long; nothing was written.</exception>
-    public void AnswerQueued(RequestHeader header, ref JuteReader record)
+    public void AnswerQueued(ReadOnlySpan<byte> frame, long readAt)
     {
+        var record = new JuteReader(frame);
+        var header = RequestHeader.Read(ref record);
+        var responses = _outbox.Buffer;
+        int start = responses.Length;
         var step = Answer(header, ref record, ReadReservation.MaxCopiedBytes);
         while (step.Kind == RequestStepKind.CompleteRead)
             step = Begin(step.Read, replica.State);
+        Count(header.Operation, frame, responses, start, readAt);
     }
 
     /// <summary>Applies the log up to its tail, before a read of a missing znode is answered.</summary>
@@ -93,6 +104,15 @@ internal sealed class ConnectionReads(
     {
         await tail.TrySyncAsync(_catchUpTimeout, cancellationToken);
         _hasCaughtUp = true;
+    }
+
+    private void Count(OperationCode operation, ReadOnlySpan<byte> frame, JuteBuffer responses, int start, long readAt)
+    {
+        _activity.CountRead(operation, frame, responses, start, readAt);
+        if (_deferred is null)
+            return;
+        _activity.CountWhenEncoded(_deferred, RequestFrame.PathOf(operation, frame));
+        _deferred = null;
     }
 
     // Throws a MalformedRecordException, and writes nothing, if the record cannot be decoded.
@@ -151,7 +171,8 @@ internal sealed class ConnectionReads(
     private static bool IsBarrier(OperationCode operation) =>
         WriteDecoder.IsWrite(operation) || WatchRenewal.IsRenewal(operation)
         || operation is OperationCode.Sync or OperationCode.Backup or OperationCode.CloseSession or OperationCode.Sasl
-            or OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble or OperationCode.Balance;
+            or OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble or OperationCode.Balance
+            or OperationCode.Top or OperationCode.EndSession;
 
     // A request that touches several znodes, or sets a watch without looking at the znode, waits until the entry is applied.
     private bool IsSettled(RequestHeader header, JuteReader record) => header.Operation switch
@@ -193,7 +214,7 @@ internal sealed class ConnectionReads(
     private RequestStep Complete(DeferredResponse? response)
     {
         if (response is not null)
-            _outbox.Defer(response);
+            _outbox.Defer(_deferred = response);
         return RequestStepKind.Continue;
     }
 

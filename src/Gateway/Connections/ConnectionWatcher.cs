@@ -32,7 +32,10 @@ internal sealed class ConnectionWatcher(ClientChannel channel, ConnectionAuthent
         {
             if (_isSessionClosed)
                 return;
-            ResponseFrame.WriteEvent(channel.Outbox.Buffer, watchEvent);
+            var buffer = channel.Outbox.Buffer;
+            int start = buffer.Length;
+            ResponseFrame.WriteEvent(buffer, watchEvent);
+            channel.Activity.CountEvent(watchEvent.Path, buffer.Length - start);
             channel.FrameAdded();
         }
     }

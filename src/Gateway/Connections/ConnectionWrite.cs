@@ -10,6 +10,9 @@ internal sealed class ConnectionWrite(
 {
     public RequestHeader Header { get; } = header;
 
+    /// <summary>The length of the request, including the field that contains it.</summary>
+    public int Length { get; init; }
+
     /// <summary>The number of bytes that count towards the limit for large requests; 0 for a request that is not large.</summary>
     public int LargeBytes { get; init; }
 

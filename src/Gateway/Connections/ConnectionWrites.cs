@@ -41,6 +41,7 @@ internal sealed class ConnectionWrites(
             var operation = WriteDecoder.Read(header.Operation, ref record);
             return new ConnectionWrite(this, authentication.Caller, operation, header, readAt)
             {
+                Length = sizeof(int) + frameLength,
                 LargeBytes = largeRequests.IsLarge(frameLength) ? frameLength : 0,
                 Once = once,
             };
@@ -94,6 +95,7 @@ internal sealed class ConnectionWrites(
             WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);
             var sizes = new ResponseSizes();
             sizes.Add(_outbox.Buffer.Length - start);
+            channel.Activity.CountWrite(write.Operation, outcome, write.Length + _outbox.Buffer.Length - start, write.ReadAt);
             // Before the write stops counting as in flight: until then, no other thread measures requests of this connection.
             channel.MeasureWrite(write.ReadAt, sizes, write.Header, outcome.Zxid);
             write.IsAnswered = true;

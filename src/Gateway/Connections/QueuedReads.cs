@@ -57,11 +57,12 @@ internal sealed class QueuedReads(ClientChannel channel, ConnectionReads reads, 
         var sizes = new ResponseSizes();
         while (frames.Remaining > 0)
         {
-            var record = new JuteReader(frames.ReadBuffer(out _));
+            var frame = frames.ReadBuffer(out _);
+            var record = new JuteReader(frame);
             header = RequestHeader.Read(ref record);
             var responses = _outbox.Buffer;
             int start = responses.Length;
-            Answer(header, ref record);
+            Answer(header, frame, group.ReadAt);
             _outbox.UnsentOfQueuedReads += responses.Length - start;
             // The size of a deferred response is not known.
             if (responses == _outbox.Buffer)
@@ -73,13 +74,13 @@ internal sealed class QueuedReads(ClientChannel channel, ConnectionReads reads, 
         _reserved -= group.Reserved;
     }
 
-    private void Answer(RequestHeader header, ref JuteReader record)
+    private void Answer(RequestHeader header, ReadOnlySpan<byte> frame, long readAt)
     {
         if (_error == ErrorCode.Ok)
         {
             try
             {
-                reads.AnswerQueued(header, ref record);
+                reads.AnswerQueued(frame, readAt);
                 return;
             }
             catch (MalformedRecordException e)

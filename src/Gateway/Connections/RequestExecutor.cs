@@ -5,6 +5,7 @@ using Coordination.Gateway.Requests;
 using Coordination.Gateway.Serving;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Activity;
 using Coordination.Server.Writing;
 
 namespace Coordination.Gateway.Connections;
@@ -14,7 +15,7 @@ internal sealed class RequestExecutor(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher,
     Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, GatewayOptions options,
     ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, IFollowerControl? follower,
-    IEnsembleControl? ensemble)
+    IEnsembleControl? ensemble, ITopControl top, ISessionControl sessions)
 {
     private readonly Outbox _outbox = channel.Outbox;
     private ConnectionBackup? _backup;
@@ -118,6 +119,8 @@ internal sealed class RequestExecutor(
             OperationCode.Ensemble when ensemble is not null => await ensemble.AnswerAsync(record, caller, cancellationToken),
             OperationCode.Reconfig when ensemble is not null => await ensemble.ReconfigureAsync(record, caller, cancellationToken),
             OperationCode.Balance => balance.Answer(record, caller),
+            OperationCode.Top => await top.AnswerAsync(record, caller, cancellationToken),
+            OperationCode.EndSession => await sessions.AnswerAsync(record, caller, cancellationToken),
             OperationCode.Reconfig => (ErrorCode.ReconfigDisabled, []),
             _ => (ErrorCode.Unimplemented, []),
         };
@@ -206,8 +209,14 @@ internal sealed class RequestExecutor(
                 return false;
             lock (_outbox.Gate)
             {
-                if (read.Respond(_outbox.Buffer, state, identities) is { } rest)
+                int start = _outbox.Buffer.Length;
+                var rest = read.Respond(_outbox.Buffer, state, identities);
+                channel.Activity.CountAlone(default, new Usage(0, _outbox.Buffer.Length - start, 0, 0));
+                if (rest is not null)
+                {
+                    channel.Activity.CountWhenEncoded(rest, default);
                     _outbox.Defer(rest);
+                }
             }
             return true;
         }
@@ -216,13 +225,13 @@ internal sealed class RequestExecutor(
     /// <remarks>There is a follower only during a migration, and an ensemble only without a database.</remarks>
     public sealed class Factory(
         Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, GatewayOptions options,
-        ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, IFollowerControl? follower = null,
-        IEnsembleControl? ensemble = null)
+        ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, ITopControl top, ISessionControl sessions,
+        IFollowerControl? follower = null, IEnsembleControl? ensemble = null)
     {
         public RequestExecutor Create(
             ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher) =>
             new(
                 channel, authentication, reads, watcher, replica, pipeline, tail, backups, options, statistics, balance, logins,
-                follower, ensemble);
+                follower, ensemble, top, sessions);
     }
 }

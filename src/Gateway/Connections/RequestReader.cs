@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Diagnostics;
+using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Requests;
 using Coordination.Protocol;
+using Coordination.Server.Activity;
 
 namespace Coordination.Gateway.Connections;
 
@@ -85,7 +87,7 @@ internal sealed class RequestReader(
         else if (header.Operation == OperationCode.Backup)
             step = RequestStep.Backup(header.Xid, record.ReadInt());
         else if (header.Operation is OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble
-            or OperationCode.Balance)
+            or OperationCode.Balance or OperationCode.Top or OperationCode.EndSession)
             step = RequestStep.Control(header, record.Take(record.Remaining).ToArray());
         else if (header.Operation == OperationCode.CloseSession)
             step = RequestStep.CloseSession(header.Xid);
@@ -93,6 +95,11 @@ internal sealed class RequestReader(
             step = RequestStep.SetWatches(WatchRenewal.Read(header, ref record));
         else
             return reads.AnswerNext(ref frames, readAt);
+        if (step.Kind is RequestStepKind.Sync or RequestStepKind.SetWatches)
+        {
+            channel.Activity.CountAlone(
+                SampledPath.Of(RequestFrame.PathOf(header.Operation, frame)), new Usage(1, sizeof(int) + frame.Length, 0, 0));
+        }
         frames.Take(frame.Length);
         return step;
     }

@@ -36,7 +36,7 @@ internal enum RequestStepKind
     /// <summary>Send a chunk of a backup.</summary>
     Backup,
 
-    /// <summary>Pass an operator's request on: a migrate, a reconfig, a balance, or a command for the ensemble.</summary>
+    /// <summary>Pass an operator's request on, such as a migrate, a reconfig or a balance.</summary>
     Control,
 
     /// <summary>Carry out a setWatches.</summary>

@@ -12,6 +12,9 @@ internal abstract class DeferredResponse(int start, long retainedBytes)
 {
     public long RetainedBytes => retainedBytes;
 
+    /// <summary>Receives the length of the record, when that is written.</summary>
+    public Action<int>? Encoded { get; set; }
+
     /// <summary>Estimates the memory of a snapshot of znodes: its table of chunks, and one chunk that the next write copies.
     /// </summary>
     public static long RetainedByList(int count) => count / 16 + 2048;
@@ -20,8 +23,10 @@ internal abstract class DeferredResponse(int start, long retainedBytes)
     /// <param name="buffer">The buffer that ends with the header of the frame.</param>
     public void WriteRest(JuteBuffer buffer)
     {
+        int before = buffer.Length;
         WriteRecord(buffer);
         ResponseFrame.End(buffer, start);
+        Encoded?.Invoke(buffer.Length - before);
     }
 
     protected abstract void WriteRecord(JuteBuffer buffer);

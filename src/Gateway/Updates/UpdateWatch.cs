@@ -284,7 +284,7 @@ internal sealed class UpdateWatch(
             // The report of a gap ends its zxid, so that a client cannot resume between the updates and the report.
             bool isLast = (i + 1 == updates.Count || updates[i + 1].Zxid != updates[i].Zxid)
                 && !(part.HasGap && updates[i].Zxid == part.Through);
-            UpdateFrame.Write(_outbox.Buffer, number, updates[i], isLast);
+            Write(_outbox.Buffer, updates[i], isLast);
         }
         if (part.HasGap)
             UpdateFrame.WriteHistoryLost(_outbox.Buffer, number, part.Through);
@@ -299,11 +299,18 @@ internal sealed class UpdateWatch(
             if (update.Acl is null || !watcher.MayRead(update.Acl))
                 continue;
             if (last is not null)
-                UpdateFrame.Write(buffer, number, last, isLast: false);
+                Write(buffer, last, isLast: false);
             last = update;
         }
         if (last is not null)
-            UpdateFrame.Write(buffer, number, last, isLast: true);
+            Write(buffer, last, isLast: true);
+    }
+
+    private void Write(JuteBuffer buffer, ZnodeUpdate update, bool isLast)
+    {
+        int start = buffer.Length;
+        UpdateFrame.Write(buffer, number, update, isLast);
+        channel.Activity.CountEvent(update.Path, buffer.Length - start);
     }
 
     private void ReleaseBuffer()

@@ -7,6 +7,7 @@ using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server;
+using Coordination.Server.Activity;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
@@ -33,7 +34,7 @@ internal static class GrainHosting
         typeof(ILoggerFactory), typeof(BackgroundTasks), typeof(DescriptorLimit), typeof(ILog), typeof(ISiloTable), typeof(Replica),
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
-        typeof(ZooKeeperConnectionHandler),
+        typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>

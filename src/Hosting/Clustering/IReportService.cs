@@ -9,5 +9,7 @@ internal interface IReportService : IGrainService
 {
     Task<string> ReadStatusAsync();
 
+    Task<string> ReadTopAsync(string query);
+
     Task<string> ReadSessionsAsync();
 }

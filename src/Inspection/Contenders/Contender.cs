@@ -12,6 +12,9 @@ namespace Coordination.Inspection.Contenders;
 internal sealed record Contender(
     string Path, RecipeKind Kind, bool IsHolder, string Znode, Stat Stat, ReadOnlyMemory<byte> Data)
 {
+    /// <summary>Whether it is not the first in the queue, but the first of its recipe: see <see cref="RecipeConflict"/>.</summary>
+    public bool MayHold { get; init; }
+
     /// <summary>The session of the client; 0 if the znode is not ephemeral.</summary>
     public long Session => Stat.EphemeralOwner;
 }

@@ -47,10 +47,20 @@ internal sealed class ContenderReader(
         return
         [
             .. semaphores.SelectMany(semaphore => semaphore.Contenders(queues))
-                .Concat(queues.Where(queue => !parts.Contains(queue.Key)).SelectMany(MarkHolders))
+                .Concat(queues.Where(queue => !parts.Contains(queue.Key)).SelectMany(MarkAllHolders))
                 .OrderBy(static contender => contender.Path, StringComparer.Ordinal),
         ];
     }
+
+    /// <summary>The subtree that contains all contenders of the recipe to which a contender's znode belongs.</summary>
+    public static (string Root, int Depth) RootOf(string znode) => Paths.Parent(znode)! switch
+    {
+        var parent when parent.EndsWith(KazooQueue, StringComparison.Ordinal) && Paths.Name(parent) != KazooQueue =>
+            (parent[..^KazooQueue.Length], 1),
+        var parent when parent.EndsWith(CuratorLeases, StringComparison.Ordinal)
+            || parent.EndsWith(CuratorQueue, StringComparison.Ordinal) => (Paths.Parent(parent)!, 2),
+        var parent => (parent, 1),
+    };
 
     private async Task FindAsync(string root, CancellationToken cancellationToken)
     {
@@ -91,6 +101,14 @@ internal sealed class ContenderReader(
         return await PermittedReads.DataAsync(client, path, cancellationToken) is { } znode
             ? new Contender(found.Parent, found.Kind, IsHolder: false, path, znode.Stat, znode.Data)
             : null;
+    }
+
+    /// <summary>Also marks the clients that hold the lock if they ignore other recipes, unless all holders only read.</summary>
+    private static IEnumerable<Contender> MarkAllHolders(IEnumerable<Contender> queue)
+    {
+        var first = queue.GroupBy(RecipeConflict.RecipeOf).SelectMany(MarkHolders).Where(static one => one.IsHolder).ToList();
+        var conflicting = first.All(static one => one.Kind == RecipeKind.Read) ? [] : first.Select(one => one.Znode).ToHashSet();
+        return MarkHolders(queue).Select(one => one with { MayHold = !one.IsHolder && conflicting.Contains(one.Znode) });
     }
 
     /// <summary>The first client holds the lock. If it reads, so do those after it, up to the first that writes.</summary>

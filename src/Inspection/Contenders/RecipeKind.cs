@@ -39,6 +39,8 @@ internal static partial class RecipeName
         };
     }
 
+    public static bool IsKazooLock(string name) => Contender().Match(name).Groups["kind"].Value is "__lock__" or "__rlock__";
+
     // The number of a sequential znode has ten characters. It becomes negative after 2^31 creates.
     [GeneratedRegex(
         "^(?:(?:_c_[0-9a-f-]{32,36}-)?(?<kind>lock-|lease-|latch-|__READ__|__WRIT__)[0-9-][0-9]{9,10}"

@@ -111,6 +111,8 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(RecipeReport))]
 [JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(SessionList))]
+[JsonSerializable(typeof(Changing.EndedSessionBody))]
+[JsonSerializable(typeof(Inspection.Activity.TopReport))]
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(SizeReport))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -1,4 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
+using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Pages;
 using Coordination.WebConsole.Reading;
 
 namespace Coordination.WebConsole.Api;
@@ -84,12 +86,30 @@ internal static class ApiRoutes
             ContentType = EventStream.ContentType,
         },
         Report("getLocks", "List the locks, elections and queues in a subtree.", "/locks/{path}", Json.RecipeReport,
-            static request => RecipeReport.ReadAsync(request, search: "")),
+            static request => RecipeReport.ReadAsync(request, search: "", request.Flag("contended"))) with
+        {
+            Parameters = [new("contended", "boolean", "Only locks and elections for which clients wait or that have a problem.")],
+        },
         Report("getJobs", "List the recurring jobs and the partitions in a subtree.", "/jobs/{path}", Json.JobReport,
             static request => JobReport.ReadAsync(request, search: "")),
         Report("getSize", "Measure a subtree and its largest children.", "/size/{path}", Json.SizeReport, SizeReport.ReadAsync),
         Report("getSessions", "List the sessions.", "/sessions", Json.SessionList,
             static request => request.Server.ReadSessionsAsync(request, withEphemerals: true)),
+        new("endSession", "End a session, which releases its locks. Only for administrators.", Json.EndedSessionBody,
+            new("DELETE", $"{Root}/sessions", RouteAccess.Change, static async request => await ApiResponse.WriteAsync(
+                request, await SessionEnding.SendAsync(request, request.Flag("dryRun")), Json.EndedSessionBody)))
+        {
+            Parameters = [new("id", "string", "The session; required."), new("dryRun", "boolean", "Leave the session open.")],
+        },
+        Report("getTop", "List the busiest clients and paths of the last minute in a subtree.", "/top/{path}", Json.TopReport,
+            static async request => (await TopModel.ReadAsync(request)).Report) with
+        {
+            Parameters =
+            [
+                new("by", "string", "The order: requests (default), bytes, watches or errors."),
+                new("limit", "integer", "The maximum number of clients, and of paths: 1 to 100; default 10."),
+            ],
+        },
         Report("getCluster", "Read the state of the servers.", "/cluster", Json.ClusterReport,
             static request => request.Server.ReadClusterAsync(request.Token)),
     ];

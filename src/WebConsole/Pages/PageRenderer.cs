@@ -22,6 +22,9 @@ public sealed record PageFrame(string Server, string Path, string Url, string? U
 
     public bool HasHistory { get; init; }
 
+    /// <summary>Whether the console is that of a silo, which alone has a history.</summary>
+    public bool IsSilo => HasHistory;
+
     public bool HasOrleansDashboard { get; init; }
 }
 

@@ -15,6 +15,9 @@ public sealed record Participant(string Znode, bool IsHolder, DateTimeOffset Sin
     /// <summary>Read or write, for a read-write lock.</summary>
     public string? Mode { get; init; }
 
+    /// <summary>Whether the client waits only if it respects the earlier znodes of another recipe.</summary>
+    public bool MayHold { get; init; }
+
     public SessionInfo? Session { get; init; }
 
     internal static string Preview(ReadOnlySpan<byte> data) =>
@@ -29,15 +32,22 @@ public sealed record Participant(string Znode, bool IsHolder, DateTimeOffset Sin
 /// <param name="Participants">The first holders, then the first others in order.</param>
 public sealed record Recipe(string Path, string Kind, int Holders, int Waiting, IReadOnlyList<Participant> Participants);
 
+/// <summary>A path that incompatible recipes use, and what to do about it.</summary>
+public sealed record RecipeProblem(string Path, string Text, string Action);
+
 /// <summary>The recipes in a subtree.</summary>
 public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<string> Notes)
 {
     internal const int MaxParticipants = 50;
 
     private const int MaxRecipes = 200;
+    private const int MaxProblems = 20;
 
-    /// <summary>Reads the recipes below the request's znode whose paths contain a text.</summary>
-    internal static async Task<RecipeReport> ReadAsync(ConsoleRequest request, string search)
+    /// <summary>The first problems in the subtree, including those of recipes that are not listed.</summary>
+    public IReadOnlyList<RecipeProblem> Problems { get; init; } = [];
+
+    /// <summary>Reads the recipes below the request's znode whose paths contain a text. A queue is never contended.</summary>
+    internal static async Task<RecipeReport> ReadAsync(ConsoleRequest request, string search, bool isContendedOnly)
     {
         var client = await request.GetClientAsync();
         var scan = new TreeScan(request);
@@ -47,16 +57,22 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
             .ReadAsync(request.Path, request.Token);
         var sessions = await request.Server.ReadSessionsAsync(request, withEphemerals: false);
         var byId = sessions.Sessions.ToDictionary(static session => session.Id);
+        var byPath = contenders.ToLookup(static contender => contender.Path);
         List<Recipe> recipes =
         [
-            .. contenders.Where(contender => Matches(contender.Path)).GroupBy(static contender => contender.Path)
+            .. byPath.Where(group => Matches(group.Key) && !(isContendedOnly && group.All(static one => one.IsHolder)))
                 .Take(MaxRecipes + 1).Select(group => Describe(group.Key, [.. group], SessionOf)),
-            .. await queues.ReadAsync(Matches, MaxRecipes + 1, SessionOf, request.Token),
+            .. isContendedOnly ? [] : await queues.ReadAsync(Matches, MaxRecipes + 1, SessionOf, request.Token),
         ];
         List<string> notes = [.. scan.Notes, .. recipes.Count > 0 ? sessions.Notes : []];
         if (recipes.Count > MaxRecipes)
             notes.Add($"Only the first {MaxRecipes} are shown. Search for a path to see others.");
-        return new RecipeReport([.. recipes.OrderBy(static recipe => recipe.Path, StringComparer.Ordinal).Take(MaxRecipes)], notes);
+        var problems = byPath.Select(static group =>
+            RecipeConflict.Describe([.. group]) is var (text, action) ? new RecipeProblem(group.Key, text, action) : null);
+        return new RecipeReport([.. recipes.OrderBy(static recipe => recipe.Path, StringComparer.Ordinal).Take(MaxRecipes)], notes)
+        {
+            Problems = [.. problems.OfType<RecipeProblem>().Take(MaxProblems)],
+        };
 
         bool Matches(string path) => path.Contains(search, StringComparison.OrdinalIgnoreCase);
 
@@ -73,10 +89,12 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
             RecipeKind.Semaphore => "semaphore",
             _ => "lock",
         };
-        var participants = contenders.Take(MaxParticipants).Select(contender => new Participant(
+        var first = contenders.Where(static (contender, index) => index < MaxParticipants || contender.MayHold);
+        var participants = first.Take(2 * MaxParticipants).Select(contender => new Participant(
             contender.Znode, contender.IsHolder, Times.FromUnix(contender.Stat.Ctime), Participant.Preview(contender.Data.Span))
         {
             Mode = !isReadWrite ? null : contender.Kind == RecipeKind.Read ? "read" : "write",
+            MayHold = contender.MayHold,
             Session = sessionOf(contender.Session),
         });
         int holders = contenders.Count(static contender => contender.IsHolder);

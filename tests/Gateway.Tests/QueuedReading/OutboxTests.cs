@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using Coordination.Engine;
 using Coordination.Engine.Requests;
+using Coordination.Gateway.Activity;
 using Coordination.Gateway.Connections;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Tests.Wire;
@@ -79,8 +80,9 @@ public sealed class OutboxTests : IAsyncLifetime
     {
         var (options, statistics) = (new GatewayOptions(), new ServerStatistics());
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
-            null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), replica, null!, options, statistics, null!);
+            null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!);
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);

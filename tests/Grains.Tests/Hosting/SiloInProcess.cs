@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Grains.Messages;
 using Coordination.Server;
+using Coordination.Server.Activity;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
@@ -137,6 +138,7 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton<SiloWriter>();
         services.AddSingleton<LogTailReader>();
         services.AddSingleton<ReplicaReader>();
+        services.AddSingleton<ActivityRecorder>();
         // The checkpoint uses the system clock, whatever the clock of the test is.
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<Checkpointer>(provider, TimeProvider.System));
         services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Coordination.Hosting.Activity;
 using Coordination.Hosting.Clustering;
 using Coordination.Silo.Http.ConsoleHosting;
 using Coordination.WebConsole.Servers;
@@ -15,6 +16,10 @@ internal sealed class ReportService(GrainId id, OrleansSilo silo, OrleansIncarna
 
     public Task<string> ReadStatusAsync() =>
         Task.FromResult(JsonSerializer.Serialize(Reporter.ReadStatus(), ReportJson.Default.SiloStatus));
+
+    // On the pool, so that other reports do not wait for it.
+    public Task<string> ReadTopAsync(string query) =>
+        Task.Run(() => orleans.Silo.GetRequiredService<TopControl>().ReportAsync(query));
 
     public Task<string> ReadSessionsAsync() =>
         Task.FromResult(JsonSerializer.Serialize(Reporter.ReadSessions(), ReportJson.Default.ListSessionInfo));

@@ -37,6 +37,9 @@ internal static class ContendersCommand
         var unreadable = new UnreadableZnodes();
         var reader = new ContenderReader(client, (root, token) => ReadTreeAsync(client, root, token), unreadable.Add);
         var contenders = await reader.ReadAsync(path, scope.CancellationToken);
+        var conflicts = contenders.GroupBy(static contender => contender.Path)
+            .Where(recipe => recipe.Any(contender => kinds.Contains(contender.Kind)))
+            .Select(static recipe => RecipeConflict.Describe([.. recipe])).OfType<(string Text, string Action)>().ToList();
         contenders.RemoveAll(contender => !kinds.Contains(contender.Kind));
         var connections = await connecting;
         if (contenders.Any(contender => contender.Session != 0 && connections.Find(contender.Session) is null))
@@ -45,6 +48,8 @@ internal static class ContendersCommand
             JsonOutput.WriteList(contenders.Select(contender => ToJson(contender, connections)));
         else
             WriteTable(contenders, connections);
+        foreach (var (text, action) in conflicts)
+            Messages.Warning($"{text} {action}");
         return unreadable.Report();
     }
 

@@ -1,0 +1,128 @@
+using System.Text;
+using System.Text.Json;
+using Coordination.Engine;
+using Coordination.Gateway;
+using Coordination.Gateway.Serving;
+using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Options;
+using Coordination.Inspection.Activity;
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Server.Activity;
+using Coordination.Server.Cluster;
+using Coordination.Silo.Http.ConsoleHosting;
+using SiloAddress = Orleans.Runtime.SiloAddress;
+
+namespace Coordination.Hosting.Activity;
+
+/// <summary>Combines the busiest clients and paths of all silos.</summary>
+internal sealed class TopControl(
+    ActivityRecorder recorder, Replica replica, Administrators administrators, ClusterView cluster, SiloOptions options,
+    GatewayOptions gateway, IServiceProvider services) : ITopControl
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(3);
+
+    // A report takes milliseconds, and every client may ask for one.
+    private readonly SemaphoreSlim _turn = new(1);
+
+    public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
+        byte[] request, ControlCaller caller, CancellationToken cancellationToken)
+    {
+        if (Decode(request) is not { } query)
+            return (ErrorCode.BadArguments, []);
+        var passed = new SiloTopQuery(query.Path, query.By, caller.Session.Identities);
+        var asking = AskOthersAsync(JsonSerializer.Serialize(passed, SiloTopJson.Default.SiloTopQuery), cancellationToken);
+        TopReport[] reports = [await ReadOwnAsync(passed, cancellationToken), .. (await asking).OfType<TopReport>()];
+        var report = Combine(reports, query, MaySeeClients(caller));
+        return (ErrorCode.Ok, JsonSerializer.SerializeToUtf8Bytes(report, TopReportJson.Default.TopReport));
+    }
+
+    /// <summary>Answers the query of another silo.</summary>
+    public async Task<string> ReportAsync(string query)
+    {
+        using var timeout = new CancellationTokenSource(_timeout);
+        var report = await ReadOwnAsync(JsonSerializer.Deserialize(query, SiloTopJson.Default.SiloTopQuery)!, timeout.Token);
+        return JsonSerializer.Serialize(report, TopReportJson.Default.TopReport);
+    }
+
+    private static TopQuery? Decode(byte[] request)
+    {
+        try
+        {
+            var body = new JuteReader(request);
+            var path = body.ReadUtf8();
+            var query = new TopQuery(Encoding.UTF8.GetString(path), (TopOrder)body.ReadInt(), body.ReadInt());
+            return ZnodePath.IsValid(path) && Enum.IsDefined(query.By) && query.Limit is > 0 and <= TopQuery.MaxLimit ? query : null;
+        }
+        catch (MalformedRecordException)
+        {
+            return null;
+        }
+    }
+
+    // Those callers can list the clients anyway: on the page of sessions, or with the four-letter word.
+    private bool MaySeeClients(ControlCaller caller) => caller.Remote is IInProcessEndPoint
+        || gateway.AllFourLetterWords || gateway.FourLetterWords.Contains("cons") || administrators.Include(caller);
+
+    private TopReport Combine(TopReport[] reports, TopQuery query, bool withClients)
+    {
+        List<string> notes = [.. reports.SelectMany(static report => report.Notes).Distinct()];
+        if (reports.Length < cluster.Present.Count)
+        {
+            notes.Add(
+                $"Only {reports.Length} of {cluster.Present.Count} silos are included. The others do not respond, are starting, "
+                + "or have an earlier version.");
+        }
+        var clients = TopRanking.Clients(reports.SelectMany(static report => report.Clients), query.By, query.Limit);
+        var paths = TopRanking.Paths(reports.SelectMany(static report => report.Paths), query.By, query.Limit);
+        if (!withClients)
+        {
+            notes.Add("Clients are left out. They are shown to administrators, and if the silo permits the four-letter word cons.");
+            (clients, paths) = ([], paths.ConvertAll(static path => path with { Client = null, ClientShare = 0 }));
+        }
+        return new TopReport(
+            reports.Max(static report => report.Seconds), Round(TopRanking.Sum(reports.Select(static report => report.Total))),
+            clients.ConvertAll(static row => row with { Rates = Round(row.Rates), PathShare = Round(row.PathShare) }),
+            paths.ConvertAll(static row => row with { Rates = Round(row.Rates), ClientShare = Round(row.ClientShare) }), notes);
+    }
+
+    private static double Round(double value) => Math.Round(value, 3);
+
+    private static Rates Round(Rates rates) =>
+        new(Round(rates.Requests), Round(rates.Bytes), Round(rates.Watches), Round(rates.Errors));
+
+    private async Task<TopReport> ReadOwnAsync(SiloTopQuery query, CancellationToken cancellationToken)
+    {
+        await _turn.WaitAsync(cancellationToken);
+        try
+        {
+            return new SiloTop(recorder, replica, options.AdvertisedClientAddress).Read(query);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private async Task<TopReport?[]> AskOthersAsync(string query, CancellationToken cancellationToken)
+    {
+        if (services.GetRequiredService<OrleansSupervisor>().Running is not { } orleans)
+            return [];
+        return await Task.WhenAll(orleans.OtherSilos().Select(AskAsync));
+
+        async Task<TopReport?> AskAsync(SiloAddress silo)
+        {
+            try
+            {
+                var asking = orleans.Services.GrainServiceAt<IReportService>(silo).ReadTopAsync(query);
+                return JsonSerializer.Deserialize(
+                    await asking.WaitAsync(_timeout, cancellationToken), TopReportJson.Default.TopReport);
+            }
+            catch (Exception) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The silo has stopped, does not respond, or has a version without this method.
+                return null;
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Coordination.Inspection.Sessions;
+using Coordination.WebConsole.Changing;
+using Coordination.WebConsole.Servers;
+
+namespace Coordination.WebConsole.Pages;
+
+/// <summary>A session with what it holds, before or after an administrator has ended it.</summary>
+public sealed class SessionEndModel
+{
+    internal SessionInfo Session { get; private init; } = null!;
+
+    internal IReadOnlyList<Holding> Holdings { get; private init; } = [];
+
+    /// <summary>The number of further ephemeral znodes, which may not be read or are too many.</summary>
+    internal int Unlisted { get; private init; }
+
+    internal bool HasEnded { get; private init; }
+
+    internal static async Task ReviewAsync(ConsoleRequest request)
+    {
+        var (id, count, paths) = await SessionEnding.SendAsync(request, isDryRun: true);
+        var list = await request.Server.ReadSessionsAsync(request, withEphemerals: false);
+        await request.Services.Pages.ShowAsync<SessionEndPage, SessionEndModel>(request, new SessionEndModel
+        {
+            Session = list.Sessions.FirstOrDefault(session => session.Id == id) ?? new SessionInfo(id),
+            Holdings =
+                await SessionHoldings.ReadAsync(await request.GetClientAsync(), SessionEnding.IdOf(request), paths, request.Token),
+            Unlisted = count - paths.Count,
+        });
+    }
+
+    internal static async Task SubmitAsync(ConsoleRequest request)
+    {
+        if ((await request.ReadFormAsync())["confirm"] != "true")
+        {
+            await ReviewAsync(request);
+            return;
+        }
+        var (id, count, paths) = await SessionEnding.SendAsync(request, isDryRun: false);
+        await request.Services.Pages.ShowAsync<SessionEndPage, SessionEndModel>(request, new SessionEndModel
+        {
+            Session = new SessionInfo(id),
+            Holdings = [.. paths.Order(StringComparer.Ordinal).Select(static path => new Holding(path, "deleted"))],
+            Unlisted = count - paths.Count,
+            HasEnded = true,
+        });
+    }
+}
