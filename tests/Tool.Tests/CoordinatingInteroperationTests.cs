@@ -27,6 +27,25 @@ public sealed class CoordinatingInteroperationTests(Servers servers) : IClassFix
     }
 
     [Fact]
+    public async Task Locks_warns_when_kazoo_holds_a_held_lock_too()
+    {
+        var run = await CoordinatingShell.RunAsync(servers[ServerKind.Silo], $$"""
+            cat >both.py <<'PROGRAM'
+            import os, subprocess
+            from kazoo.client import KazooClient
+
+            client = KazooClient(hosts=os.environ["COORDINATION_SERVERS"])
+            client.start()
+            print(client.Lock("/mixed").acquire(blocking=False), flush=True)
+            subprocess.run("{{ToolRun.CommandLine}} locks /mixed >/dev/null", shell=True, check=True)
+            PROGRAM
+            coordination lock /mixed -- /usr/bin/python3 both.py 2>&1
+            """);
+        Assert.StartsWith("True\n", run.Text);
+        Assert.Contains("warning: /mixed may have 2 holders at once: Curator's lock and kazoo's lock ignore", run.Text);
+    }
+
+    [Fact]
     public async Task Status_asks_by_tls()
     {
         var (certificate, key) = servers.TlsFiles;

@@ -40,6 +40,8 @@ internal sealed class SiloInProcess : IAsyncDisposable
 
     public Replica Replica => Get<Replica>();
 
+    public ActivityRecorder Activity => Get<ActivityRecorder>();
+
     public SessionCalls Sessions => Get<SessionCalls>();
 
     public SessionTracker Tracker => Get<SessionTracker>();

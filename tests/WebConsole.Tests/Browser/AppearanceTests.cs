@@ -26,7 +26,7 @@ public sealed class AppearanceTests(SharedServers servers)
         await using var proxy = new TcpProxy(console.Server.ClientEndPoint);
         await using var tab = await servers.OpenAsync(console);
         var problems = new List<string>();
-        string[] pages = ["locks", "sessions", "size", .. kind == ServerKind.Silo ? (string[])["history"] : []];
+        string[] pages = ["locks", "sessions", "size", .. kind == ServerKind.Silo ? (string[])["history", "top"] : []];
         // The pages that need no data from the server are the same for both.
         if (kind == ServerKind.Silo)
         {
@@ -48,6 +48,17 @@ public sealed class AppearanceTests(SharedServers servers)
         await CheckAsync("cluster");
         if (kind == ServerKind.Silo)
         {
+            await SampleLoad.SendAsync(console);
+            await VisitAsync("top-load", "/top");
+            await LocksTests.EnterAsync(await console.ConnectAsync(name: ""), "/locks/daily-job", "__lock__", "report.py");
+            await tab.GoAsync("/locks");
+            await tab["summary"].Nth(1).ClickAsync();
+            await CheckAsync("locks-problem");
+            await tab.LogInAsync("super");
+            await VisitAsync("session-end", $"/session/end?id={session}");
+            await tab.PressAsync("End the session");
+            await CheckAsync("session-ended");
+            await tab.LogInAsync("editor");
             await VisitAsync("bytes", "/tree/reports/2026-01");
             await VisitAsync("missing", $"/tree/conf/{new string('x', 200)}");
             await VisitAsync("create", "/create/conf");

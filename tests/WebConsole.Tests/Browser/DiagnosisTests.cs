@@ -19,19 +19,19 @@ public sealed class DiagnosisTests(SharedServers servers)
         await using var holder = await console.ConnectAsync(servers: $"{proxy.EndPoint}");
         await using var waiter = await console.ConnectAsync();
         await new DistributedLock(holder, $"{root}/daily-job", "host-a").AcquireAsync();
-        // The names that kazoo and Curator use.
-        await waiter.CreateAsync($"{root}/daily-job/{Guid.NewGuid():n}__lock__", "kazoo", CreateOptions.EphemeralSequential);
-        await waiter.CreateAsync($"{root}/daily-job/_c_{Guid.NewGuid()}-lock-", "<b>curator", CreateOptions.EphemeralSequential);
+        await LocksTests.EnterAsync(waiter, $"{root}/daily-job", "lock-", "second");
+        await LocksTests.EnterAsync(waiter, $"{root}/daily-job", "lock-", "<b>curator");
         await using var latch = new LeaderLatch(waiter, $"{root}/election", "host-b");
         await latch.LeadAsync();
         await using var tab = await servers.OpenAsync(console);
 
         await tab.GoAsync($"/locks{root}");
-        await Expect(tab["section h2"]).ToHaveTextAsync([$"{root}/daily-job lock", $"{root}/election leader election"]);
+        await Expect(tab["td[data-label=Path], td[data-label=Type]"])
+            .ToHaveTextAsync([$"{root}/daily-job", "lock", $"{root}/election", "leader election"]);
         await tab.Field("Search paths").FillAsync("daily");
-        await Expect(tab["td[data-label=State]"]).ToHaveTextAsync(["holds", "waits, no. 1", "waits, no. 2"]);
-        await Expect(tab["td[data-label=Client]"]).ToHaveTextAsync(["host-a", "kazoo", "<b>curator"]);
-        await Expect(tab["td[data-label=Address]"].First).ToContainTextAsync("127.0.0.1:");
+        await Expect(tab["td[data-label=State]:visible"]).ToHaveTextAsync(["holds", "waits, no. 1", "waits, no. 2"]);
+        await Expect(tab["td[data-label=Name]"]).ToHaveTextAsync(["host-a", "second", "<b>curator"]);
+        await Expect(tab["td[data-label=Client] > span"].First).ToHaveAttributeAsync("title", new Regex(@"^127\.0\.0\.1:"));
         await Expect(tab[".tag.bad"]).ToHaveCountAsync(0);
 
         proxy.Refuse();
@@ -65,12 +65,12 @@ public sealed class DiagnosisTests(SharedServers servers)
         await using var tab = await servers.OpenAsync(console);
 
         await tab.GoAsync($"/locks{root}");
-        await Expect(tab["section .heading"]).ToHaveTextAsync(
-            [$"{root}/a/items queue 1 claimed, 14 waiting", $"{root}/b queue 1 claimed, 1 waiting"]);
+        await Expect(tab["td[data-label=Path], td[data-label=Type], td[data-label=Others]"])
+            .ToHaveTextAsync([$"{root}/a/items", "queue", "14 waiting", $"{root}/b", "queue", "1 waiting"]);
         await Expect(tab["tbody tr"].First)
             .ToContainTextAsync(new Regex($"claimed.*mail 0.*{client.Session}", RegexOptions.Singleline));
         await tab.ShowsAsync("and 4 more");
-        await Expect(tab["section"].Last.Locator("td[data-label=Element]")).ToHaveTextAsync(["urgent", "later"]);
+        await Expect(tab["tbody"].Last.Locator("td[data-label=Name]")).ToHaveTextAsync(["urgent", "later"]);
     }
 
     [Theory]

@@ -23,6 +23,8 @@ public sealed class OpenApiTests(SharedServers servers)
         var console = await servers.GetAsync();
         using var api = console.Api("editor");
         using var anonymous = console.Api();
+        using var super = console.Api("super");
+        await using var victim = await console.ConnectAsync();
         var document = (await api.GetAsync("openapi.json")).Json;
         string root = await console.CreateRootAsync("data");
         await using var held = await new DistributedLock(console.Client, $"{root}/lock", "holder").AcquireAsync();
@@ -35,7 +37,10 @@ public sealed class OpenApiTests(SharedServers servers)
         {
             string path = method == "get" ? root : $"{root}/{(method == "post" ? "posted" : "put")}";
             string url = template.Replace("/{path}", path, StringComparison.Ordinal);
-            using var response = await api.OpenAsync(method, url, null);
+            bool endsSession = (string?)operation["operationId"] == "endSession";
+            if (endsSession)
+                url += $"?id={victim.Session}";
+            using var response = await (endsSession ? super : api).OpenAsync(method, url, null);
             await CheckAsync(response, operation["responses"]![$"{(int)response.StatusCode}"], document);
             if (operation["security"]!.AsArray().Count == 1)
                 (await anonymous.SendAsync(method, url)).Expect(401);
