@@ -14,5 +14,5 @@ COORDINATION_TESTS=all COORDINATION_SCREENSHOTS=$all \
 for picture in tree-light history-light jobs-light cluster-dark; do
   pngquant --force --strip --nofs --output "${picture%-*}.png" 48 "$all/silo-$picture-1200.png"
 done
-pngquant --force --strip --nofs --output top.png 48 "$all/silo-top-load-light-1200.png"
+pngquant --force --strip --nofs --output top.png 48 "$all/silo-top-light-1200.png"
 pngquant --force --strip --nofs --output locks.png 48 "$all/silo-locks-problem-light-1200.png"

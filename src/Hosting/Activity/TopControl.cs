@@ -52,7 +52,8 @@ internal sealed class TopControl(
             var body = new JuteReader(request);
             var path = body.ReadUtf8();
             var query = new TopQuery(Encoding.UTF8.GetString(path), (TopOrder)body.ReadInt(), body.ReadInt());
-            return ZnodePath.IsValid(path) && Enum.IsDefined(query.By) && query.Limit is > 0 and <= TopQuery.MaxLimit ? query : null;
+            bool isValid = ZnodePath.IsValid(path) && Enum.IsDefined(query.By) && query.Limit is > 0 and <= TopQuery.MaxLimit;
+            return isValid ? query : null;
         }
         catch (MalformedRecordException)
         {

@@ -36,7 +36,8 @@ internal static class SessionHoldings
         return
         [
             .. holdings.OrderByDescending(static holding => holding.IsHeld).ThenBy(static one => one.Path, StringComparer.Ordinal),
-            .. ephemerals.Except(explained).Order(StringComparer.Ordinal).Select(static path => new Holding(path, "owns the znode")),
+            .. ephemerals.Except(explained).Order(StringComparer.Ordinal)
+                .Select(static path => new Holding(path, "owns the znode")),
         ];
     }
 

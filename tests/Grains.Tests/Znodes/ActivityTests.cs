@@ -18,6 +18,7 @@ public sealed class ActivityTests
         await Assert.ThrowsAsync<ZnodeException>(() => silo.Znode("/b").GetAsync());
         Assert.Equal(
             [(7, "/a", new Usage(1, 102, 0, 0)), (7, "/a", new Usage(1, 102, 0, 0)), (0L, "/b", new Usage(1, 2, 0, 1))],
-            silo.Activity.Read().Samples.Select(static one => (one.Caller.SessionId, Encoding.UTF8.GetString(one.Znode.Path!), one.Usage)));
+            silo.Activity.Read().Samples
+                .Select(static one => (one.Caller.SessionId, Encoding.UTF8.GetString(one.Znode.Path!), one.Usage)));
     }
 }

@@ -26,7 +26,7 @@ public sealed class AppearanceTests(SharedServers servers)
         await using var proxy = new TcpProxy(console.Server.ClientEndPoint);
         await using var tab = await servers.OpenAsync(console);
         var problems = new List<string>();
-        string[] pages = ["locks", "sessions", "size", .. kind == ServerKind.Silo ? (string[])["history", "top"] : []];
+        string[] pages = ["locks", "sessions", "size", .. kind == ServerKind.Silo ? (string[])["history"] : []];
         // The pages that need no data from the server are the same for both.
         if (kind == ServerKind.Silo)
         {
@@ -48,17 +48,6 @@ public sealed class AppearanceTests(SharedServers servers)
         await CheckAsync("cluster");
         if (kind == ServerKind.Silo)
         {
-            await SampleLoad.SendAsync(console);
-            await VisitAsync("top-load", "/top");
-            await LocksTests.EnterAsync(await console.ConnectAsync(name: ""), "/locks/daily-job", "__lock__", "report.py");
-            await tab.GoAsync("/locks");
-            await tab["summary"].Nth(1).ClickAsync();
-            await CheckAsync("locks-problem");
-            await tab.LogInAsync("super");
-            await VisitAsync("session-end", $"/session/end?id={session}");
-            await tab.PressAsync("End the session");
-            await CheckAsync("session-ended");
-            await tab.LogInAsync("editor");
             await VisitAsync("bytes", "/tree/reports/2026-01");
             await VisitAsync("missing", $"/tree/conf/{new string('x', 200)}");
             await VisitAsync("create", "/create/conf");
@@ -79,6 +68,41 @@ public sealed class AppearanceTests(SharedServers servers)
 
         async Task CheckAsync(string name) =>
             problems.AddRange(await FindProblemsAsync(tab.Page, $"{kind}-{name}".ToLowerInvariant()));
+    }
+
+    [Fact]
+    public async Task Silo_pages_for_load_and_holders_are_accessible_and_fit()
+    {
+        await using var console = await ConsoleUnderTest.StartAsync(ServerKind.Silo);
+        await using var proxy = new TcpProxy(console.Server.ClientEndPoint);
+        await using var tab = await servers.OpenAsync(console, "super");
+        var problems = new List<string>();
+        await VisitAsync("top-empty", "/top?by=errors");
+        await SampleData.CreateAsync(console, proxy);
+        await SampleLoad.SendAsync(console);
+        await VisitAsync("top", "/top");
+
+        var stuck = await console.ConnectAsync("reports", name: "Reports@bi-2:1204");
+        await LocksTests.EnterAsync(stuck, "/locks/export", "lock-", "reports-2");
+        await LocksTests.EnterAsync(stuck, "/leader", "latch-", "reports-2");
+        await stuck.CreateAsync("/services/reports-2", "", CreateOptions.Ephemeral);
+        await LocksTests.EnterAsync(await console.ConnectAsync(name: "Reports@bi-3:877"), "/locks/export", "lock-", "reports-3");
+        await LocksTests.EnterAsync(await console.ConnectAsync(name: ""), "/locks/export", "__lock__", "export.py");
+        await tab.GoAsync("/locks");
+        await tab["tbody:has-text('/locks/daily-job') summary"].ClickAsync();
+        await CheckAsync("locks-problem");
+        await VisitAsync("session-end", $"/session/end?id={stuck.Session}");
+        await tab.PressAsync("End the session");
+        await CheckAsync("session-ended");
+        Assert.True(problems.Count == 0, string.Join('\n', problems));
+
+        async Task VisitAsync(string name, string url)
+        {
+            await tab.GoAsync(url);
+            await CheckAsync(name);
+        }
+
+        async Task CheckAsync(string name) => problems.AddRange(await FindProblemsAsync(tab.Page, $"silo-{name}"));
     }
 
     [Fact]

@@ -131,7 +131,8 @@ public sealed class SessionEndTests(SharedServers servers)
         Assert.Equal(5, (await ToolRun.RunAsync(server, "end-session", id, "--yes")).ExitCode);
         Assert.Equal(2, (await ToolRun.RunAsync(server, "end-session", id, digest)).ExitCode);
         Assert.Contains("not a session id", (await ToolRun.RunAsync(server, "end-session", "/lock", "--yes")).Error);
-        Assert.Equal($"holds the lock {root}/lock\n", (await ToolRun.RunAsync(server, "end-session", id, digest, "--dry-run")).Text);
+        Assert.Equal(
+            $"holds the lock {root}/lock\n", (await ToolRun.RunAsync(server, "end-session", id, digest, "--dry-run")).Text);
         var run = await ToolRun.RunInTerminalAsync(server, "n\\n", $"coordination end-session {id} {digest}");
         Assert.Matches($@"(?s)holds the lock {root}/lock.*End the session {id}\?.*nothing was changed", run.Text);
         await client.SyncAsync("/");

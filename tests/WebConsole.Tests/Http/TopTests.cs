@@ -74,7 +74,8 @@ public sealed class TopTests
         {
             var report = (await api.GetAsync($"top{root}?by={by}")).Expect(200).Json;
             Assert.Equal(
-                (client, $"{root}/{path}"), ($"{report["clients"]![0]!["client"]!["clientName"]}", $"{report["paths"]![0]!["path"]}"));
+                (client, $"{root}/{path}"),
+                ($"{report["clients"]![0]!["client"]!["clientName"]}", $"{report["paths"]![0]!["path"]}"));
         }
         Assert.Single((await api.GetAsync($"top{root}?by=errors")).Json["clients"]!.AsArray());
         Assert.Contains("requests, bytes, watches, errors", (await api.GetAsync("top?by=1")).Expect(400)["detail"]);
@@ -136,7 +137,7 @@ public sealed class TopTests
         await RepeatAsync(60, i => (i % 2 == 0 ? editor : second).GetAsync($"znodes{root}"));
         var reply = await editor.GetAsync($"top{root}");
         Assert.Equal("console and HTTP API", $"{reply.Json["clients"]![0]!["client"]!["address"]}");
-        Assert.DoesNotMatch("editor|second", reply.Text);
+        Assert.DoesNotMatch("editor|digest", reply.Text);
     }
 
     [Fact]
@@ -170,7 +171,8 @@ public sealed class TopTests
             var reply = await client.SendAsync(
                 (Raw.OperationCode)(round % 2 == 0 ? OperationCode.Top : OperationCode.EndSession), "invalid",
                 writer => Array.ForEach(numbers, writer.WriteInt), static (ref _) => 0);
-            Assert.Contains((ErrorCode)reply.Error, (ErrorCode[])[ErrorCode.MarshallingError, ErrorCode.BadArguments, ErrorCode.NoAuth]);
+            Assert.Contains(
+                (ErrorCode)reply.Error, (ErrorCode[])[ErrorCode.MarshallingError, ErrorCode.BadArguments, ErrorCode.NoAuth]);
         }
         Assert.False(held.LostToken.IsCancellationRequested);
     }

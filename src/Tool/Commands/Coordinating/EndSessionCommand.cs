@@ -90,7 +90,8 @@ internal static class EndSessionCommand
 
     private static ToolException? Describe(ErrorCode? error, string session, bool isDryRun) => error switch
     {
-        ErrorCode.Unimplemented => new(ExitCode.ConditionFailed, "the server is no silo, or has a version that cannot end sessions"),
+        ErrorCode.Unimplemented =>
+            new(ExitCode.ConditionFailed, "the server is no silo, or has a version that cannot end sessions"),
         ErrorCode.NoAuth => new(
             ExitCode.AccessDenied,
             "run this command as the superuser (--digest super:PASSWORD), or on the silo's machine if it has none"),

@@ -32,8 +32,10 @@ internal static class TopCommand
         {
             JsonOutput.Write(new TopJson(
                 report.Seconds, ToJson(report.Total),
-                report.Clients.Select(static one => new BusyClientJson(ToJson(one.Client)!, ToJson(one.Rates), one.Path, one.PathShare)),
-                report.Paths.Select(static one => new BusyPathJson(one.Path, ToJson(one.Rates), ToJson(one.Client), one.ClientShare)),
+                report.Clients.Select(static one =>
+                    new BusyClientJson(ToJson(one.Client)!, ToJson(one.Rates), one.Path, one.PathShare)),
+                report.Paths.Select(static one =>
+                    new BusyPathJson(one.Path, ToJson(one.Rates), ToJson(one.Client), one.ClientShare)),
                 report.Notes));
         }
         else
@@ -56,7 +58,8 @@ internal static class TopCommand
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.Unimplemented)
         {
-            throw new ToolException(ExitCode.ConditionFailed, "the server is no silo, or has a version that does not count requests");
+            throw new ToolException(
+                ExitCode.ConditionFailed, "the server is no silo, or has a version that does not count requests");
         }
         return report with
         {
