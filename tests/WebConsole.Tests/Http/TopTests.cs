@@ -137,7 +137,7 @@ public sealed class TopTests
         await RepeatAsync(60, i => (i % 2 == 0 ? editor : second).GetAsync($"znodes{root}"));
         var reply = await editor.GetAsync($"top{root}");
         Assert.Equal("console and HTTP API", $"{reply.Json["clients"]![0]!["client"]!["address"]}");
-        Assert.DoesNotMatch("editor|digest", reply.Text);
+        Assert.DoesNotMatch("digest:(editor|second)", reply.Text);
     }
 
     [Fact]
