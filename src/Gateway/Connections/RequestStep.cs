@@ -39,7 +39,7 @@ internal enum RequestStepKind
     /// <summary>Send a chunk of the result of a search of the log.</summary>
     History,
 
-    /// <summary>Pass an operator's request on: a migrate, a reconfig, a balance, or a command for the ensemble.</summary>
+    /// <summary>Pass an operator's request on, such as a migrate, a reconfig or a balance.</summary>
     Control,
 
     /// <summary>Carry out a setWatches.</summary>

@@ -96,6 +96,41 @@ public sealed class AppearanceTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Silo_pages_for_load_and_holders_are_accessible_and_fit()
+    {
+        await using var console = await ConsoleUnderTest.StartAsync(ServerKind.Silo);
+        await using var proxy = new TcpProxy(console.Server.ClientEndPoint);
+        await using var tab = await servers.OpenAsync(console, "super");
+        var problems = new List<string>();
+        await VisitAsync("top-empty", "/top?by=errors");
+        await SampleData.CreateAsync(console, proxy);
+        await SampleLoad.SendAsync(console);
+        await VisitAsync("top", "/top");
+
+        var stuck = await console.ConnectAsync("reports", name: "Reports@bi-2:1204");
+        await LocksTests.EnterAsync(stuck, "/locks/export", "lock-", "reports-2");
+        await LocksTests.EnterAsync(stuck, "/leader", "latch-", "reports-2");
+        await stuck.CreateAsync("/services/reports-2", "", CreateOptions.Ephemeral);
+        await LocksTests.EnterAsync(await console.ConnectAsync(name: "Reports@bi-3:877"), "/locks/export", "lock-", "reports-3");
+        await LocksTests.EnterAsync(await console.ConnectAsync(name: ""), "/locks/export", "__lock__", "export.py");
+        await tab.GoAsync("/locks");
+        await tab["tbody:has-text('/locks/daily-job') summary"].ClickAsync();
+        await CheckAsync("locks-problem");
+        await VisitAsync("session-end", $"/session/end?id={stuck.Session}");
+        await tab.PressAsync("End the session");
+        await CheckAsync("session-ended");
+        Assert.True(problems.Count == 0, string.Join('\n', problems));
+
+        async Task VisitAsync(string name, string url)
+        {
+            await tab.GoAsync(url);
+            await CheckAsync(name);
+        }
+
+        async Task CheckAsync(string name) => problems.AddRange(await FindProblemsAsync(tab.Page, $"silo-{name}"));
+    }
+
+    [Fact]
     public async Task Check_finds_a_field_without_a_label_and_a_wide_page()
     {
         await using var tab = await servers.OpenAsync(await servers.GetAsync());
