@@ -53,7 +53,7 @@ internal sealed record GatewayOptions
 
     /// <summary>The allowed four-letter words; <c>4lw.commands.whitelist</c>.</summary>
     public IReadOnlySet<string> FourLetterWords { get; init; } =
-        new HashSet<string> { "srvr", "ruok", "mntr", "isro" };
+        new HashSet<string> { "srvr", "ruok", "mntr", "isro", "diag" };
 
     /// <summary>Whether all four-letter words are allowed: a whitelist of <c>*</c>.</summary>
     public bool AllFourLetterWords { get; init; }

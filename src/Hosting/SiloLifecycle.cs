@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
@@ -50,6 +51,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
         ("accept clients", token => _app!.StartAsync(token)),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
+        ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
         // ZooKeeper clients need not wait for it: their requests use no grains, and sessions use none before this stage.
         ("start Orleans", token => mode.Setup.RunsOrleans ? Get<OrleansSupervisor>().StartAsync(token) : Task.CompletedTask),
         ("report the start", Do(() => mode.Setup.Started?.Invoke(_app!.Services))),

@@ -1,6 +1,7 @@
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
@@ -33,7 +34,7 @@ internal static class SiloServices
         builder.Services
             .AddSingleton(mode).AddSingleton(options).AddSingleton(provider => new SiloTasks(provider, fail))
             .AddServer(state.Store, state.Replica, state.Tracker, state.Permission).AddGateway()
-            .AddSettings(options, mode, state).AddHttpPages(state.Store);
+            .AddSettings(options, mode, state).AddDiagnosis(mode, options).AddHttpPages(state.Store);
         bool hasSuperuser =
             options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;
         builder.Services.AddSingleton(mode.Drain).AddSingleton(new Administrators(state.Replica, hasSuperuser));

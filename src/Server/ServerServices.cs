@@ -32,5 +32,6 @@ internal static class ServerServices
     /// <summary>Adds the services of a silo whose log other silos append to.</summary>
     public static IServiceCollection AddSharedLog(this IServiceCollection services, ISiloTable silos, TimeSpan syncLimit) =>
         services.AddSingleton(silos).AddSingleton<SiloLiveness>().AddSingleton<LeaseGuard>().AddSingleton<IsolationDetector>()
+            .AddSingleton<VanishedSilos>().AddSingleton<SiloTableTimes>()
             .AddSingleton(provider => ActivatorUtilities.CreateInstance<LogFollower>(provider, syncLimit));
 }

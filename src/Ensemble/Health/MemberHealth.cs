@@ -13,6 +13,8 @@ internal sealed class MemberHealth(RaftDriver raft)
     private readonly Dictionary<int, (HealthResponse Response, long Time)> _responses = [];
     private long _leaderCommit;
 
+    public RoundTrips RoundTrips { get; } = new(raft.Options.Time);
+
     public Func<DataState> ReadData { get; set; } = static () => DataState.Intact;
 
     public ServerHealth Own
@@ -46,7 +48,14 @@ internal sealed class MemberHealth(RaftDriver raft)
     /// <summary>Asks all other members.</summary>
     public void Ask()
     {
+        RoundTrips.Interrupt();
         foreach (var member in raft.Node.Membership.All.Where(member => member != raft.Id))
+            raft.Send(new HealthRequest(raft.To(member)));
+    }
+
+    public void MeasureRoundTrips()
+    {
+        foreach (var member in raft.Node.Membership.All.Where(member => member != raft.Id && RoundTrips.TryBegin(member)))
             raft.Send(new HealthRequest(raft.To(member)));
     }
 
@@ -66,6 +75,7 @@ internal sealed class MemberHealth(RaftDriver raft)
                 return true;
             case HealthResponse response:
                 _responses[response.From.Server] = (response, raft.Now);
+                RoundTrips.End(response.From);
                 return true;
             case AppendRequest request when request.From == raft.Node.Leader:
                 _leaderCommit = request.Commit;

@@ -34,6 +34,11 @@ internal sealed class EnsembleStore(
 
     public bool IsInSyncWith(EnsembleServer server) => gate.Read(member => member.IsInSyncWith(server.Member));
 
+    public void MeasureRoundTrips() => gate.Post(static member => member.Health.MeasureRoundTrips());
+
+    /// <inheritdoc cref="RoundTrips.Take"/>
+    public Dictionary<int, TimeSpan> TakeRoundTrips() => gate.Read(static member => member.Health.RoundTrips.Take());
+
     /// <inheritdoc cref="MemberGate.IsSiloServing"/>
     public void ReportServing(Func<bool>? isServing) => gate.IsSiloServing = isServing;
 

@@ -8,12 +8,13 @@ namespace Coordination.Gateway.FourLetterWords;
 /// <remarks>Responses are enumerated lazily, since some list a million watches.</remarks>
 internal sealed class FourLetterWordHandler(
     GatewayOptions options, ServerMonitor monitor, ServerStatistics statistics, ConnectionTable connections,
-    ServerListings listings, ServerVersion version, ServingState serving)
+    ServerListings listings, ServerVersion version, ServingState serving, IDiagnosisReport diagnosis)
 {
     /// <summary>The supported words.</summary>
     public static IReadOnlyList<string> Words { get; } =
     [
         "ruok", "isro", "conf", "dirs", "envi", "mntr", "srvr", "stat", "cons", "crst", "srst", "dump", "wchs", "wchc", "wchp",
+        "diag",
     ];
 
     // ZooKeeper's other words are rejected, instead of being read as the length of a frame.
@@ -49,6 +50,7 @@ internal sealed class FourLetterWordHandler(
             "dirs" => await DirectoriesAsync(),
             "envi" => ["Environment:\n", .. ServerEnvironment.List(version).Select(static item => $"{item.Key}={item.Value}\n")],
             "mntr" => monitor.AllValues().Select(static item => $"zk_{item.Key}\t{ServerMonitor.TextOf(item.Value)}\n"),
+            "diag" => [diagnosis.ToJson(), "\n"],
             "srvr" => [.. Heading(), .. ServerLines()],
             "stat" =>
             [

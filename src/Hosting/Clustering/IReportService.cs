@@ -9,5 +9,7 @@ internal interface IReportService : IGrainService
 {
     Task<string> ReadStatusAsync();
 
+    Task<string> ReadFiguresAsync(int seconds);
+
     Task<string> ReadSessionsAsync();
 }

@@ -1,39 +1,54 @@
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.Serving;
-using Coordination.WebConsole.Servers;
+using Coordination.Hosting.Diagnosing;
+using Coordination.Inspection.Diagnosing;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Connects the health of the silo and that of its member.</summary>
-internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime)
+internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime) : IChecks
 {
+    private static readonly TimeSpan _roundTripInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>Why the other servers cannot rely on this one for their majority; null if they can.</summary>
     /// <remarks>Such a server may still serve clients. But while it is not ready, a rolling update stops no other one.</remarks>
     public string? Obstacle => ObstacleOf(store.Status);
 
     public MemberStatus Status => store.Status;
 
-    /// <summary>Lets the member tell the others whether this silo serves, until it is cancelled.</summary>
+    /// <summary>Lets the member tell the others whether this silo serves, and measure its links, until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var (started, stopping) = (lifetime.ApplicationStarted, lifetime.ApplicationStopping);
         store.ReportServing(() =>
             started.IsCancellationRequested && !stopping.IsCancellationRequested && serving.Mode == ServingMode.ReadWrite);
-        await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            store.MeasureRoundTrips();
+            await Task.Delay(_roundTripInterval, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
         store.ReportServing(null);
     }
 
-    /// <param name="address">The name of this silo in the console.</param>
-    public IEnumerable<ClusterProblem> FindProblems(string address)
+    /// <inheritdoc cref="RoundTrips.Take"/>
+    public Dictionary<int, TimeSpan> TakeRoundTrips() => store.TakeRoundTrips();
+
+    public IEnumerable<Finding> Find(string address)
     {
         var status = store.Status;
         if (ObstacleOf(status) is { } obstacle)
-            yield return new($"On {address}, {obstacle}.", "Check its disk and its network. Until then, stop no other server.");
+        {
+            yield return Finding.Critical(
+                status.Disk == DiskState.Stalled ? Causes.StalledDisk : Causes.Behind, $"On {address}, {obstacle}.",
+                $"Its disk lacks {Amounts.Count(status.LagRows)} committed rows.",
+                "Check its disk and its network. Until then, stop no other server.");
+        }
         foreach (int id in status.Leading?.MissingVoters ?? [])
         {
-            yield return new(
-                $"Server {id} does not confirm the writes of the leader.",
+            yield return Finding.Critical(
+                Causes.MissingServer, $"Server {id} does not confirm the writes of the leader.",
+                $"It does not vote, does not respond to {address}, or is more than --disk-timeout behind.",
                 "Run coordination ensemble status for the cause. Until then, stop no other server.");
         }
     }

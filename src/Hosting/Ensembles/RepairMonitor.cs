@@ -8,6 +8,9 @@ namespace Coordination.Hosting.Ensembles;
 /// <summary>Shows damage, and trees that differ, in the health check, the metrics and the console.</summary>
 internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks tasks, ILogger<RepairMonitor> logger)
 {
+    public const string Verification = "verification of the data folder";
+    public const string Comparison = "comparison of the trees";
+
     private static readonly TimeSpan _poll = TimeSpan.FromSeconds(2);
 
     /// <summary>Records the digest of a tree that is loaded, and then after each row.</summary>
@@ -33,7 +36,7 @@ internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var (verification, comparison) = (tasks.Get("verification of the data folder"), tasks.Get("comparison of the trees"));
+        var (verification, comparison) = (tasks.Get(Verification), tasks.Get(Comparison));
         using var timer = new PeriodicTimer(_poll);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {

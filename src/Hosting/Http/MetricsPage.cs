@@ -5,6 +5,7 @@ using System.Text;
 using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
 using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
@@ -23,6 +24,7 @@ internal sealed class MetricsPage : IDisposable
     private readonly ILog _log;
     private readonly BackgroundTasks _tasks;
     private readonly ServingState _serving;
+    private readonly DiagnosisMetrics _diagnosis;
     private readonly EnsembleMonitor? _ensemble;
     private readonly Ensemble.Repairing.FolderHealth? _folder;
     private readonly MeterListener _listener = new();
@@ -30,9 +32,10 @@ internal sealed class MetricsPage : IDisposable
 
     public MetricsPage(
         ServerMonitor monitor, Checkpointer checkpointer, WritePipeline pipeline, ServerStatistics statistics, ILog log,
-        BackgroundTasks tasks, ServingState serving, IMeterFactory meters, EnsembleMonitor? ensemble = null,
-        Ensemble.Repairing.FolderHealth? folder = null)
+        BackgroundTasks tasks, ServingState serving, DiagnosisMetrics diagnosis, IMeterFactory meters,
+        EnsembleMonitor? ensemble = null, Ensemble.Repairing.FolderHealth? folder = null)
     {
+        _diagnosis = diagnosis;
         _ensemble = ensemble;
         _folder = folder;
         _serving = serving;
@@ -76,6 +79,7 @@ internal sealed class MetricsPage : IDisposable
         _ensemble?.Render(text);
         text.Append(_folder is null ? "" : Ensembles.RepairMonitor.Render(_folder));
         BackgroundTaskText.Render(text, _tasks);
+        _diagnosis.Render(text);
         RenderProcess(text);
         foreach (var summary in _summaries.Values)
             summary.Render(text);

@@ -6,6 +6,7 @@ using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
@@ -84,7 +85,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         ZnodeMembershipTable.TakeGenerationAsync(services, cancellationToken);
 
     public override void AddServices(IServiceCollection services) => services.AddSharedLog(_store.Silos, SyncLimit!.Value)
-        .AddSingleton<EnsembleHealth>().AddSingleton<EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
+        .AddChecks<EnsembleHealth>().AddSingleton<EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
         .AddSingleton(_store).AddSingleton(_store.Administration).AddSingleton<IEnsembleControl, EnsembleControl>()
         .AddSingleton(_health).AddSingleton<RepairMonitor>();
 

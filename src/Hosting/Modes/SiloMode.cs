@@ -1,4 +1,5 @@
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
@@ -18,6 +19,8 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     public SiloOptions Options { get; protected set; } = setup.Options;
 
     public Drain Drain { get; } = new();
+
+    public SampleHistory Samples { get; } = new();
 
     /// <summary>The log for what outlives a silo. It is created at the first use, so that it does not delay the start.</summary>
     public ILoggerFactory Logging => _logging.Value;

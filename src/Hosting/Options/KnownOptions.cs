@@ -97,7 +97,7 @@ internal static class KnownOptions
     public static readonly ListOption FourLetterWords = new(
         "four-letter-words",
         static values => IPAddress.IsLoopback(ClientAddress.Read(values)) && IPAddress.IsLoopback(SecureClientAddress!.Read(values))
-            ? "srvr,ruok,mntr,isro,cons" : "srvr,ruok,mntr,isro")
+            ? "srvr,ruok,mntr,isro,diag,cons" : "srvr,ruok,mntr,isro,diag")
     {
         ZooKeeperName = "4lw.commands.whitelist",
     };
@@ -121,6 +121,9 @@ internal static class KnownOptions
 
     public static readonly MillisecondsOption FsyncWarningThreshold =
         new("fsync-warning-threshold", 1000, 0, 600_000) { ZooKeeperName = "fsync.warningthresholdms" };
+    public static readonly MillisecondsOption SlowDiskThreshold = new("slow-disk-threshold", 100, 0, 600_000);
+    public static readonly MillisecondsOption SlowLinkThreshold = new("slow-link-threshold", 50, 0, 600_000);
+    public static readonly NumberOption CertificateWarningDays = new("certificate-warning-days", 14, 0, 3650);
 
     public static readonly Option DigestAlgorithm =
         new("digest-algorithm") { ZooKeeperName = "DigestAuthenticationProvider.digestAlg" };

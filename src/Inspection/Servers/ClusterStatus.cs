@@ -1,12 +1,11 @@
-namespace Coordination.Inspection.Servers;
+using Coordination.Inspection.Diagnosing;
 
-/// <summary>Something that is wrong with the servers, and what an operator should do about it.</summary>
-internal sealed record ServerProblem(string Text, string Action);
+namespace Coordination.Inspection.Servers;
 
 /// <summary>The status of all servers of the connection string, and what is wrong with them.</summary>
 internal sealed class ClusterStatus
 {
-    private readonly List<ServerProblem> _problems = [];
+    private readonly List<Finding> _problems = [];
     private readonly List<string> _hints = [];
 
     private ClusterStatus(IReadOnlyList<ServerStatus> servers, int maxLag)
@@ -18,14 +17,19 @@ internal sealed class ClusterStatus
         if (leaders.Count > 1)
         {
             string list = string.Join(", ", leaders.Select(static server => $"{server.Server} ({server.Role})"));
-            _problems.Add(new($"the servers do not belong to one ensemble: {list}", "Correct the list of servers."));
+            Add(null, Causes.WrongServers, $"the servers do not belong to one ensemble: {list}", "Correct the list of servers.");
         }
+        Findings = Finding.Combine([.. _problems, .. servers.SelectMany(FindingsOf)]);
     }
 
     public IReadOnlyList<ServerStatus> Servers { get; }
 
-    /// <summary>What is wrong.</summary>
-    public IReadOnlyList<ServerProblem> Problems => _problems;
+    /// <summary>What <c>srvr</c> and <c>mntr</c> show to be wrong. Every ZooKeeper and every version of a silo has these
+    /// words.</summary>
+    public IReadOnlyList<Finding> Problems => _problems;
+
+    /// <summary>The <see cref="Problems"/>, and the diagnosis of each silo.</summary>
+    public IReadOnlyList<Finding> Findings { get; }
 
     /// <summary>What could not be checked, and faults that are over.</summary>
     public IReadOnlyList<string> Hints => _hints;
@@ -42,45 +46,73 @@ internal sealed class ClusterStatus
         // A server that only answered earlier than another does not lag.
         await Task.WhenAll(servers.Select(async server => server.Compare(
             last, server.Zxid < last ? await queries.AskAsync(server.Server, "srvr", cancellationToken) : null)));
+        // Apache ZooKeeper would log the unknown word as an error.
+        await Task.WhenAll(servers.Where(static server => server.IsSilo).Select(async server =>
+            server.Diag = await queries.AskAsync(server.Server, "diag", cancellationToken)));
         return new ClusterStatus(servers, maxLag);
     }
+
+    private IEnumerable<Finding> FindingsOf(ServerStatus server)
+    {
+        if (server.Diag is not { } diag)
+            return [];
+        if (SiloReport.Parse(diag.Text) is { } report)
+        {
+            return report.Findings.Where(finding =>
+                !_problems.Exists(problem => problem.Cause == finding.Cause && problem.Server == $"{server.Server}"));
+        }
+        _hints.Add($"the diagnosis is missing: {(diag.Text is null ? diag.Problem : $"{server.Server} has sent an invalid one")}");
+        return [];
+    }
+
+    private void Add(ServerStatus? server, string cause, string text, string action) =>
+        _problems.Add(new Finding(text, action, cause, Severities.Critical, Server: server?.Server.ToString()));
 
     private void Check(ServerStatus server, int maxLag)
     {
         if (server.Role is null)
         {
-            _problems.Add(new(
+            Add(
+                server, server.Srvr.IsReached ? Causes.NotServing : Causes.NoResponse,
                 server.Srvr.Text is null ? server.Srvr.Problem : $"{server.Server} is no ZooKeeper server",
-                "Check that the server runs at this address, and read its log."));
+                "Check that the server runs at this address, and read its log.");
             return;
         }
         if (server.Srvr.Text is null)
             _hints.Add($"the lag is unknown: {server.Srvr.Problem}");
         if (server.Role == "read-only")
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.NotServing,
                 $"{server.Server} is read-only: it has lost contact to the ensemble or waits for a takeover",
-                "Check its network, and that a majority of the servers runs."));
+                "Check its network, and that a majority of the servers runs.");
         }
         if (server.Lag > maxLag)
-            _problems.Add(new($"{server.Server} is {server.Lag} transactions behind", "Check its disk, CPU load and network."));
+        {
+            Add(
+                server, Causes.Behind,
+                $"{server.Server} is {server.Lag} transactions behind", "Check its disk, CPU load and network.");
+        }
         if (server.Number("ensemble_disk_stalled") == 1)
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.StalledDisk,
                 $"the disk of {server.Server} is stalled: a flush has not ended after {(long?)server.FlushMilliseconds} ms",
-                "Check that disk. Until then, stop no other server."));
+                "Check that disk. Until then, stop no other server.");
         }
         else if (server.Number("ensemble_behind") == 1)
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.Behind,
                 $"the log of {server.Server} is {server.Number("ensemble_lag_ms")} ms behind the leader",
-                "Check its disk and its network. Until then, stop no other server."));
+                "Check its disk and its network. Until then, stop no other server.");
         }
         if (server.Number("ensemble_damaged") == 1)
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.Damaged,
                 $"a file of {server.Server} is damaged, and is being repaired",
-                "Check that disk. Until the repair ends, stop no other server."));
+                "Check that disk. Until the repair ends, stop no other server.");
         }
         else if (server.Number("ensemble_repairs_total") is > 0 and var repairs)
         {
@@ -88,9 +120,10 @@ internal sealed class ClusterStatus
         }
         if (server.Number("ensemble_digest_mismatch") == 1)
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.DifferentTree,
                 $"the tree of {server.Server} differs from that of another server",
-                "Run coordination ensemble status, and restart the server that differs from all others."));
+                "Run coordination ensemble status, and restart the server that differs from all others.");
         }
         if (server.Role != "leader")
             return;
@@ -101,9 +134,10 @@ internal sealed class ClusterStatus
             ?? (1 + server.Number("synced_followers") - (server.Number("synced_non_voting_followers") ?? 0));
         if (present < voters)
         {
-            _problems.Add(new(
+            Add(
+                server, Causes.MissingServer,
                 $"only {present} of {voters} voting servers are in sync, as the leader {server.Server} reports",
-                "Start the missing servers before another one fails."));
+                "Start the missing servers before another one fails.");
         }
     }
 }

@@ -18,6 +18,9 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
 {
     public IReadOnlyList<ServerAddress> Servers => servers;
 
+    /// <summary>Returns queries with the same options for other servers.</summary>
+    public ServerQueries For(IReadOnlyList<ServerAddress> others) => new(options, others);
+
     /// <summary>Sends a four-letter word.</summary>
     public Task<ServerAnswer> AskAsync(ServerAddress server, string word, CancellationToken cancellationToken) =>
         AskAsync(server, async limit =>

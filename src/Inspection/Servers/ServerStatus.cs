@@ -39,6 +39,11 @@ internal sealed class ServerStatus
 
     public ServerAnswer Mntr { get; }
 
+    /// <summary>Null if the server was not asked for its diagnosis.</summary>
+    public ServerAnswer? Diag { get; set; }
+
+    public bool IsSilo => Version?.Contains("-coordination-", StringComparison.Ordinal) == true;
+
     /// <summary>Leader, follower, observer, standalone or read-only; null if it is unknown.</summary>
     public string? Role => _values.GetValueOrDefault("server_state");
 

@@ -15,6 +15,8 @@ internal sealed partial class Checkpointer(
     ILog log, ICheckpoint checkpoint, Replica replica, ClusterView cluster, CheckpointOptions options,
     TimeProvider time, ILogger<Checkpointer> logger, BackgroundTasks? tasks = null)
 {
+    public const string TaskName = "checkpoint";
+
     // The maximum pause after failures, in poll intervals. It grows with each failure, since each attempt reads a part of the log
     // again.
     private const int MaxRetryPolls = 120;
@@ -22,8 +24,9 @@ internal sealed partial class Checkpointer(
     private const int MaxRows = 8192;
     private const int MaxSpareRows = 32 << 10;
     private const long MaxBytes = 16 << 20;
+    private const long NoStep = long.MinValue;
 
-    private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get("checkpoint");
+    private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
     // The empty builder of the previous step.
     private CheckpointBuilder? _spare;
@@ -33,6 +36,9 @@ internal sealed partial class Checkpointer(
     // When the log last grew.
     private long _lastRowSeen;
     private long _lag;
+    private long _position;
+    // When the checkpoint began the step that it has not completed, including failed attempts; NoStep if there is none.
+    private long _stepStarted = NoStep;
     private long _foldedBytes;
     private long _lastTrim;
     // So that the first check after a start trims what the previous incarnation has left.
@@ -40,6 +46,16 @@ internal sealed partial class Checkpointer(
 
     /// <summary>How many log rows the checkpoint is behind.</summary>
     public long Lag => Volatile.Read(ref _lag);
+
+    /// <summary><see cref="Lag"/>, also while a step does not end.</summary>
+    public long CurrentLag => Math.Max(0, replica.Tail.Position - Volatile.Read(ref _position));
+
+    /// <summary>About how many bytes of the log the checkpoint is behind.</summary>
+    public long LagBytes => Math.Max(0, replica.AppliedBytes - Volatile.Read(ref _foldedBytes));
+
+    /// <summary>For how long the checkpoint has tried to advance without success.</summary>
+    public TimeSpan StalledFor =>
+        Volatile.Read(ref _stepStarted) is not NoStep and var started ? time.GetElapsedTime(started) : TimeSpan.Zero;
 
     /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="LogCorruptException">The log or the checkpoint contains invalid data.</exception>
@@ -59,6 +75,7 @@ internal sealed partial class Checkpointer(
                     LogRecovered();
                 failures = 0;
                 _advance.Succeeded();
+                Volatile.Write(ref _stepStarted, NoStep);
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -79,6 +96,7 @@ internal sealed partial class Checkpointer(
     {
         var state = _state ??= await checkpoint.ReadStateAsync(cancellationToken);
         var target = replica.Tail;
+        Volatile.Write(ref _position, state.Position);
         Volatile.Write(ref _lag, target.Position - state.Position);
         if (target.Position != _lastPosition)
             (_lastPosition, _lastRowSeen) = (target.Position, time.GetTimestamp());
@@ -147,7 +165,10 @@ internal sealed partial class Checkpointer(
         {
             long started = time.GetTimestamp();
             var (appliedBefore, foldedBefore) = (replica.AppliedBytes, _foldedBytes);
+            Interlocked.CompareExchange(ref _stepStarted, started, NoStep);
             state = await AdvanceOrFollowAsync(state, target.Position, cancellationToken);
+            Volatile.Write(ref _stepStarted, NoStep);
+            Volatile.Write(ref _position, state.Position);
             Volatile.Write(ref _lag, Math.Max(0, replica.Tail.Position - state.Position));
             double pausePerWork = PausePerWork(replica.AppliedBytes - appliedBefore, _foldedBytes - foldedBefore);
             var pause = time.GetElapsedTime(started) * pausePerWork;

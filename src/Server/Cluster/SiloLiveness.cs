@@ -10,7 +10,8 @@ namespace Coordination.Server.Cluster;
 /// have died or left.</summary>
 internal sealed partial class SiloLiveness(
     ISiloTable silos, LogTailReader reader, Replica replica, SessionTracker tracker, ServingPermission permission,
-    ClusterView cluster, SiloLease lease, TimeProvider time, ILogger<SiloLiveness> logger, BackgroundTasks? tasks = null)
+    ClusterView cluster, SiloLease lease, TimeProvider time, ILogger<SiloLiveness> logger, BackgroundTasks? tasks = null,
+    VanishedSilos? vanished = null, SiloTableTimes? times = null)
 {
     private readonly SiloFailureDetector _detector = new(silos, replica.Identity, lease, permission, logger);
     private readonly SessionAdoption _adoption = new(replica, tracker, logger);
@@ -97,9 +98,10 @@ internal sealed partial class SiloLiveness(
 
     private async Task SendHeartbeatAsync(CancellationToken cancellationToken)
     {
-        long requested = permission.Now;
+        var (requested, started) = (permission.Now, time.GetTimestamp());
         if (!await silos.SendHeartbeatAsync(replica.Identity, cancellationToken))
             throw new SiloDeclaredDeadException();
+        times?.AddHeartbeat(time.GetElapsedTime(started));
         if (_lastHeartbeat is null || permission.Now - _lastHeartbeat > lease.MaxPause.TotalMilliseconds)
         {
             // The database was unavailable, or this machine stood still: neither silos nor clients could show that they are alive.
@@ -117,9 +119,11 @@ internal sealed partial class SiloLiveness(
     {
         // Before the table is read: a silo enters it before it attaches its first session.
         var owners = await FindOwnersAsync();
-        long requested = permission.Now;
+        var (requested, started) = (permission.Now, time.GetTimestamp());
         var entered = await silos.ReadAsync(cancellationToken);
+        times?.AddRead(time.GetElapsedTime(started));
         cluster.Update(entered);
+        vanished?.Observe(entered);
         // Participants check the same silos as an observer would.
         if (cluster.Role == SiloRole.Observer)
             return [];

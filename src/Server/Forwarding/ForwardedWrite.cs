@@ -11,6 +11,9 @@ internal sealed class ForwardedWrite(WriteRequest request, byte[] encoded)
 
     public byte[] Encoded => encoded;
 
+    /// <summary>When the first of the requests that were taken with it was submitted, for metrics.</summary>
+    public long SubmittedAt { get; set; }
+
     /// <summary>When it was first sent, for metrics.</summary>
     public long SentAt { get; set; }
 

@@ -31,6 +31,7 @@ internal sealed partial class Forwarder(
     // The requests of this silo that the current row decides.
     private int _decided;
     private long _decidedBytes;
+    private long _firstSubmittedAt;
     private long _firstSentAt;
 
     /// <summary>Whether all submitted requests are completed.</summary>
@@ -91,7 +92,7 @@ internal sealed partial class Forwarder(
             return;
         var write = _stream.Take(decision.Number);
         if (_decided++ == 0)
-            _firstSentAt = write.SentAt;
+            (_firstSubmittedAt, _firstSentAt) = (write.SubmittedAt, write.SentAt);
         _decidedBytes += write.Encoded.Length;
         bool isApplied = decision.Kind == DecisionKind.Applied;
         long firstNumber = isApplied && write.Request.Operation is TakeNumbersOperation take ? change.LongNumber - take.Count : 0;
@@ -151,6 +152,7 @@ internal sealed partial class Forwarder(
             return;
         _stall = TimeSpan.Zero;
         pipeline.Release(_decided, _decidedBytes);
+        metrics.Queued(_firstSubmittedAt, _firstSentAt);
         metrics.Committed(_firstSentAt, _firstSentAt, committed, _decided, row.Body.Length);
         if (metrics.IsSlow(_firstSentAt, committed))
             LogSlow((long)Stopwatch.GetElapsedTime(_firstSentAt, committed).TotalMilliseconds, _decided, row.Body.Length);

@@ -22,6 +22,9 @@ internal sealed partial class MemoryMonitor(
 
     public bool IsAboveSoftLimit => _hasWarned;
 
+    /// <summary>The bytes in use after the last full collection.</summary>
+    public long Live { get; private set; }
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -55,6 +58,7 @@ internal sealed partial class MemoryMonitor(
 
     private void CheckLimits(long live)
     {
+        Live = live;
         bool hasRoom = live < (pipeline.HasRoomToGrow ? limits.Hard : ThresholdAfter(limits.Hard));
         if (hasRoom != pipeline.HasRoomToGrow)
         {

@@ -101,7 +101,7 @@ internal sealed partial class BatchCommitter(
             _lastFailure = 0;
             LogAvailable();
         }
-        int requests = batch.Items.Count;
+        var (requests, submitted) = (batch.Items.Count, batch.FirstSubmitted);
         // Before the row is applied here, which ends with sending all watch events.
         if (row is { } committedRow)
         {
@@ -111,6 +111,7 @@ internal sealed partial class BatchCommitter(
         pipeline.Apply(batch, row);
         if (row is not { } appended)
             return;
+        metrics.Queued(submitted, _appendStarted);
         metrics.Committed(started, _appendStarted, committed, requests, appended.Body.Length);
         if (metrics.IsSlow(_appendStarted, committed))
             LogSlow((long)Stopwatch.GetElapsedTime(_appendStarted, committed).TotalMilliseconds, requests, appended.Body.Length);
@@ -180,7 +181,7 @@ internal sealed partial class BatchCommitter(
             {
                 if (row is { } next)
                 {
-                    _appendStarted = metrics.Now;
+                    _appendStarted = metrics.BeginAppend();
                     return Wait(log.AppendAsync(next, tail));
                 }
                 CatchUp();
@@ -195,6 +196,10 @@ internal sealed partial class BatchCommitter(
             {
                 if (waited == TimeSpan.Zero)
                     LogRetrying(e);
+            }
+            finally
+            {
+                metrics.EndAppend();
             }
             sleep(retryDelay);
             waited += retryDelay;

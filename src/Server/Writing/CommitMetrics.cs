@@ -15,6 +15,7 @@ internal sealed class CommitMetrics
     private readonly Histogram<int> _batchSize;
     private readonly Histogram<int> _batchBytes;
     private long _slowFlushes;
+    private long _appendStarted;
 
     public CommitMetrics(IMeterFactory meters)
     {
@@ -36,6 +37,14 @@ internal sealed class CommitMetrics
     /// <summary>Times to write a row to the log and flush it, in microseconds.</summary>
     public MeasuredSummary FlushTimes { get; } = new();
 
+    /// <summary>Times from the submission of a batch's first request until the batch is appended or forwarded, in
+    /// microseconds.</summary>
+    public MeasuredSummary QueueTimes { get; } = new();
+
+    /// <summary>For how long an append has been running; zero if none is.</summary>
+    public TimeSpan RunningAppend =>
+        Volatile.Read(ref _appendStarted) is not 0 and var started ? Stopwatch.GetElapsedTime(started) : TimeSpan.Zero;
+
     /// <summary>Times to apply a batch, in microseconds.</summary>
     public MeasuredSummary ApplyTimes { get; } = new();
 
@@ -43,6 +52,20 @@ internal sealed class CommitMetrics
     public MeasuredSummary BatchSizes { get; } = new();
 
     internal long Now => Stopwatch.GetTimestamp();
+
+    /// <returns>The current timestamp.</returns>
+    internal long BeginAppend()
+    {
+        long now = Now;
+        Volatile.Write(ref _appendStarted, now);
+        return now;
+    }
+
+    internal void EndAppend() => Volatile.Write(ref _appendStarted, 0);
+
+    /// <summary>Records how long a committed batch has waited. Called by the commit thread only.</summary>
+    internal void Queued(long submitted, long appendStarted) =>
+        QueueTimes.Add(Math.Max(0, (long)Stopwatch.GetElapsedTime(submitted, appendStarted).TotalMicroseconds));
 
     /// <summary>Records a batch that is durable and applied. Called by the commit thread only.</summary>
     internal void Committed(long started, long appendStarted, long committed, int requests, int bytes)

@@ -7,15 +7,17 @@ namespace Coordination.Server.Writing;
 /// quarter.</remarks>
 internal sealed class MeasuredSummary
 {
+    public const int Buckets = BucketsPerPower * 62;
+
     // Four buckets per power of two, and one for each value below four.
     private const int BucketsPerPower = 4;
-    private const int Buckets = BucketsPerPower * 62;
 
     private readonly long[] _buckets = new long[Buckets];
     private long _count;
     private long _sum;
     private long _min = long.MaxValue;
     private long _max;
+    private long _resets;
 
     public long Count => Volatile.Read(ref _count);
 
@@ -29,6 +31,11 @@ internal sealed class MeasuredSummary
 
     /// <summary>The average; 0 without values.</summary>
     public double Average => Count is > 0 and var count ? (double)Sum / count : 0;
+
+    /// <summary>How often <see cref="Reset"/> was called.</summary>
+    public long Resets => Volatile.Read(ref _resets);
+
+    public long CountIn(int bucket) => Volatile.Read(ref _buckets[bucket]);
 
     /// <summary>The value that a share of the values, from 0 to 1, does not exceed; 0 without values.</summary>
     public long Percentile(double share)
@@ -58,6 +65,7 @@ internal sealed class MeasuredSummary
     {
         Array.Clear(_buckets);
         (_count, _sum, _min, _max) = (0, 0, long.MaxValue, 0);
+        Volatile.Write(ref _resets, _resets + 1);
     }
 
     private static int BucketOf(long value)
@@ -68,7 +76,8 @@ internal sealed class MeasuredSummary
         return (BucketsPerPower * shift) + (int)(value >> shift);
     }
 
-    private static long LastOf(int bucket)
+    /// <summary>The highest value in a bucket.</summary>
+    public static long LastOf(int bucket)
     {
         if (bucket < 2 * BucketsPerPower)
             return bucket;

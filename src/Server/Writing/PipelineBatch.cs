@@ -12,6 +12,9 @@ internal sealed class PipelineBatch : IDisposable
 
     public List<Item> Items { get; } = [];
 
+    /// <summary>When its first request was submitted, as a timestamp for metrics.</summary>
+    public long FirstSubmitted { get; set; }
+
     public void Clear()
     {
         Writer.Clear();

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Engine.Validation;
 using Coordination.Server.Forwarding;
 
@@ -9,6 +10,7 @@ internal sealed partial class WritePipeline
     private readonly List<ForwardedWrite> _forwarded = [];
     // Null while the pipeline validates.
     private volatile Action? _wakeForwarder;
+    private long _firstSubmitted;
 
     internal bool IsStopped => Volatile.Read(ref _stopped);
 
@@ -64,8 +66,13 @@ internal sealed partial class WritePipeline
     private void Forward(ForwardedWrite[] writes)
     {
         bool isFirst = _forwarded.Count == 0;
+        if (isFirst)
+            _firstSubmitted = Stopwatch.GetTimestamp();
         foreach (var write in writes)
+        {
+            write.SubmittedAt = _firstSubmitted;
             _capacity.Add(write.Encoded.Length);
+        }
         _forwarded.AddRange(writes);
         if (isFirst)
             _wakeForwarder!();

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
@@ -224,6 +225,7 @@ internal sealed partial class WritePipeline(
                 _validator.Restart();
                 return;
             }
+            long submitted = AllInFlight(taken).First().FirstSubmitted;
             var again = new List<WriteRequest>(_capacity.Requests);
             foreach (var batch in AllInFlight(taken))
             {
@@ -235,6 +237,7 @@ internal sealed partial class WritePipeline(
             long now = _time.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (var request in again)
                 Validate(request, now);
+            AllInFlight(null).First().FirstSubmitted = submitted;
         }
     }
 
@@ -286,6 +289,8 @@ internal sealed partial class WritePipeline(
         bool isLong = _capacity.IsOpen && IsLong(request.Operation);
         if (isLong)
             _capacity.Close();
+        if (_open.Items.Count == 0)
+            _open.FirstSubmitted = Stopwatch.GetTimestamp();
         int before = _open.Items.Count == 0 ? 0 : _open.Writer.Length;
         var result = _validator.Validate(request, now, _open.Writer);
         _open.Items.Add(new PipelineBatch.Item(request, result));

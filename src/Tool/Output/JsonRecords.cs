@@ -76,7 +76,9 @@ internal sealed record ContenderJson(
 internal sealed record SessionJson(
     string Session, string? Address, string? Server, string? Connected, long? Timeout, IEnumerable<string> Ephemerals,
     string? ClientName) : JsonRecord;
-internal sealed record StatusJson(IEnumerable<ServerStatusJson> Servers, IEnumerable<string> Problems) : JsonRecord;
+internal sealed record StatusJson(
+    IEnumerable<ServerStatusJson> Servers, IEnumerable<string> Problems,
+    IEnumerable<Inspection.Diagnosing.Finding> Findings) : JsonRecord;
 internal sealed record ServerStatusJson(
     string Server, string? Role, string? Version, string? Zxid, double? Lag, double? Clients,
     double? MinLatency, double? AvgLatency, double? MaxLatency, double? Outstanding, double? Znodes,

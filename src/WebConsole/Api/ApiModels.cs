@@ -112,5 +112,6 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(SessionList))]
 [JsonSerializable(typeof(ClusterReport))]
+[JsonSerializable(typeof(FigureReport))]
 [JsonSerializable(typeof(SizeReport))]
 internal sealed partial class ApiJson : JsonSerializerContext;

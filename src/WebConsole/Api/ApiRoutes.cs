@@ -92,6 +92,11 @@ internal static class ApiRoutes
             static request => request.Server.ReadSessionsAsync(request, withEphemerals: true)),
         Report("getCluster", "Read the state of the servers.", "/cluster", Json.ClusterReport,
             static request => request.Server.ReadClusterAsync(request.Token)),
+        Report("getFigures", "Read the figures of the last hour.", "/figures", Json.FigureReport, static request =>
+            request.Server.ReadFiguresAsync(request.Number("seconds", otherwise: 3600, min: 1, max: 3600), request.Token)) with
+        {
+            Parameters = [new("seconds", "integer", "How far back to read: 1 to 3600; default 3600.")],
+        },
     ];
 
     public static IReadOnlyList<Route> All { get; } =

@@ -1,3 +1,5 @@
+using Coordination.Inspection.Diagnosing;
+
 namespace Coordination.WebConsole.Servers;
 
 /// <summary>The state of all servers.</summary>
@@ -5,10 +7,7 @@ namespace Coordination.WebConsole.Servers;
 /// <param name="Problems">What is wrong.</param>
 /// <param name="Notes">What could not be checked.</param>
 public sealed record ClusterReport(
-    IReadOnlyList<ServerReport> Servers, IReadOnlyList<ClusterProblem> Problems, IReadOnlyList<string> Notes);
-
-/// <summary>Something that is wrong, and what an operator should do about it.</summary>
-public sealed record ClusterProblem(string Text, string Action);
+    IReadOnlyList<ServerReport> Servers, IReadOnlyList<Finding> Problems, IReadOnlyList<string> Notes);
 
 /// <summary>The state of one server. A property is null if the server does not report it.</summary>
 /// <param name="Address">The address for clients.</param>

@@ -35,4 +35,7 @@ internal interface IConsoleServer
     Task<List<string>> ListEphemeralsAsync(ConsoleRequest request, long session, int max);
 
     Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken);
+
+    /// <summary>Reads the figures that the servers have kept; without servers if the console cannot read them.</summary>
+    Task<FigureReport> ReadFiguresAsync(int seconds, CancellationToken cancellationToken);
 }

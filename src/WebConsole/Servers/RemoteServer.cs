@@ -92,9 +92,12 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
         var status = await ClusterStatus.ReadAsync(queries, MaxLag, cancellationToken);
         return new ClusterReport(
             [.. status.Servers.Select(Describe)],
-            [.. status.Problems.Select(static problem => new ClusterProblem(Sentence(problem.Text), problem.Action))],
+            [.. status.Findings.Select(static finding => finding with { Text = Sentence(finding.Text) })],
             [.. status.Hints.Select(Sentence)]);
     }
+
+    public Task<FigureReport> ReadFiguresAsync(int seconds, CancellationToken cancellationToken) =>
+        Task.FromResult(new FigureReport(IntervalSeconds: 0, Servers: []));
 
     private static async Task<Dictionary<long, int>?> CountEphemeralsAsync(ConsoleRequest request)
     {

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
+using Coordination.Inspection.Diagnosing;
 using Coordination.Inspection.Servers;
 using Coordination.Server;
 using Coordination.Server.Cluster;
@@ -32,27 +34,33 @@ internal sealed class ClusterReports(IServiceProvider services)
             statuses = await ReadStatusesAsync(cancellationToken);
         List<ServerReport> servers =
             [.. statuses.Select(status => status.Report with { Lag = ServerStatus.LagOf(status.Zxid, last) })];
-        List<ClusterProblem> problems =
+        List<Finding> problems =
         [
             .. statuses.SelectMany(static status => status.Problems),
-            .. servers.Where(static server => server.Lag > MaxLag).Select(static server => new ClusterProblem(
-                $"{server.Address} is {server.Lag:N0} transactions behind.", "Check its CPU load and its network.")),
+            .. servers.Where(static server => server.Lag > MaxLag).Select(static server => new Finding(
+                $"{server.Address} is {server.Lag:N0} transactions behind.", "Check its CPU load and its network.", Causes.Behind,
+                Severities.Critical, $"It has applied the log up to {server.Zxid}.", server.Address)),
         ];
         foreach (var silo in Cluster.Present.Where(silo => statuses.All(status => status.Identity != silo.Identity)))
         {
-            servers.Add(new ServerReport(silo.Entry.ClientAddress));
-            problems.Add(new ClusterProblem(
-                $"{silo.Entry.ClientAddress} does not respond to this silo.",
-                "Unless it is just starting or has an earlier version, check its process and its silo port."));
+            string address = silo.Entry.ClientAddress;
+            servers.Add(new ServerReport(address));
+            problems.Add(new Finding(
+                $"{address} does not respond to this silo.",
+                "Unless it is just starting or has an earlier version, check its process and its silo port.", Causes.NoResponse,
+                Severities.Warning, $"It is registered, but has sent no report within {_timeout.TotalSeconds} s.", address));
         }
-        // The server of an ensemble is still needed when its silo has left.
-        foreach (var member in Cluster.Members.Where(member => Cluster.Silos.All(silo => silo.Number != member.Id)))
-        {
-            problems.Add(new ClusterProblem(
-                $"Server {member.Id} at {member.PeerAddress} does not serve clients.",
-                "Start it. If its data folder is lost, run coordination ensemble replace."));
-        }
-        return new ClusterReport([.. servers.OrderBy(static server => server.Address, StringComparer.Ordinal)], problems, []);
+        return new ClusterReport(
+            [.. servers.OrderBy(static server => server.Address, StringComparer.Ordinal)], Finding.Combine(problems), []);
+    }
+
+    public async Task<FigureReport> ReadFiguresAsync(int seconds, CancellationToken cancellationToken)
+    {
+        var others = await AskOthersAsync(
+            silo => silo.ReadFiguresAsync(seconds), ReportJson.Default.ServerFigures, cancellationToken);
+        return new FigureReport(
+            SampleHistory.IntervalSeconds,
+            [.. others.Append(Own.ReadFigures(seconds)).OrderBy(static server => server.Address, StringComparer.Ordinal)]);
     }
 
     public async Task<SessionList> ReadSessionsAsync(CancellationToken cancellationToken)

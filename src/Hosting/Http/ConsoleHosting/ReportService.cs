@@ -16,10 +16,14 @@ internal sealed class ReportService(GrainId id, OrleansSilo silo, OrleansIncarna
     public Task<string> ReadStatusAsync() =>
         Task.FromResult(JsonSerializer.Serialize(Reporter.ReadStatus(), ReportJson.Default.SiloStatus));
 
+    public Task<string> ReadFiguresAsync(int seconds) =>
+        Task.FromResult(JsonSerializer.Serialize(Reporter.ReadFigures(seconds), ReportJson.Default.ServerFigures));
+
     public Task<string> ReadSessionsAsync() =>
         Task.FromResult(JsonSerializer.Serialize(Reporter.ReadSessions(), ReportJson.Default.ListSessionInfo));
 }
 
+[JsonSerializable(typeof(ServerFigures))]
 [JsonSerializable(typeof(SiloStatus))]
 [JsonSerializable(typeof(List<SessionInfo>))]
 internal sealed partial class ReportJson : JsonSerializerContext;

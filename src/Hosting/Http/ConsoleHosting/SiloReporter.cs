@@ -2,29 +2,27 @@ using Coordination.Engine.Security;
 using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
-using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
+using Coordination.Inspection.Diagnosing;
 using Coordination.Protocol;
 using Coordination.Server;
-using Coordination.Server.Background;
-using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
-using Coordination.Storage;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Servers;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 
 /// <summary>The state of one silo incarnation.</summary>
-internal sealed record SiloStatus(Guid Identity, long Zxid, ServerReport Report, IReadOnlyList<ClusterProblem> Problems);
+internal sealed record SiloStatus(Guid Identity, long Zxid, ServerReport Report, IReadOnlyList<Finding> Problems);
 
 /// <summary>Describes what only this silo knows: its health, and the clients of its sessions.</summary>
 internal sealed class SiloReporter(
-    SiloOptions options, Replica replica, ILog log, ServingState serving, ServingPermission permission, ServerMonitor monitor,
-    ServerStatistics statistics, CommitMetrics commits, WritePipeline pipeline, BackgroundTasks tasks, ConnectionTable connections,
-    SessionTracker tracker, MemoryMonitor memory, SiloMode mode, EnsembleHealth? ensemble = null)
+    SiloOptions options, Replica replica, ServingState serving, ServingPermission permission, ServerMonitor monitor,
+    ServerStatistics statistics, CommitMetrics commits, ConnectionTable connections, SessionTracker tracker,
+    SiloDiagnosis diagnosis, SampleHistory history, EnsembleHealth? ensemble = null)
 {
     private string Address => options.AdvertisedClientAddress;
 
@@ -60,7 +58,23 @@ internal sealed class SiloReporter(
             FlushMilliseconds = member?.FlushTime.TotalMilliseconds,
             Elections = member?.Elections.Count,
         };
-        return new SiloStatus(replica.Identity, sizes.Zxid, report, [.. FindProblems(), .. ensemble?.FindProblems(Address) ?? []]);
+        return new SiloStatus(replica.Identity, sizes.Zxid, report, diagnosis.Find());
+    }
+
+    public ServerFigures ReadFigures(int seconds)
+    {
+        var samples = history.Read(TimeSpan.FromSeconds(seconds));
+        return new ServerFigures(
+            Address, Exact(static each => each.Time), Rounded(static each => each.Requests), Rounded(static each => each.Commits),
+            Rounded(static each => each.ReadP50), Rounded(static each => each.ReadP99), Rounded(static each => each.WriteP50),
+            Rounded(static each => each.WriteP99), Rounded(static each => each.WriteQueue), Rounded(static each => each.WriteFlush),
+            Rounded(static each => each.WriteReplication), Exact(static each => each.QueueLength),
+            Exact(static each => each.Connections), Exact(static each => each.MemoryBytes));
+
+        T[] Exact<T>(Func<Sample, T> read) => [.. samples.Select(read)];
+
+        double?[] Rounded(Func<Sample, double> read) =>
+            Exact(sample => double.IsFinite(read(sample)) ? Math.Round(read(sample), 3) : (double?)null);
     }
 
     /// <summary>The sessions that this silo owns, without the facts that every silo has.</summary>
@@ -98,42 +112,5 @@ internal sealed class SiloReporter(
             };
         }
         return [.. sessions.Values];
-    }
-
-    private IEnumerable<ClusterProblem> FindProblems()
-    {
-        if (serving.Mode != ServingMode.ReadWrite)
-        {
-            yield return new($"{Address} {mode.ReadOnlyCause.ForConsole}.", mode.ReadOnlyCause.Remedy);
-        }
-        else if (tracker.IsLogUnavailable(tracker.Now))
-        {
-            yield return new(
-                $"{Address} receives no response from the log, so writes wait.",
-                "Check the network, and the database or the other servers of the ensemble.");
-        }
-        if (serving.IsDraining)
-            yield return new($"{Address} is draining.", $"After the maintenance, run coordination drain --end {Address}.");
-        if (!log.IsWritable)
-            yield return new(
-                $"{Address} cannot write the log, so writes fail.", "Free space on the disk; the silo then continues by itself.");
-        if (!pipeline.HasRoomToGrow)
-        {
-            yield return new(
-                $"{Address} uses more memory than --memory-hard-limit, so creates and growing sets fail.",
-                "Find large subtrees on the page Size and delete them, or raise the limit.");
-        }
-        else if (memory.IsAboveSoftLimit)
-        {
-            yield return new(
-                $"{Address} uses more memory than --memory-soft-limit.",
-                "Find large subtrees on the page Size before the hard limit is reached.");
-        }
-        foreach (var task in tasks.Stuck)
-        {
-            yield return new(
-                $"On {Address}, the {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Cause}",
-                "Remove the cause; the silo retries by itself. Its log has the details.");
-        }
     }
 }

@@ -63,6 +63,9 @@ internal sealed class SiloServer : IConsoleServer
     public Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken) =>
         _reports.ReadClusterAsync(cancellationToken);
 
+    public Task<FigureReport> ReadFiguresAsync(int seconds, CancellationToken cancellationToken) =>
+        _reports.ReadFiguresAsync(seconds, cancellationToken);
+
     private Identity[] IdentitiesOf(ConsoleRequest request) =>
     [
         .. ConnectionAuthentication.InitialIdentities(

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Coordination.Inspection.Diagnosing;
 using Coordination.Inspection.Servers;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -15,14 +16,27 @@ internal static class StatusCommand
     {
         var maxLag = NumberOption.Create(
             "--max-lag", "NUMBER", "how many transactions a server may be behind", minimum: 0, DefaultMaxLag);
-        var command = new Command("status", "Show all servers, and fail if something is wrong with them.") { maxLag };
-        CommandScope.SetAction(command, scope => RunAsync(scope, scope.Arguments.GetValue(maxLag)));
+        var all = new Option<bool>("--all") { Description = "ask a server for all others, and show these" };
+        var failOn = new Option<string>("--fail-on")
+        {
+            Description = "also fail if the diagnosis has a finding with at least this severity",
+            HelpName = $"{Severities.Warning}|{Severities.Critical}",
+        };
+        failOn.AcceptOnlyFromAmong(Severities.Warning, Severities.Critical);
+        var command = new Command("status", "Show the servers and their diagnosis, and fail if something is wrong with them.")
+        {
+            all, failOn, maxLag,
+        };
+        CommandScope.SetAction(command, scope => RunAsync(
+            scope, scope.Arguments.GetValue(all), scope.Arguments.GetValue(failOn), scope.Arguments.GetValue(maxLag)));
         return command;
     }
 
-    private static async Task<int> RunAsync(CommandScope scope, int maxLag)
+    private static async Task<int> RunAsync(CommandScope scope, bool findsAll, string? failOn, int maxLag)
     {
         var queries = ConnectionOptions.Queries(scope.Arguments);
+        if (findsAll)
+            queries = queries.For(await ServerDiscovery.FindAsync(scope, queries));
         var status = await ClusterStatus.ReadAsync(queries, maxLag, scope.CancellationToken);
         var servers = status.Servers.Select(static server => new ServerStatusJson(
             server.Server.ToString(), server.Role, server.Version, server.Zxid is { } zxid ? ZnodeText.Hex(zxid) : null, server.Lag,
@@ -30,15 +44,29 @@ internal static class StatusCommand
             server.Number("max_latency"), server.Number("outstanding_requests"), server.Number("znode_count"),
             server.FlushMilliseconds, server.Elections, server.Number("draining") == 1));
         if (scope.IsJson)
-            JsonOutput.Write(new StatusJson(servers, status.Problems.Select(static problem => problem.Text)));
+            JsonOutput.Write(new StatusJson(servers, status.Problems.Select(static problem => problem.Text), status.Findings));
         else
             WriteTable(servers);
         foreach (string hint in status.Hints)
             Messages.Hint(hint);
-        foreach (var problem in status.Problems)
-            Messages.Error(problem.Text);
-        return status.Problems.Count == 0 ? ExitCode.Success
-            : status.Servers.Any(static server => !server.Srvr.IsReached) ? ExitCode.NoConnection : ExitCode.Failure;
+        foreach (var finding in status.Findings)
+            Write(finding, isProblem: status.Problems.Contains(finding), withDetails: !scope.IsJson);
+        if (status.Problems.Count > 0)
+            return status.Servers.Any(static server => !server.Srvr.IsReached) ? ExitCode.NoConnection : ExitCode.Failure;
+        return status.Findings.Any(finding => failOn == Severities.Warning || finding.Severity == failOn)
+            ? ExitCode.Failure
+            : ExitCode.Success;
+    }
+
+    private static void Write(Finding finding, bool isProblem, bool withDetails)
+    {
+        Messages.Error(isProblem ? finding.Text : $"{finding.Severity}: {finding.Text}");
+        if (!withDetails)
+            return;
+        Messages.Hint($"  cause:    {finding.Cause}");
+        if (finding.Evidence.Length > 0)
+            Messages.Hint($"  evidence: {finding.Evidence}");
+        Messages.Hint($"  action:   {finding.Action}");
     }
 
     private static void WriteTable(IEnumerable<ServerStatusJson> servers)

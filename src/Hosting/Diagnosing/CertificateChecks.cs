@@ -1,0 +1,63 @@
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Gateway;
+using Coordination.Gateway.Tls;
+using Coordination.Hosting.Options;
+using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Background;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Coordination.Hosting.Diagnosing.Amounts;
+
+namespace Coordination.Hosting.Diagnosing;
+
+/// <summary>Finds certificates of this silo that expire soon.</summary>
+internal sealed class CertificateChecks(SiloOptions options, DiagnosisLimits limits, TimeProvider time, TlsFiles? clients = null)
+    : IChecks
+{
+    private TlsFiles[]? _files;
+    private volatile Expiry[] _expiries = [];
+
+    /// <summary>When the first certificate expires; null without TLS.</summary>
+    public DateTimeOffset? FirstExpiry => _expiries.Min(static expiry => (DateTimeOffset?)expiry.Time);
+
+    /// <summary>Notices renewed files, also without a handshake. One thread calls it.</summary>
+    /// <exception cref="InvalidDataException">The files are invalid at the first call.</exception>
+    public void Refresh()
+    {
+        _files ??= [.. new[] { clients, Open(options.SiloTls), Open(options.Console.Tls) }.OfType<TlsFiles>()];
+        _expiries = [.. _files.Select(FindFirstExpiry)];
+    }
+
+    public IEnumerable<Finding> Find(string address)
+    {
+        var now = time.GetUtcNow();
+        // Several ports often share a certificate.
+        var soon = _expiries.Where(expiry => limits.Certificate > TimeSpan.Zero && expiry.Time - now < limits.Certificate)
+            .GroupBy(static expiry => (expiry.Subject, expiry.Time), static expiry => expiry.Ports);
+        foreach (var ports in soon)
+        {
+            var (subject, end) = ports.Key;
+            string text = $"The certificate {subject} of {address}";
+            string evidence = $"It is used for {string.Join(" and ", ports)}, and is valid until {Utc(end)}.";
+            const string action = "Replace its files. The silo reads them again without a restart.";
+            yield return end > now
+                ? Finding.Warning(Causes.ExpiringCertificate, $"{text} expires in {Duration(end - now)}.", evidence, action)
+                : Finding.Critical(Causes.ExpiringCertificate, $"{text} has expired.", evidence, action);
+        }
+    }
+
+    // A trust store may keep old roots, so it counts only when its last one expires.
+    private static Expiry FindFirstExpiry(TlsFiles files)
+    {
+        var (server, trusted) = files.Current;
+        X509Certificate2?[] used =
+            [server.TargetCertificate, .. server.IntermediateCertificates, trusted.MaxBy(static root => root.NotAfter)];
+        var first = used.OfType<X509Certificate2>().MinBy(static certificate => certificate.NotAfter)!;
+        return new Expiry(files.Options.Ports, first.Subject, first.NotAfter.ToUniversalTime());
+    }
+
+    // The owners of these ports have their own copies, and report invalid files.
+    private TlsFiles? Open(TlsOptions? tls) =>
+        tls is null ? null : new TlsFiles(tls, new GatewayLog(NullLogger<GatewayLog>.Instance), new BackgroundTasks(time));
+
+    private sealed record Expiry(string Ports, string Subject, DateTimeOffset Time);
+}

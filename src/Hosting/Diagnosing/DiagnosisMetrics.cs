@@ -1,0 +1,33 @@
+using System.Globalization;
+using System.Text;
+using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Checkpoints;
+
+namespace Coordination.Hosting.Diagnosing;
+
+/// <summary>The findings as metrics, and the measurements behind them that no other metric has.</summary>
+internal sealed class DiagnosisMetrics(
+    SiloDiagnosis diagnosis, SlowLinks links, MembershipChecks membership, CertificateChecks certificates,
+    Checkpointer checkpointer, TimeProvider time, ScheduledBackups? backups = null)
+{
+    /// <summary>Appends the metrics in Prometheus' text format.</summary>
+    public void Render(StringBuilder text)
+    {
+        var found = diagnosis.Find().Select(static finding => finding.Cause).ToHashSet();
+        text.Append("# TYPE diagnosis_finding gauge\n");
+        foreach (string cause in Causes.OfSilo)
+            text.Append(CultureInfo.InvariantCulture, $"diagnosis_finding{{cause=\"{cause}\"}} {(found.Contains(cause) ? 1 : 0)}\n");
+        var now = time.GetUtcNow();
+        (string Name, double? Value)[] gauges =
+        [
+            ("link_round_trip_ms", links.Longest?.TotalMilliseconds),
+            ("vanished_silos", membership.Vanished.Count),
+            ("checkpoint_lag_bytes", checkpointer.LagBytes),
+            ("checkpoint_stalled_seconds", checkpointer.StalledFor.TotalSeconds),
+            ("backup_age_seconds", (now - backups?.Latest)?.TotalSeconds),
+            ("certificate_expiry_seconds", (certificates.FirstExpiry - now)?.TotalSeconds),
+        ];
+        foreach (var (name, value) in gauges.Where(static gauge => gauge.Value is not null))
+            text.Append(CultureInfo.InvariantCulture, $"# TYPE {name} gauge\n{name} {value:0.###}\n");
+    }
+}

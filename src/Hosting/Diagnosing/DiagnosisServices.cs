@@ -1,0 +1,23 @@
+using Coordination.Gateway.FourLetterWords;
+using Coordination.Hosting.Modes;
+using Coordination.Hosting.Options;
+
+namespace Coordination.Hosting.Diagnosing;
+
+internal static class DiagnosisServices
+{
+    public static IServiceCollection AddDiagnosis(this IServiceCollection services, SiloMode mode, SiloOptions options)
+    {
+        services.AddSingleton(new DiagnosisLimits(
+            options[KnownOptions.SlowDiskThreshold], options[KnownOptions.SlowLinkThreshold],
+            TimeSpan.FromDays(options[KnownOptions.CertificateWarningDays])));
+        services.AddSingleton(mode.Samples).AddSingleton<Sampler>().AddSingleton<SlowLinks>().AddSingleton<SamplingTask>();
+        services.AddChecks<ServingChecks>().AddChecks<SpeedChecks>().AddChecks<MembershipChecks>().AddChecks<TaskChecks>();
+        services.AddChecks<CertificateChecks>().AddSingleton<SiloDiagnosis>().AddSingleton<DiagnosisMetrics>();
+        return services.AddSingleton<IDiagnosisReport>(static provider => provider.GetRequiredService<SiloDiagnosis>());
+    }
+
+    public static IServiceCollection AddChecks<T>(this IServiceCollection services)
+        where T : class, IChecks =>
+        services.AddSingleton<T>().AddSingleton<IChecks>(static provider => provider.GetRequiredService<T>());
+}

@@ -1,0 +1,24 @@
+using Coordination.Gateway.FourLetterWords;
+using Coordination.Hosting.Options;
+using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Cluster;
+
+namespace Coordination.Hosting.Diagnosing;
+
+/// <summary>What is wrong, as far as this silo knows. The console, the API, the metrics and <c>coordination status</c> all show
+/// this.</summary>
+internal sealed class SiloDiagnosis(IEnumerable<IChecks> checks, SiloOptions options, ClusterView cluster) : IDiagnosisReport
+{
+    public List<Finding> Find()
+    {
+        string address = options.AdvertisedClientAddress;
+        return [.. checks.SelectMany(each => each.Find(address)).Select(finding => finding with { Server = address })];
+    }
+
+    public string ToJson()
+    {
+        var servers = cluster.Members.Select(static member => new ListedServer(
+            member.Id, member.ClientAddress is not "" and var address && ConfigText.IsReachable(address) ? address : null));
+        return new SiloReport(Find(), [.. servers]).ToJson();
+    }
+}

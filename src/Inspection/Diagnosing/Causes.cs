@@ -1,0 +1,40 @@
+namespace Coordination.Inspection.Diagnosing;
+
+/// <summary>The causes of findings. Scripts and alert rules depend on these names.</summary>
+internal static class Causes
+{
+    public const string SlowDisk = "slow-disk";
+    public const string SlowLink = "slow-link";
+    public const string VanishedSilo = "vanished-silo";
+    public const string FrequentElections = "frequent-elections";
+    public const string CheckpointBehind = "checkpoint-behind";
+    public const string Memory = "memory";
+    public const string SessionExpiries = "session-expiries";
+    public const string OverdueBackup = "overdue-backup";
+    public const string ExpiringCertificate = "expiring-certificate";
+    public const string NotServing = "not-serving";
+    public const string LogUnavailable = "log-unavailable";
+    public const string LogNotWritable = "log-not-writable";
+    public const string Draining = "draining";
+    public const string FailingTask = "failing-task";
+    public const string StalledDisk = "stalled-disk";
+    public const string Behind = "behind";
+    public const string MissingServer = "missing-server";
+    public const string Damaged = "damaged";
+    public const string DifferentTree = "different-tree";
+
+    // Only a reader of several servers finds these.
+    public const string NoResponse = "no-response";
+    public const string WrongServers = "wrong-servers";
+
+    /// <summary>A finding of a silo with an earlier version.</summary>
+    public const string Other = "other";
+
+    /// <summary>The causes that a silo finds by itself.</summary>
+    public static IReadOnlyList<string> OfSilo { get; } =
+    [
+        SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
+        ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
+        Damaged, DifferentTree,
+    ];
+}

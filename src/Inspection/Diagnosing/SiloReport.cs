@@ -1,0 +1,36 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Coordination.Inspection.Diagnosing;
+
+/// <summary>The response to the four-letter word <c>diag</c>.</summary>
+/// <param name="Findings">What the silo has found.</param>
+/// <param name="Servers">All servers of its cluster; empty for a standalone silo.</param>
+internal sealed record SiloReport(IReadOnlyList<Finding> Findings, IReadOnlyList<ListedServer> Servers)
+{
+    /// <summary>Returns null if the text is not a report.</summary>
+    public static SiloReport? Parse(string? text)
+    {
+        try
+        {
+            var report = text is null ? null : JsonSerializer.Deserialize(text, SiloReportJson.Default.SiloReport);
+            // The serializer does not check the elements of a list.
+            return report is null || report.Findings.Contains(null) || report.Servers.Contains(null) ? null : report;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public string ToJson() => JsonSerializer.Serialize(this, SiloReportJson.Default.SiloReport);
+}
+
+/// <param name="Id">The server id.</param>
+/// <param name="Address">The host and port for clients; null if they are not known.</param>
+internal sealed record ListedServer(long Id, string? Address);
+
+[JsonSourceGenerationOptions(
+    JsonSerializerDefaults.Web, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(SiloReport))]
+internal sealed partial class SiloReportJson : JsonSerializerContext;
