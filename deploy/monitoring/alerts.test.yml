@@ -224,6 +224,62 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoordinationSlowDisk", instance="a"}', value: 1}
 
+  - name: A silo has each finding for a quarter of an hour
+    interval: 1m
+    input_series:
+      - series: diagnosis_finding{job="coordination", instance="a", cause="slow-disk"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="slow-link"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="vanished-silo"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="checkpoint-behind"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="memory"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="session-expiries"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="overdue-backup"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="expiring-certificate"}
+        values: 0 1x14 0x3
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 0m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CoordinationSessionExpiries", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationCertificateExpiring", instance="a"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="CoordinationSlowDisk", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationSlowLink", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationSiloVanished"}', value: 1}
+          - {labels: '{alertname="CoordinationCheckpointBehind", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationMemoryHigh", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationSessionExpiries", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationBackupOverdue", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationCertificateExpiring", instance="a"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples: []
+
+  - name: A silo above the hard memory limit raises one alert
+    interval: 1m
+    input_series:
+      - series: diagnosis_finding{job="coordination", instance="a", cause="memory"}
+        values: 1x10
+      - series: memory_hard_limit_exceeded{job="coordination", instance="a"}
+        values: 1x10
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="CoordinationMemoryLimit", instance="a"}', value: 1}
+
   - name: A rolling restart is followed by an election in every minute
     interval: 1m
     input_series:

@@ -123,12 +123,77 @@ groups:
         expr: >-
           rate(ensemble_flush_time_sum{job=~"coordination.*"}[5m])
           / rate(ensemble_flush_time_count{job=~"coordination.*"}[5m]) > 100
+          or max without (cause) (diagnosis_finding{job=~"coordination.*", cause="slow-disk"}) == 1
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "A flush on {{ $labels.instance }} takes more than 100 ms on average"
-          description: "Check whether its disk is throttled or shared with another load."
+          summary: "The disk or the database of {{ $labels.instance }} is slow"
+          description: "`coordination status` shows the time of a flush. Check whether the disk is throttled or shared."
+
+      - alert: CoordinationSlowLink
+        expr: diagnosis_finding{job=~"coordination.*", cause="slow-link"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has a slow link to another server or to the database"
+          description: "`coordination status` names the link. If the distance is intended, raise --slow-link-threshold."
+
+      # Each remaining silo reports it.
+      - alert: CoordinationSiloVanished
+        expr: max by (job) (diagnosis_finding{job=~"coordination.*", cause="vanished-silo"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A silo of {{ $labels.job }} has vanished without leaving"
+          description: "`coordination status` names it. Check its process and its machine, and start it or a replacement."
+
+      - alert: CoordinationCheckpointBehind
+        expr: diagnosis_finding{job=~"coordination.*", cause="checkpoint-behind"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The checkpoint of {{ $labels.instance }} falls behind the log"
+          description: "`coordination status` names the reason. Check the space, load and locks of the disk or the database."
+
+      - alert: CoordinationMemoryHigh
+        expr: >-
+          diagnosis_finding{job=~"coordination.*", cause="memory"} == 1
+          unless ignoring (cause) memory_hard_limit_exceeded{job=~"coordination.*"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is above its soft memory limit"
+          description: "Find large subtrees with `coordination du` before creates fail at the hard limit."
+
+      - alert: CoordinationSessionExpiries
+        expr: diagnosis_finding{job=~"coordination.*", cause="session-expiries"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Sessions have expired in a wave on {{ $labels.instance }}"
+          description: "Their locks and ephemeral znodes are gone. Check the clients and their network."
+
+      - alert: CoordinationBackupOverdue
+        expr: diagnosis_finding{job=~"coordination.*", cause="overdue-backup"} == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The scheduled backup of {{ $labels.instance }} is overdue"
+          description: "Check the space, the permissions and the speed of --backup-dir."
+
+      - alert: CoordinationCertificateExpiring
+        expr: diagnosis_finding{job=~"coordination.*", cause="expiring-certificate"} == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires soon, or has expired"
+          description: "`coordination status` names it. Replace its files; the silo needs no restart."
 
       # A rolling restart of five servers can cause five elections, and a preferred leader one more.
       - alert: CoordinationFrequentElections

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using Coordination.Testing.RawProtocol;
 
 namespace Coordination.Tool.Tests;
 
@@ -46,13 +47,81 @@ public sealed class CoordinatingStatusTests
         }
     }
 
-    /// <summary>Answers the words srvr and mntr as a server does of which a test says: ROLE ZXID VALUES.</summary>
+    [Theory]
+    [InlineData("warning", null, 0)]
+    [InlineData("warning", "critical", 0)]
+    [InlineData("warning", "warning", 1)]
+    [InlineData("critical", null, 0)]
+    [InlineData("critical", "critical", 1)]
+    public async Task Status_fails_for_a_finding_only_if_asked(string severity, string? failOn, int exitCode)
+    {
+        using var silo = new MockServer("standalone 1", $$"""
+            {"servers": [], "findings": [{"text": "It is slow.", "action": "Wait.", "cause": "slow-disk",
+              "severity": "{{severity}}", "evidence": "800 ms\u001b[2J", "later": 1}]}
+            """);
+        var run = await ToolRun.RunAsync(silo.Address, ["status", .. failOn is null ? [] : (string[])["--fail-on", failOn]]);
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Matches($@"coordination: {severity}: It is slow.\s+cause: +slow-disk\s+evidence: 800 ms.*\s+action: +Wait.", run.Error);
+        Assert.DoesNotContain('\u001b', run.Error);
+    }
+
+    [Theory]
+    [InlineData("diag is not executed because it is not in the whitelist.\n", "does not permit the four-letter word 'diag'")]
+    [InlineData("", "has closed the connection")]
+    [InlineData("""{"findings": [null], "servers": []}""", "has sent an invalid one")]
+    public async Task Status_succeeds_with_a_hint_when_a_silo_sends_no_diagnosis(string diag, string hint)
+    {
+        using var silo = new MockServer("standalone 1", diag);
+        var run = await ToolRun.RunAsync(silo.Address, "status");
+        Assert.Equal(0, run.ExitCode);
+        Assert.Matches($"the diagnosis is missing: .*{hint}", run.Error);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Status_finds_all_servers_of_Apache_ZooKeeper_from_one()
+    {
+        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
+        string lines = string.Join('\n', ports.Select(static (port, index) =>
+            $"server.{index + 1}=127.0.0.1:{FreePort.Take()}:{FreePort.Take()};127.0.0.1:{port}"));
+        await using SiloProcess first = Launch(0), second = Launch(1), third = Launch(2);
+        foreach (int port in ports)
+            await Wait.UntilAsync(() => IsServingAsync(port), () => first.Output + second.Output + third.Output);
+
+        var run = await ToolRun.RunAsync($"localhost:{ports[1]}", "status", "--all", "-o", "json");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        var servers = JsonDocument.Parse(run.Text).RootElement.GetProperty("servers").EnumerateArray().ToList();
+        Assert.Equal(ports.Select(static port => $"127.0.0.1:{port}"), servers.Select(static each => $"{each.GetProperty("server")}"));
+        Assert.Equal(["follower", "follower", "leader"], servers.Select(static each => $"{each.GetProperty("role")}").Order());
+
+        SiloProcess Launch(int index) => SiloProcess.Launch(new SiloOptions
+        {
+            Command = ApacheZooKeeper.Command,
+            Arguments = ["--client-port", $"{ports[index]}", "--server-id", $"{index + 1}", "--ensemble", lines],
+        });
+
+        static async Task<bool> IsServingAsync(int port)
+        {
+            try
+            {
+                return (await FourLetterWord.AskAsync(new(IPAddress.Loopback, port), "srvr", Wait.Timeout)).Contains("Mode: ");
+            }
+            catch (Exception failure) when (failure is SocketException or IOException or ConnectionLostException)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Answers the words srvr and mntr as a server does of which a test says: ROLE ZXID VALUES. With a response
+    /// to diag, it is a silo.</summary>
     private sealed class MockServer : IDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly Dictionary<string, string> _answers;
 
-        public MockServer(string description)
+        public MockServer(string description, string? diag = null)
         {
             string[] parts = description.Split(' ');
             _answers = parts[0] switch
@@ -62,9 +131,11 @@ public sealed class CoordinatingStatusTests
                 "absent" => [],
                 _ => new()
                 {
-                    ["srvr"] = "Zookeeper version: 3.8.0\nLatency min/avg/max: 0/0.5/7\nConnections: 3\n"
+                    ["srvr"] = $"Zookeeper version: {(diag is null ? "3.8.0" : "3.9.5-coordination-0.2.0")}\n"
+                        + "Latency min/avg/max: 0/0.5/7\nConnections: 3\n"
                         + $"Zxid: 0x{int.Parse(parts[1], CultureInfo.InvariantCulture) + (1L << 32):x}\n"
                         + $"Mode: {parts[0]}\nNode count: 5\n",
+                    ["diag"] = diag ?? "",
                     ["mntr"] = string.Concat(parts[2..].Select(static value => $"zk_{value.Replace('=', '\t')}\n")),
                 },
             };

@@ -90,11 +90,11 @@ public sealed class AppearanceTests(SharedServers servers)
             if (round % 100 < 60)
                 await client.SetDataAsync("/services", $"{round}");
         }
-        await Expect(tab[".line[d]"].First).ToBeAttachedAsync();
+        await Expect(tab[".line[d*=L]"].First).ToBeAttachedAsync();
         await tab.Field("Update every second").UncheckAsync();
     }
 
-    private static async Task<List<string>> FindProblemsAsync(IPage page, string name)
+    internal static async Task<List<string>> FindProblemsAsync(IPage page, string name)
     {
         var problems = new List<string>();
         await page.EvaluateAsync($"() => {{ {s_axe}\n }}");

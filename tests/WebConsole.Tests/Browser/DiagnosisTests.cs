@@ -135,7 +135,7 @@ public sealed class DiagnosisTests(SharedServers servers)
         await tab.GoAsync("/cluster");
         await tab.ShowsAsync("No problems were found.");
         await Expect(tab["td[data-label=Role]"]).ToHaveTextAsync("standalone");
-        await Expect(tab[".chart .line[d*=L]"]).ToHaveCountAsync(charts);
+        await Expect(tab[".totals .chart .line[d*=L]"]).ToHaveCountAsync(charts);
         await Wait.UntilAsync(
             async () =>
             {

@@ -17,9 +17,11 @@ namespace Coordination.Hosting.Http.ConsoleHosting;
 internal sealed class ClusterReports(IServiceProvider services)
 {
     private const int MaxLag = 1000;
+    private const int MaxLagChecks = 2;
     private const int SessionsPerLock = 256;
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan _lagCheckPause = TimeSpan.FromMilliseconds(500);
 
     private SiloReporter Own => field ??= ActivatorUtilities.CreateInstance<SiloReporter>(services);
 
@@ -32,6 +34,12 @@ internal sealed class ClusterReports(IServiceProvider services)
         // A silo that only responded earlier than another does not lag.
         if (statuses.Any(status => status.Zxid < last))
             statuses = await ReadStatusesAsync(cancellationToken);
+        // Under load, a silo is thousands of transactions behind whenever it pauses for a moment.
+        for (int i = 0; i < MaxLagChecks && statuses.Any(status => ServerStatus.LagOf(status.Zxid, last) > MaxLag); i++)
+        {
+            await Task.Delay(_lagCheckPause, cancellationToken);
+            statuses = await ReadStatusesAsync(cancellationToken);
+        }
         List<ServerReport> servers =
             [.. statuses.Select(status => status.Report with { Lag = ServerStatus.LagOf(status.Zxid, last) })];
         List<Finding> problems =
