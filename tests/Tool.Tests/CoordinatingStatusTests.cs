@@ -61,7 +61,8 @@ public sealed class CoordinatingStatusTests
             """);
         var run = await ToolRun.RunAsync(silo.Address, ["status", .. failOn is null ? [] : (string[])["--fail-on", failOn]]);
         Assert.Equal(exitCode, run.ExitCode);
-        Assert.Matches($@"coordination: {severity}: It is slow.\s+cause: +slow-disk\s+evidence: 800 ms.*\s+action: +Wait.", run.Error);
+        Assert.Matches(
+            $@"coordination: {severity}: It is slow.\s+cause: +slow-disk\s+evidence: 800 ms.*\s+action: +Wait.", run.Error);
         Assert.DoesNotContain('\u001b', run.Error);
     }
 
@@ -92,7 +93,8 @@ public sealed class CoordinatingStatusTests
 
         Assert.True(run.ExitCode == 0, run.Error);
         var servers = JsonDocument.Parse(run.Text).RootElement.GetProperty("servers").EnumerateArray().ToList();
-        Assert.Equal(ports.Select(static port => $"127.0.0.1:{port}"), servers.Select(static each => $"{each.GetProperty("server")}"));
+        Assert.Equal(
+            ports.Select(static port => $"127.0.0.1:{port}"), servers.Select(static each => $"{each.GetProperty("server")}"));
         Assert.Equal(["follower", "follower", "leader"], servers.Select(static each => $"{each.GetProperty("role")}").Order());
 
         SiloProcess Launch(int index) => SiloProcess.Launch(new SiloOptions

@@ -16,7 +16,7 @@ internal sealed class DiagnosisMetrics(
         var found = diagnosis.Find().Select(static finding => finding.Cause).ToHashSet();
         text.Append("# TYPE diagnosis_finding gauge\n");
         foreach (string cause in Causes.OfSilo)
-            text.Append(CultureInfo.InvariantCulture, $"diagnosis_finding{{cause=\"{cause}\"}} {(found.Contains(cause) ? 1 : 0)}\n");
+            text.Append($"diagnosis_finding{{cause=\"{cause}\"}} {(found.Contains(cause) ? 1 : 0)}\n");
         var now = time.GetUtcNow();
         (string Name, double? Value)[] gauges =
         [

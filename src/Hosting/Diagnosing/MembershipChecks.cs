@@ -25,7 +25,8 @@ internal sealed class MembershipChecks(
                 Causes.VanishedSilo, $"Silo {silo.Number} at {silo.Address} has vanished without leaving.",
                 $"Its last heartbeat was {Duration(time.GetElapsedTime(silo.LastHeartbeat))} ago, and it was declared dead. "
                 + $"{cluster.Present.Count} of {silo.ClusterSize} silos remain.",
-                "Check its process, its machine and its network. " + (ensemble is null ? "Start it, or another silo." : StartServer));
+                "Check its process, its machine and its network. "
+                + (ensemble is null ? "Start it, or another silo." : StartServer));
         }
         if (ensemble is null)
             yield break;

@@ -33,7 +33,8 @@ internal sealed class SpeedChecks(
         {
             var times = slow.Select(static link => $"{Milliseconds(link.RoundTrip.TotalMilliseconds)} to {link.Peer}");
             yield return Finding.Warning(
-                Causes.SlowLink, $"The link from {address} to {string.Join(" and ", slow.Select(static link => link.Peer))} is slow.",
+                Causes.SlowLink,
+                $"The link from {address} to {string.Join(" and ", slow.Select(static link => link.Peer))} is slow.",
                 $"The shortest round trip takes {string.Join(" and ", times)}; "
                 + $"the limit is {Milliseconds(limits.SlowLink.TotalMilliseconds)}.",
                 "Check the network, and the CPU load at both ends. If the distance is intended, raise --slow-link-threshold.");

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using Coordination.Client;
 
 namespace Coordination.Inspection.Servers;
 
@@ -12,9 +11,9 @@ internal static partial class ConfigServers
 
     /// <summary>Finds the servers in lines such as <c>server.1=host:2888:3888:participant;0.0.0.0:2181</c>.</summary>
     /// <param name="config">The lines. Invalid ones are ignored.</param>
-    /// <param name="asked">The server that has sent them. It stands in for a missing port, and for the host 0.0.0.0, by which a
-    /// server in a container calls itself.</param>
-    public static IEnumerable<(ServerAddress Address, bool IsPortGuessed)> Parse(string config, ServerAddress asked)
+    /// <param name="ownHost">The server that has sent them. In a container, it often calls itself 0.0.0.0.</param>
+    /// <returns>The addresses. The port is null if the server has it only in its <c>clientPort</c>.</returns>
+    public static IEnumerable<(string Host, int? Port)> Parse(string config, string ownHost)
     {
         foreach (string line in config.Split('\n', StringSplitOptions.TrimEntries))
         {
@@ -22,11 +21,11 @@ internal static partial class ConfigServers
                 continue;
             // The host for clients comes last, and is preferred.
             string host = match.Groups["host"].Captures.Select(static capture => capture.Value).LastOrDefault(IsSpecific)
-                ?? asked.Host;
+                ?? ownHost;
             if (!match.Groups["port"].Success)
-                yield return (new ServerAddress(host, asked.Port), true);
+                yield return (host, null);
             else if (ushort.TryParse(match.Groups["port"].ValueSpan, CultureInfo.InvariantCulture, out ushort port) && port > 0)
-                yield return (new ServerAddress(host, port), false);
+                yield return (host, port);
         }
     }
 

@@ -59,7 +59,8 @@ public sealed class CauseTests(ITestOutputHelper output)
         {
             Assert.Contains(mode == ClusterMode.Postgres ? "to the database" : "to server ", (string)found["slow-link"]["text"]!);
             // The time of a write belongs to the link, not to the disk.
-            await Wait.UntilAsync(async () => (await ReadFiguresAsync(diagnosed, "writeReplication")).Any(static time => time >= 100));
+            await Wait.UntilAsync(async () =>
+                (await ReadFiguresAsync(diagnosed, "writeReplication")).Any(static time => time >= 100));
         }
         diagnosed.ExpectDetectionsInTime(output.WriteLine);
     });

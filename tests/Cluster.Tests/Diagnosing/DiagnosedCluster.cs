@@ -5,7 +5,7 @@ using Coordination.Cluster.Tests.Ensembles;
 
 namespace Coordination.Cluster.Tests.Diagnosing;
 
-/// <summary>A cluster with the default lease whose silos have HTTP ports, and the reading of its diagnosis from the first.</summary>
+/// <summary>A cluster with the default lease whose silos have HTTP ports. The first one is asked for the diagnosis.</summary>
 internal sealed class DiagnosedCluster(ITestCluster cluster, int[] ports) : IAsyncDisposable
 {
     private static readonly TimeSpan s_maxDetection = TimeSpan.FromSeconds(30);

@@ -89,7 +89,8 @@ internal sealed class InjectedFaults : IDisposable
             await command.ExecuteNonQueryAsync();
             return;
         }
-        var file = SqliteDatabase.Open(Path.Combine(cluster.Silos[^1].DataDirectory, "checkpoint.db"), SqliteAccess.WriteSynced, 64);
+        var file = SqliteDatabase.Open(
+            Path.Combine(cluster.Silos[^1].DataDirectory, "checkpoint.db"), SqliteAccess.WriteSynced, 64);
         _checkpointLock = file;
         file.Execute("BEGIN IMMEDIATE");
     }

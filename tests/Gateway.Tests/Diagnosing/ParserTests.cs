@@ -11,8 +11,8 @@ public sealed class ParserTests
     [InlineData("server.1=zk1:2888:3888;2182", "zk1:2182")]
     [InlineData("server.1=zk1:2888:3888:observer;public:2182;0.0.0.0:2281", "public:2182")]
     [InlineData("server.1=zk1:2888:3888|other:2889:3889:participant;[::]:2181", "zk1:2181")]
-    [InlineData("server.1=[fd00::1]:2888:3888:participant;2181", "[fd00::1]:2181")]
-    [InlineData("server.1=zk1:2888:3888:participant", "zk1:7000 guessed")]
+    [InlineData("server.1=[fd00::1]:2888:3888:participant;2181", "fd00::1:2181")]
+    [InlineData("server.1=zk1:2888:3888:participant", "zk1:")]
     [InlineData("server.1=0.0.0.0:2888:3888:participant;0.0.0.0:2181", "asked:2181")]
     [InlineData("server.1=zk1:2888:3888;99999\nserver.2=zk2\ngroup.1=1:2:3", "")]
     public void Config_gives_the_addresses_for_clients(string config, string expected) =>
@@ -26,7 +26,8 @@ public sealed class ParserTests
         var random = new Random(34);
         for (int round = 0; round < 2000; round++)
         {
-            Assert.All(ListedServers(Damage("server.1=[::1]:2888:3888:participant;zk:2181")), static text => Assert.Contains(':', text));
+            var servers = ListedServers(Damage("server.1=[::1]:2888:3888:participant;zk:2181"));
+            Assert.All(servers, static server => Assert.Matches(@"^\S+:([1-9]\d{0,4})?$", server));
             Assert.All(SiloReport.Parse(Damage(report))?.Findings ?? [], static finding => Assert.NotNull(finding.Text));
         }
 
@@ -38,6 +39,6 @@ public sealed class ParserTests
         }
     }
 
-    private static IEnumerable<string> ListedServers(string config) => ConfigServers.Parse(config, new("asked", 7000))
-        .Select(static server => $"{server.Address}{(server.IsPortGuessed ? " guessed" : "")}");
+    private static IEnumerable<string> ListedServers(string config) =>
+        ConfigServers.Parse(config, "asked").Select(static server => $"{server.Host}:{server.Port}");
 }

@@ -53,9 +53,9 @@ internal static class ServerDiscovery
         // ZooKeeper 3.4 does not have the znode.
         if (await client.ExistsAsync(Config, scope.CancellationToken) is null)
             return [];
-        var listed = ConfigServers.Parse((await client.GetDataAsync(Config, scope.CancellationToken)).Text, server).ToList();
-        if (listed.Exists(static each => each.IsPortGuessed))
+        var listed = ConfigServers.Parse((await client.GetDataAsync(Config, scope.CancellationToken)).Text, server.Host).ToList();
+        if (listed.Exists(static each => each.Port is null))
             Messages.Hint($"{Config} lacks client ports, so {server.Port} is assumed.");
-        return [.. listed.Select(static each => each.Address)];
+        return [.. listed.Select(each => new ServerAddress(each.Host, each.Port ?? server.Port))];
     }
 }
