@@ -11,5 +11,7 @@ internal interface IReportService : IGrainService
 
     Task<string> ReadTopAsync(string query);
 
+    Task<string> ReadFiguresAsync(int seconds);
+
     Task<string> ReadSessionsAsync();
 }

@@ -114,5 +114,6 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(Changing.EndedSessionBody))]
 [JsonSerializable(typeof(Inspection.Activity.TopReport))]
 [JsonSerializable(typeof(ClusterReport))]
+[JsonSerializable(typeof(FigureReport))]
 [JsonSerializable(typeof(SizeReport))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -150,7 +150,7 @@ public sealed class AppearanceTests(SharedServers servers)
             if (round % 100 < 60)
                 await client.SetDataAsync("/services", $"{round}");
         }
-        await Expect(tab[".line[d]"].First).ToBeAttachedAsync();
+        await Expect(tab[".line[d*=L]"].First).ToBeAttachedAsync();
         await tab.Field("Update every second").UncheckAsync();
     }
 

@@ -21,10 +21,14 @@ internal sealed class ReportService(GrainId id, OrleansSilo silo, OrleansIncarna
     public Task<string> ReadTopAsync(string query) =>
         Task.Run(() => orleans.Silo.GetRequiredService<TopControl>().ReportAsync(query));
 
+    public Task<string> ReadFiguresAsync(int seconds) =>
+        Task.FromResult(JsonSerializer.Serialize(Reporter.ReadFigures(seconds), ReportJson.Default.ServerFigures));
+
     public Task<string> ReadSessionsAsync() =>
         Task.FromResult(JsonSerializer.Serialize(Reporter.ReadSessions(), ReportJson.Default.ListSessionInfo));
 }
 
+[JsonSerializable(typeof(ServerFigures))]
 [JsonSerializable(typeof(SiloStatus))]
 [JsonSerializable(typeof(List<SessionInfo>))]
 internal sealed partial class ReportJson : JsonSerializerContext;
