@@ -89,7 +89,8 @@ internal sealed class ConnectionWrites(
         lock (_outbox.Gate)
         {
             // Only a lost connection tells a client that the outcome is unknown. The closed outbox discards all further frames.
-            if (outcome.IsUnknown)
+            // A stopped pipeline rejects new writes at once, so their responses would overtake those to the writes in flight.
+            if (outcome.IsUnknown || (outcome.Error == ErrorCode.ConnectionLoss && channel.WritesInFlight > 1))
                 channel.Abort();
             int start = _outbox.Buffer.Length;
             WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);

@@ -78,6 +78,32 @@ public sealed class OutboxTests : IAsyncLifetime
     [InlineData(ErrorCode.SessionExpired)]
     public void Reads_fail_after_a_write_that_ends_the_connection(ErrorCode error)
     {
+        var (_, reads, writes) = CreateConnection();
+        long now = Stopwatch.GetTimestamp();
+        var write = new ConnectionWrite(writes, Caller.Service, new DeleteOperation([], -1), new(1, OperationCode.Delete), now);
+        Assert.True(reads.TryAdd(write, Frames.GetChildren(2, "/", watch: true).AsSpan(sizeof(int)), now));
+        write.Complete(new WriteOutcome { Error = error, Zxid = 0 });
+        var response = WireReply.Read(_outbox.Buffer.WrittenSpan[^16..].ToArray());
+        Assert.Equal((2, (int)error), (response.Xid, (int)response.Error));
+    }
+
+    [Fact]
+    public async Task Write_that_a_stopped_pipeline_rejects_overtakes_no_earlier_write()
+    {
+        var (channel, _, writes) = CreateConnection();
+        channel.WritesSubmitted(2);
+        var second = new ConnectionWrite(
+            writes, Caller.Service, new DeleteOperation([], -1), new(2, OperationCode.Delete), Stopwatch.GetTimestamp());
+
+        second.Complete(new WriteOutcome { Error = ErrorCode.ConnectionLoss, Zxid = 0 });
+        _outbox.Flush();
+
+        Assert.False(_pipe.Reader.TryRead(out _));
+        await Wait.ForAsync(_aborted.Task);
+    }
+
+    private (ClientChannel Channel, QueuedReads Reads, ConnectionWrites Writes) CreateConnection()
+    {
         var (options, statistics) = (new GatewayOptions(), new ServerStatistics());
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
@@ -86,12 +112,7 @@ public sealed class OutboxTests : IAsyncLifetime
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);
-        long now = Stopwatch.GetTimestamp();
-        var write = new ConnectionWrite(writes, Caller.Service, new DeleteOperation([], -1), new(1, OperationCode.Delete), now);
-        Assert.True(reads.TryAdd(write, Frames.GetChildren(2, "/", watch: true).AsSpan(sizeof(int)), now));
-        write.Complete(new WriteOutcome { Error = error, Zxid = 0 });
-        var response = WireReply.Read(_outbox.Buffer.WrittenSpan[^16..].ToArray());
-        Assert.Equal((2, (int)error), (response.Xid, (int)response.Error));
+        return (channel, reads, writes);
     }
 
     private void Defer(int xid, Action encoding) =>
