@@ -4,6 +4,7 @@ using Coordination.Client;
 using Coordination.Engine.Following;
 using Coordination.Gateway.History;
 using Coordination.Inspection;
+using Coordination.Inspection.Formats;
 using Coordination.Server.History;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
@@ -76,7 +77,8 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
         ChangeList.PrintDifference(output, LinesOf(change.Before), LinesOf(change.After));
     }
 
-    private static string[] LinesOf(PastData data) => ChangeList.DataLines(data.Bytes);
+    private static string[] LinesOf(PastData data) =>
+        ChangeList.DataLines(DecodedData.Of(data.Bytes) is { IsTruncated: false } decoded ? decoded.Content : data.Bytes);
 
     private static string? ReasonOf(PastData data) => data.Status switch
     {
