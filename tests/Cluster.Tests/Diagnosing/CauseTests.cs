@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Xunit.Abstractions;
 using static Coordination.Cluster.Tests.Diagnosing.DiagnosedCluster;
 
 namespace Coordination.Cluster.Tests.Diagnosing;
