@@ -98,7 +98,8 @@ public sealed partial class OptionSourcesTests : IDisposable
     public void Addresses_of_clients_are_hidden_from_other_machines(string option)
     {
         Assert.Contains("cons", Options("", [option, "127.0.0.2"])[KnownOptions.FourLetterWords]);
-        Assert.Equal(["isro", "mntr", "ruok", "srvr"], Options("", [option, "0.0.0.0"])[KnownOptions.FourLetterWords].Order());
+        Assert.Equal(
+            ["diag", "isro", "mntr", "ruok", "srvr"], Options("", [option, "0.0.0.0"])[KnownOptions.FourLetterWords].Order());
     }
 
     [Fact]
