@@ -18,7 +18,7 @@ public sealed class ExposureTests(SharedServers servers)
     private static readonly string[] s_readUrls =
     [
         "/", "/tree/zookeeper", "/locks", "/sessions", "/cluster", "/size", "/download/zookeeper", "znodes", "children", "acl",
-        "events", "locks", "size", "sessions", "cluster", "figures", "/jobs", "jobs", "/top", "top",
+        "events", "locks", "size", "sessions", "cluster", "figures", "/jobs", "jobs",
     ];
 
     [Fact]
@@ -111,7 +111,8 @@ public sealed class ExposureTests(SharedServers servers)
     public async Task Silo_option_decides_about_reading_without_a_login(string options, int local, int remote)
     {
         await using var console = await StartAsync(ServerKind.Silo, options.Split(' '));
-        await ExpectAnonymousAccessAsync(console.Url, local, remote);
+        // Only a silo's own console has these.
+        await ExpectAnonymousAccessAsync(console.Url, local, remote, "/top", "top");
     }
 
     [Theory]
@@ -169,10 +170,10 @@ public sealed class ExposureTests(SharedServers servers)
         }
     }
 
-    private static async Task ExpectAnonymousAccessAsync(Uri console, int local, int remote)
+    private static async Task ExpectAnonymousAccessAsync(Uri console, int local, int remote, params string[] moreUrls)
     {
         using var api = new ApiClient(console);
-        foreach (string url in s_readUrls)
+        foreach (string url in s_readUrls.Concat(moreUrls))
         {
             await ExpectAsync(api, url, local);
             await ExpectAsync(api, url, remote, s_notLoopback[0]);
