@@ -82,23 +82,24 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
     [Fact]
     public async Task Undo_neither_replaces_an_ephemeral_nor_invents_a_parent()
     {
-        await CreateAsync(Silo, "/occupied", "/occupied/a", "/occupied/dir", "/occupied/dir/b");
+        await CreateAsync(Silo, "/undo-taken", "/undo-taken/a", "/undo-taken/dir", "/undo-taken/dir/b");
         string mark = await MarkAsync(Silo);
-        await DeleteAsync(Silo, "/occupied/a");
-        await DeleteTreeAsync(Silo, "/occupied/dir");
+        await DeleteAsync(Silo, "/undo-taken/a");
+        await DeleteTreeAsync(Silo, "/undo-taken/dir");
         await using var worker = await ConnectAsync(Silo);
         worker.KeepAlive(TimeSpan.FromSeconds(1));
-        Assert.True((await worker.CreateAsync("/occupied/a", [], CreateMode.Ephemeral)).IsOk);
-        await CreateAsync(Silo, "/occupied/new");
+        Assert.True((await worker.CreateAsync("/undo-taken/a", [], CreateMode.Ephemeral)).IsOk);
+        await CreateAsync(Silo, "/undo-taken/new");
 
         Assert.Contains(
-            "their parents are missing", (await RunAsync(3, Silo, "undo", "/occupied/dir/b", "--to", mark, "-y")).Error);
-        Assert.Contains("at their path\n  /occupied/a\n", (await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y")).Error);
-        Assert.Equal("", await ReadAsync(Silo, "/occupied/dir"));
-        await RunAsync(4, Silo, "undo", "/occupied", "--to", mark, "-y", "--partial", "--keep-new");
+            "their parents are missing", (await RunAsync(3, Silo, "undo", "/undo-taken/dir/b", "--to", mark, "-y")).Error);
+        Assert.Contains(
+            "at their path\n  /undo-taken/a\n", (await RunAsync(4, Silo, "undo", "/undo-taken", "--to", mark, "-y")).Error);
+        Assert.Equal("", await ReadAsync(Silo, "/undo-taken/dir"));
+        await RunAsync(4, Silo, "undo", "/undo-taken", "--to", mark, "-y", "--partial", "--keep-new");
         Assert.Equal(
-            "/occupied occupied\n/occupied/a \n/occupied/dir dir\n/occupied/dir/b b\n/occupied/new new\n",
-            await ReadAsync(Silo, "/occupied"));
+            "/undo-taken undo-taken\n/undo-taken/a \n/undo-taken/dir dir\n/undo-taken/dir/b b\n/undo-taken/new new\n",
+            await ReadAsync(Silo, "/undo-taken"));
     }
 
     [Theory]
