@@ -41,6 +41,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public void Damaged_leader_commits_rows_between_its_handovers(int seed) =>
         Assert.Null(SimulationRun.Play(seed, new Mutation()).Failure);
 
+    // Disks and links are slow, and the leader's silo is the last to raise the format level.
+    [Fact]
+    public void Silos_without_a_turn_write_once_they_forward() => Assert.Null(SimulationRun.Play(89397, new Mutation()).Failure);
+
     [Theory]
     [InlineData(typeof(AnswerBeforeFlush), "lost row")]
     [InlineData(typeof(EmptyFolderVotes), "lost row")]

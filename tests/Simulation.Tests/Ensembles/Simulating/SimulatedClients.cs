@@ -12,6 +12,8 @@ namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 internal sealed class SimulatedClients(SimulatedServer server, Replica replica, WritePipeline pipeline, World world)
 {
     private const int MaxNumberedWrites = 200;
+    // Ten seconds after the end of the faults.
+    private const long LatestRaise = 18_000;
 
     private static readonly Identity _address = new("ip", "127.0.0.1");
     private static readonly Acl[] _acls = [Acl.Open with { Identity = _address }];
@@ -46,7 +48,8 @@ internal sealed class SimulatedClients(SimulatedServer server, Replica replica, 
         bool isAttaching = !HasSession && _connection.Open.Count > 0;
         if (world.Chance(isAttaching ? 0.2 : 0.02))
             Reconnect();
-        if (world.Upgrades && world.Chance(0.02))
+        // A real silo always raises the level. Below it, the leader's silo can keep the others out on slow disks.
+        if (world.Upgrades && (world.Chance(0.02) || world.Clock.Now > LatestRaise))
             Submit([NewWrite(_service, new RaiseFormatLevelOperation(LogFormat.ForwardingLevel))]);
         if (world.Chance(0.03) && AnyRecentSession() is { } silent)
             Submit([NewWrite(_service, new CloseSessionOperation(silent.Id, silent.AttachZxid))]);
