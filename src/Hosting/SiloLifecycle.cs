@@ -23,10 +23,13 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     private static readonly TimeSpan _grace = TimeSpan.FromSeconds(15);
     // Requests in flight will not complete.
     private static readonly TimeSpan _graceAfterFailure = TimeSpan.FromSeconds(1);
+    // Parts of Orleans' start and stop cannot be cancelled. The later stages need the remaining time: without them, the silo
+    // cannot start again in this process.
+    private static readonly TimeSpan _maxStopOfOrleans = TimeSpan.FromSeconds(18);
     // Kubernetes kills a process after 30 s. An incomplete stop loses no more than a kill.
     private static readonly TimeSpan _maxStop = TimeSpan.FromSeconds(25);
 
-    private readonly CancellationTokenSource _ending = new(), _graceOver = new(), _abandoned = new();
+    private readonly CancellationTokenSource _ending = new(), _graceOver = new(), _orleansOver = new(), _abandoned = new();
     private IDataStore? _store;
     private LoadedState? _state;
     private ListenEndpoints? _ports;
@@ -62,7 +65,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     [
         ("close the console's sessions", With<ConsoleHost>(static (console, token) => console.StopAsync(token))),
         ("complete the requests of clients", token => _app?.StopAsync(token) ?? Task.CompletedTask),
-        ("stop Orleans", With<OrleansSupervisor>(static (orleans, token) => orleans.StopAsync(token))),
+        ("stop Orleans", With<OrleansSupervisor>(StopOrleansAsync)),
         ("cancel the tasks", With<SiloTasks>(static (tasks, _) => tasks.CancelAsync())),
         // No client waits for these writes. Without the log, their outcome stays unknown.
         ("complete the silo's own writes", Within(1, With<CommitLoop>(static (commits, token) => commits.StopAsync(token)))),
@@ -120,6 +123,18 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
 
     private Func<CancellationToken, Task> With<T>(Func<T, CancellationToken, Task> run)
         where T : notnull => token => _app is null ? Task.CompletedTask : run(Get<T>(), token);
+
+    private async Task StopOrleansAsync(OrleansSupervisor orleans, CancellationToken token)
+    {
+        try
+        {
+            await orleans.StopAsync(token).WaitAsync(_orleansOver.Token);
+        }
+        catch (OperationCanceledException) when (_orleansOver.IsCancellationRequested)
+        {
+            LogOrleansOverdue(mode.Logging.CreateLogger<SiloLifecycle>(), _maxStopOfOrleans.TotalSeconds);
+        }
+    }
 
     private Task FinishCheckpointAsync(Checkpointer checkpointer, CancellationToken token) =>
         Get<SiloTasks>().HaveEnded && (_failure, _restartReason) is (null, null)
@@ -228,6 +243,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         if (Interlocked.Exchange(ref _isEnding, true))
             return;
         _graceOver.CancelAfter(grace);
+        _orleansOver.CancelAfter(_maxStopOfOrleans);
         _abandoned.CancelAfter(_maxStop);
         _ = _ending.CancelAsync();
     }
@@ -237,6 +253,9 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Starting the silo again as soon as the ensemble allows: {Reason}")]
     private static partial void LogRestarting(ILogger logger, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Continuing the stop, although Orleans has not ended after {Seconds} s")]
+    private static partial void LogOrleansOverdue(ILogger logger, double seconds);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Abandoning the stop after {Seconds} s, in the stage \"{Stage}\"")]
     private static partial void LogAbandoned(ILogger logger, double seconds, string stage);

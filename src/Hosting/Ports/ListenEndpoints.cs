@@ -30,6 +30,7 @@ internal sealed class ListenEndpoints : IDisposable
     // Orleans may not close its sockets after an incomplete start.
     private readonly List<Socket> _taken = [];
     private readonly List<ListenEndpoint> _endpoints;
+    private bool _isDisposed;
 
     private ListenEndpoints(SiloOptions options)
     {
@@ -81,6 +82,8 @@ internal sealed class ListenEndpoints : IDisposable
     {
         lock (_lock)
         {
+            // A late start of Orleans must not take a port from the next silo of this process.
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (!_listening.Remove(endPoint, out var socket))
                 socket = Bind(_endpoints.First(endpoint => endpoint.EndPoint.Equals(endPoint)));
             _taken.RemoveAll(static earlier => earlier.SafeHandle.IsClosed);
@@ -97,6 +100,7 @@ internal sealed class ListenEndpoints : IDisposable
     {
         lock (_lock)
         {
+            _isDisposed = true;
             foreach (var socket in _listening.Values.Concat(_taken))
                 socket.Dispose();
             _listening.Clear();

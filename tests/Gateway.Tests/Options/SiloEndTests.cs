@@ -64,6 +64,40 @@ public sealed class SiloEndTests
         Assert.True(hanging.IsDisposing);
     }
 
+    // A process with little CPU time needs many seconds to create the services of Orleans, which cannot be cancelled.
+    [Fact(Timeout = 120_000)]
+    [Trait("Length", "long")]
+    public async Task Stop_frees_the_folder_and_the_ports_although_Orleans_hangs()
+    {
+        using var folder = new TemporaryDirectory();
+        var setup = new SiloSetup(SiloOptionsReader.Read(WithFreePorts(folder)));
+        using var stop = new CancellationTokenSource();
+        var released = new TaskCompletionSource();
+        void Hang(IServiceCollection services)
+        {
+            _ = stop.CancelAsync();
+            released.Task.Wait();
+        }
+
+        await SiloLifecycle.RunAsync(SiloMode.Select(setup with { ConfigureOrleans = Hang }), stop.Token);
+
+        Assert.Null(Record.Exception(() => ListenEndpoints.ExpectFree(setup.Options)));
+        await using var next = await Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
+        released.SetResult();
+    }
+
+    [Fact]
+    public void Closed_ports_are_not_opened_again()
+    {
+        using var folder = new TemporaryDirectory();
+        var options = SiloOptionsReader.Read(WithFreePorts(folder));
+        var endpoints = ListenEndpoints.Open(options);
+        endpoints.Dispose();
+
+        Assert.Throws<ObjectDisposedException>(
+            () => endpoints.Take(new IPEndPoint(options[KnownOptions.SiloAddress], options.SiloPort)));
+    }
+
     [Fact]
     public async Task Failed_task_stops_the_silo_and_frees_its_ports()
     {
