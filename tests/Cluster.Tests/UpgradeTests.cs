@@ -84,6 +84,15 @@ public sealed class UpgradeTests(ITestOutputHelper output)
                     session => $"{session!["id"]}" == $"0x{client.SessionId:x}" && session["address"] is not null),
                 $"silo {silo} shows the client of the other");
         }
+        var top = await ToolRun.RunAsync(cluster.Silos[0].HostAndPort, ["top", "-o", "json"]);
+        Assert.True(top.ExitCode == 0, top.Error);
+        Assert.Contains("Only 1 of 2 silos are included", top.Text);
+        top = await ToolRun.RunAsync(cluster.Silos[1].HostAndPort, ["top"]);
+        Assert.NotEqual(0, top.ExitCode);
+        Assert.Contains("version", top.Error);
+        var status = await ToolRun.RunAsync(cluster.Silos[0].HostAndPort, ["status", "--all"]);
+        Assert.True(status.ExitCode == 0, status.Error);
+        Assert.Contains(cluster.Silos[1].HostAndPort, status.Text);
     }
 
     [Theory]
