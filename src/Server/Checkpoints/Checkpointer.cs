@@ -310,8 +310,9 @@ internal sealed record CheckpointOptions
     /// <summary>From how many bytes of log behind on the checkpoint advances without pauses, which slows down writes.</summary>
     public long MaxThrottledLagBytes { get; init; } = 512 << 20;
 
-    /// <summary>How long the checkpoint may be behind, however few bytes.</summary>
-    public TimeSpan MaxAge { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>How long the checkpoint may be behind, however few bytes. The diagnosis notices a blocked checkpoint only
+    /// once it is due.</summary>
+    public TimeSpan MaxAge { get; init; } = TimeSpan.FromSeconds(8);
 
     /// <summary>How long after the last write the checkpoint advances to it, so that the tables are complete while nothing is
     /// written; null for never.</summary>

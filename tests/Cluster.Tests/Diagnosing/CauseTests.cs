@@ -69,8 +69,8 @@ public sealed class CauseTests(ITestOutputHelper output)
         var cluster = diagnosed.Cluster;
         var lost = await Task.WhenAll(Enumerable.Range(0, LostSessions).Select(_ =>
             cluster.ConnectAsync(0, new ConnectParameters { SessionTimeout = TimeSpan.FromSeconds(8) })));
-        // The checkpoint is due in each pause.
-        await using var writer = await Writer.StartAsync(cluster, TimeSpan.FromSeconds(2));
+        // Without a pause in the writes, the checkpoint is due last.
+        await using var writer = await Writer.StartAsync(cluster, TimeSpan.FromMilliseconds(100));
         int flush = cluster.Mode == ClusterMode.Postgres ? 800 : 200;
         await faults.BreakAsync(cluster, TimeSpan.FromMilliseconds(flush));
         var injected = Stopwatch.StartNew();
