@@ -79,7 +79,7 @@ internal sealed class ContenderProcess : IAsyncDisposable
     /// <summary>Stops the contender.</summary>
     public async Task StopAsync(TimeSpan within)
     {
-        await TellAsync("stop");
+        Tell("stop");
         using var timeout = new CancellationTokenSource(within);
         try
         {
@@ -106,15 +106,15 @@ internal sealed class ContenderProcess : IAsyncDisposable
     private async Task AnswerAsync()
     {
         await foreach (string line in _lines.Reader.ReadAllAsync())
-            await TakeAsync(line.Split(' '));
+            Take(line.Split(' '));
     }
 
-    private async Task TakeAsync(string[] words)
+    private void Take(string[] words)
     {
         if (words[0] == "write")
         {
             bool isAccepted = _record.Write(words[1], long.Parse(words[2], CultureInfo.InvariantCulture));
-            await TellAsync($"{(isAccepted ? "accepted" : "refused")} {words[3]}");
+            Tell($"{(isAccepted ? "accepted" : "refused")} {words[3]}");
             return;
         }
         _record.Process(words);
@@ -122,12 +122,16 @@ internal sealed class ContenderProcess : IAsyncDisposable
             _said.Writer.TryWrite(words);
     }
 
-    private async Task TellAsync(string line)
+    // The stop and the answers come from different threads.
+    private void Tell(string line)
     {
         try
         {
-            await _process.StandardInput.WriteLineAsync(line);
-            await _process.StandardInput.FlushAsync();
+            lock (_process.StandardInput)
+            {
+                _process.StandardInput.WriteLine(line);
+                _process.StandardInput.Flush();
+            }
         }
         catch (IOException)
         {
