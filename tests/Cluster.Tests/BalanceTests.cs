@@ -26,6 +26,8 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
             mode, ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", silo == 0 ? $"{http}" : "0"] });
         string drained = cluster.Silos[0].HostAndPort, other = cluster.Silos[1].HostAndPort;
         string all = string.Join(',', cluster.EndPoints);
+        // A silo learns of a new one with its next heartbeat.
+        await Wait.UntilAsync(async () => After(await RunAsync(other, 0, "rebalance")).Count == cluster.Silos.Count);
         await ConnectAsync(all, count: 60);
         await ConnectAsync(drained);
         await using var balancer = new TcpProxy(cluster.EndPoints[0]);
