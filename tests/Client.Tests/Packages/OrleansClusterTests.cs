@@ -107,7 +107,9 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
         output.WriteLine($"{DateTime.UtcNow:T} starvation");
         foreach (int copy in All[..2])
             cluster[copy].HangUp();
-        await Wait.UntilAsync(() => All[..2].All(copy => cluster[copy].Output.Contains("starvation over: True")));
+        await Wait.UntilAsync(
+            () => Task.FromResult(All[..2].All(copy => cluster[copy].Output.Contains("starvation over: True"))),
+            () => $"no end of the starvation:\n{string.Join("\n---\n", All.Select(copy => cluster[copy].Output))}");
         await cluster.VerifyProgressAsync(All);
         cluster.VerifyReports();
     }
