@@ -49,7 +49,8 @@ internal sealed class SimulatedClients(SimulatedServer server, Replica replica, 
         if (world.Chance(isAttaching ? 0.2 : 0.02))
             Reconnect();
         // A real silo always raises the level. Below it, the leader's silo can keep the others out on slow disks.
-        if (world.Upgrades && (world.Chance(0.02) || world.Clock.Now > LatestRaise))
+        bool isOverdue = world.Clock.Now > LatestRaise && replica.State.FormatLevel < LogFormat.ForwardingLevel;
+        if (world.Upgrades && (world.Chance(0.02) || isOverdue))
             Submit([NewWrite(_service, new RaiseFormatLevelOperation(LogFormat.ForwardingLevel))]);
         if (world.Chance(0.03) && AnyRecentSession() is { } silent)
             Submit([NewWrite(_service, new CloseSessionOperation(silent.Id, silent.AttachZxid))]);
