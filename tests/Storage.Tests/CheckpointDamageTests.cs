@@ -147,6 +147,23 @@ public sealed class CheckpointDamageTests : IDisposable
         Assert.Equal("8", database.QueryText("SELECT znodes FROM state"));
     }
 
+    // A damaged index of the WAL has the same effect.
+    [Fact]
+    public async Task Page_beyond_the_end_of_the_WAL_is_damage()
+    {
+        await CreateAsync();
+        await using var checkpoint = SqliteCheckpoint.Open(CheckpointPath);
+        var delta = Changes.Delta(await checkpoint.ReadStateAsync(default), Changes.Put("/b"));
+        Assert.True(await checkpoint.AdvanceAsync(delta, default));
+        using (var wal = new FileStream(CheckpointPath + "-wal", FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            wal.SetLength(0);
+
+        var failure = await Assert.ThrowsAsync<LogCorruptException>(async () => await checkpoint.LoadAsync());
+
+        Assert.Contains("(SQLite 522)", failure.Message);
+        Assert.True(DiskDamage.IsCauseOf(failure));
+    }
+
     private async Task CreateAsync()
     {
         SqliteCheckpoint.Create(CheckpointPath, Guid.NewGuid(), Changes.Genesis, [Changes.Put("/"), Changes.Put("/a", "A's data")]);

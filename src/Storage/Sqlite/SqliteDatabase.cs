@@ -41,6 +41,9 @@ internal sealed class SqliteDatabase : IDisposable
     // SQLITE_IOERR_CORRUPTFS: a read has failed with EIO. Other errors of a read, such as a timeout, say nothing about the data.
     private const int UnreadableSector = SQLITE_IOERR | (33 << 8);
 
+    // SQLITE_IOERR_SHORT_READ: a page lies beyond the end of the WAL, so the WAL or its index is damaged.
+    private const int ShortRead = SQLITE_IOERR | (2 << 8);
+
     private readonly List<SqliteStatement> _statements = [];
     private bool _open;
 
@@ -154,7 +157,7 @@ internal sealed class SqliteDatabase : IDisposable
         if (result == SQLITE_DONE)
             return;
         string message = $"{Path} cannot be copied to {path}: {sqlite3_errstr(result).utf8_to_string()}";
-        throw (result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB || result == UnreadableSector
+        throw (result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB || result is UnreadableSector or ShortRead
             ? new LogCorruptException(message)
             : new IOException(message);
     }
@@ -183,7 +186,7 @@ internal sealed class SqliteDatabase : IDisposable
             SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM or SQLITE_NOTADB when !_open =>
                 new DataFolderException(message) { MayBeDamage = (result & 0xff) == SQLITE_NOTADB },
             SQLITE_IOERR or SQLITE_NOMEM or SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM or SQLITE_PROTOCOL
-                when result != UnreadableSector => new LogCorruptException(message) { IsSystemFailure = true },
+                when result is not (UnreadableSector or ShortRead) => new LogCorruptException(message) { IsSystemFailure = true },
             _ => new LogCorruptException(message),
         };
     }
