@@ -158,11 +158,7 @@ public sealed class CheckpointDamageTests : IDisposable
         using (var wal = new FileStream(CheckpointPath + "-wal", FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
             wal.SetLength(0);
 
-        var failure = Assert.Throws<LogCorruptException>(() =>
-        {
-            using var database = SqliteDatabase.Open(CheckpointPath, SqliteAccess.Read, cacheKilobytes: 64);
-            database.QueryText("SELECT znodes FROM state");
-        });
+        var failure = await Assert.ThrowsAsync<LogCorruptException>(async () => await checkpoint.LoadAsync());
 
         Assert.Contains("(SQLite 522)", failure.Message);
         Assert.True(DiskDamage.IsCauseOf(failure));

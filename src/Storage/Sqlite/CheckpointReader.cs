@@ -68,7 +68,8 @@ internal sealed class CheckpointReader : IDisposable
         finally
         {
             others.ForEach(static other => other.Dispose());
-            _database.Execute("COMMIT");
+            if (_database.IsInTransaction)
+                _database.Execute("COMMIT");
         }
     }
 

@@ -154,7 +154,7 @@ internal sealed class LogAppender : IDisposable
         {
             if (failure is not LogUnavailableException)
                 _latch.Fail(failure);
-            if (sqlite3_get_autocommit(_database.Handle) == 0)
+            if (_database.IsInTransaction)
                 _database.Execute("ROLLBACK");
             throw;
         }
@@ -229,7 +229,7 @@ internal sealed class LogAppender : IDisposable
             statement.ClearBindings();
         if (sqlite3_changes(_database.Handle) == 0)
             return false;
-        if (sqlite3_get_autocommit(_database.Handle) != 0)
+        if (!_database.IsInTransaction)
             _walCheckpointer.Committed(_database.TakePagesWritten());
         return true;
     }
@@ -275,7 +275,7 @@ internal sealed class LogAppender : IDisposable
         {
             // Only after a full disk or a busy file is it certain that no commit was written.
             if (failure is LogUnavailableException
-                && sqlite3_get_autocommit(_database.Handle) != 0
+                && !_database.IsInTransaction
                 && _reader.TryReadAt(row.Position)?.Checksum != row.Checksum)
             {
                 return failure;

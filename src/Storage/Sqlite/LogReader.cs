@@ -219,7 +219,8 @@ internal sealed class LogReader : IDisposable
         }
         finally
         {
-            _end.Run();
+            if (_database.IsInTransaction)
+                _end.Run();
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Coordination.Engine.Checkpoint;
-using static SQLitePCL.raw;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -283,7 +282,7 @@ internal sealed class SqliteCheckpoint : ICheckpoint
 
     private void RollBack()
     {
-        if (sqlite3_get_autocommit(_database.Handle) == 0)
+        if (_database.IsInTransaction)
             _database.Execute("ROLLBACK");
     }
 

@@ -61,6 +61,10 @@ internal sealed class SqliteDatabase : IDisposable
 
     public string Name => System.IO.Path.GetFileName(Path);
 
+    /// <summary>SQLite ends a transaction by itself after an I/O error. A COMMIT or ROLLBACK would then fail, and hide that
+    /// error.</summary>
+    public bool IsInTransaction => sqlite3_get_autocommit(Handle) == 0;
+
     public static SqliteDatabase Open(string path, SqliteAccess access, int cacheKilobytes)
     {
         // SQLite would create the file with mode 0644. It gives the WAL and its index the mode of the file.
