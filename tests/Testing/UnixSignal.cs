@@ -11,6 +11,7 @@ public static class UnixSignal
     public const int Terminate = 15;
     public const int Continue = 18;
     public const int Stop = 19;
+    public const int WindowChange = 28;
 
     public static void Send(int processId, int signal)
     {

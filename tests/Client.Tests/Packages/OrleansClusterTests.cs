@@ -11,7 +11,8 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
 
     private const int Faults = 3;
 
-    // SIGHUP blocks all threads of the pool, and those that it adds, for longer than a session timeout.
+    // SIGWINCH blocks all threads of the pool, and those that it adds, for longer than a session timeout. SIGHUP cannot do that:
+    // under nohup, a process inherits that it is ignored, and .NET then installs no handler.
     private const string Hooks =
         """
         using System.Runtime.InteropServices;
@@ -24,7 +25,7 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
             internal static void Install()
             {
                 Console.WriteLine($"server GC: {System.Runtime.GCSettings.IsServerGC}");
-                s_starvation = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+                s_starvation = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, signal =>
                 {
                     signal.Cancel = true;
                     long end = Environment.TickCount64 + 11_000;
@@ -106,7 +107,7 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
         // A majority, so that the servers' connections starve, too.
         output.WriteLine($"{DateTime.UtcNow:T} starvation");
         foreach (int copy in All[..2])
-            cluster[copy].HangUp();
+            cluster[copy].Send(UnixSignal.WindowChange);
         await Wait.UntilAsync(
             () => Task.FromResult(All[..2].All(copy => cluster[copy].Output.Contains("starvation over: True"))),
             () => $"no end of the starvation:\n{string.Join("\n---\n", All.Select(copy => cluster[copy].Output))}");

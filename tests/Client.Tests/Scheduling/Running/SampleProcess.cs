@@ -70,7 +70,7 @@ internal sealed class SampleProcess : IAsyncDisposable
     /// <summary>Resumes the process with SIGCONT.</summary>
     public void Resume() => UnixSignal.Send(Current.Id, UnixSignal.Continue);
 
-    public void HangUp() => UnixSignal.Send(Current.Id, UnixSignal.HangUp);
+    public void Send(int signal) => UnixSignal.Send(Current.Id, signal);
 
     /// <summary>Fails the test if the process has ended by itself.</summary>
     public void CheckRuns() => Assert.False(Current.HasExited, $"{Name} has ended by itself:\n{Output}");
