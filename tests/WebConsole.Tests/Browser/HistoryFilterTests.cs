@@ -50,7 +50,7 @@ public sealed class HistoryFilterTests(SharedServers servers)
     public async Task Deleted_subtree_is_one_entry_whose_command_undoes_it()
     {
         var console = await servers.GetAsync();
-        string root = await console.CreateRootAsync(), top = $"{root}/it's $(false)";
+        string root = await console.CreateRootAsync(), top = $@"{root}/it's $(false) \'; false #";
         await console.Client.CreateAsync(top, "");
         await Task.WhenAll(Enumerable.Range(0, 60).Select(i => console.Client.CreateAsync($"{top}/{i}", $"{i}").AsTask()));
         await console.Client.DeleteRecursiveAsync(top);
@@ -59,9 +59,12 @@ public sealed class HistoryFilterTests(SharedServers servers)
         await tab.GoAsync($"/history{root}");
         await Expect(tab[".history li"].First).ToContainTextAsync("with 60 descendants");
         await tab[".history summary"].ClickAsync();
-        var run = await ToolRun.RunShellAsync("", $"{await tab[".history .undo code"].InnerTextAsync()} --yes");
+        string command = await tab[".history .undo code"].InnerTextAsync();
+        var run = await ToolRun.RunShellAsync("", $"{command} --yes");
         Assert.True(run.ExitCode == 0, run.Error);
         Assert.Equal("59", (await console.Client.GetDataAsync($"{top}/59")).Text);
+        var fish = await ToolRun.RunShellAsync("", $"fish --no-config <<'END'\nprintf '%s\\n' {command}\nEND");
+        Assert.Equal(top, fish.Text.Split('\n')[2]);
     }
 
     [Fact]
