@@ -1,4 +1,4 @@
-# Three silos without a database (preview). ZooKeeper clients reach them on the ports 2181, 2182 and 2183; nothing else is published.
+# Three silos without a database. ZooKeeper clients reach them on the ports 2181, 2182 and 2183; nothing else is published.
 # The silos reach each other on an inner network, with the certificates that the service "certificates" creates once.
 #
 #   docker compose -f docker-compose.ensemble.yml up --build

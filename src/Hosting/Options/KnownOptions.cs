@@ -19,7 +19,7 @@ internal static class KnownOptions
     public static readonly Option Ensemble = new("ensemble")
     {
         ExampleValue = "1=HOST:2888,...",
-        Help = "the servers of a cluster without a database (preview)",
+        Help = "the servers of a cluster without a database",
     };
     public static readonly Option ServerId = new("server-id") { ExampleValue = "N", Help = "this server in --ensemble" };
     public static readonly Option EnsembleSecretFile = new("ensemble-secret-file");
