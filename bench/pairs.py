@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares the throughput of two builds of the silo in ten pairs of runs for each load.
+"""Compares the throughput and the CPU time of two builds of the silo in ten pairs of runs for each load.
 
     bench/pairs.py OLD/Coordination.Silo.dll NEW/Coordination.Silo.dll [LOAD ...]
 
@@ -71,17 +71,18 @@ def turn(*processes):
         process.send_signal(signal.SIGSTOP)
 
 
-def command(zkload, port, load, root):
+def command(zkload, silo, load, root):
+    process, port = silo
     operation, sessions, depth = load.split("-")
-    return [zkload, "-h", f"127.0.0.1:{port}", "-o", operation, "-c", sessions, "-d", depth, "-R", root]
+    return [zkload, "-h", f"127.0.0.1:{port}", "-p", str(process.pid), "-o", operation, "-c", sessions, "-d", depth, "-R", root]
 
 
 def measure_throughput(zkload, silos, load, root, warm_up):
-    """Returns the operations of each silo per second of its turns."""
+    """Returns the operations of each silo per second of its turns, and its CPU time per operation."""
     with contextlib.ExitStack() as stack:
         generators = []
-        for _, port in silos:
-            arguments = [*command(zkload, port, load, root), "-w", str(warm_up), "-t", str(LOADS[load])]
+        for silo in silos:
+            arguments = [*command(zkload, silo, load, root), "-w", str(warm_up), "-t", str(LOADS[load])]
             generators.append(stack.enter_context(start(arguments, subprocess.PIPE)))
             generators[-1].send_signal(signal.SIGSTOP)
         # Both get equal turns until both have ended, so that neither runs alone.
@@ -96,23 +97,27 @@ def measure_throughput(zkload, silos, load, root, warm_up):
         if any(generator.returncode for generator in generators):
             sys.exit(f"{load} has failed")
         results = [json.loads(generator.stdout.read().splitlines()[-1]) for generator in generators]
-    return [2 * result["ops"] / LOADS[load] for result in results]
+    return [(2 * result["ops"] / LOADS[load], result["server_cpu_us_per_op"]) for result in results]
 
 
 def measure_fanout(zkload, silos, load, root):
-    """Returns the rounds of each silo per second. A stop would count as latency, so each turn is a short run of its own."""
-    milliseconds = [0, 0]
+    """Returns the rounds of each silo per second, and its CPU time per event.
+
+    A stop would count as latency, so each turn is a short run of its own.
+    """
+    milliseconds, cpu = [0, 0], [0, 0]
     for number in range(2 * FANOUT_TURNS):
-        process, port = silos[number % 2]
-        arguments = [*command(zkload, port, load, f"{root}-{number}"), "-n", str(FANOUT_ROUNDS)]
-        with turn(process):
-            output = subprocess.check_output(arguments, timeout=TIMEOUT_SECONDS)
-        milliseconds[number % 2] += json.loads(output.splitlines()[-1])["mean_ms"]
-    return [1000 * FANOUT_TURNS / total for total in milliseconds]
+        silo = silos[number % 2]
+        arguments = [*command(zkload, silo, load, f"{root}-{number}"), "-n", str(FANOUT_ROUNDS)]
+        with turn(silo[0]):
+            result = json.loads(subprocess.check_output(arguments, timeout=TIMEOUT_SECONDS).splitlines()[-1])
+        milliseconds[number % 2] += result["mean_ms"]
+        cpu[number % 2] += result["server_cpu_us_per_event"] / FANOUT_TURNS
+    return [(1000 * FANOUT_TURNS / total, per_event) for total, per_event in zip(milliseconds, cpu)]
 
 
 def measure_ratios(zkload, assemblies, load, halves, warm_up):
-    """Starts two silos, and returns the ratio of each half of a pair."""
+    """Starts two silos, and returns the ratios of throughput and of CPU time for each half of a pair."""
     with start_silo(assemblies[0]) as old, start_silo(assemblies[1]) as new:
         ratios = []
         for half in halves:
@@ -121,8 +126,8 @@ def measure_ratios(zkload, assemblies, load, halves, warm_up):
                 measured = measure_throughput(zkload, silos, load, f"half{half}", warm_up)
             else:
                 measured = measure_fanout(zkload, silos, load, f"half{half}")
-            speeds = dict(zip(silos, measured))
-            ratios.append(speeds[new] / speeds[old])
+            figures = dict(zip(silos, measured))
+            ratios.append([after / before for before, after in zip(figures[old], figures[new])])
         return ratios
 
 
@@ -133,11 +138,12 @@ def compare(zkload, assemblies, load):
     else:
         # The first pair warms up.
         halves = measure_ratios(zkload, assemblies, load, range(2 * PAIRS + 2), warm_up=1)[2:]
-    ratios = [statistics.geometric_mean(pair) for pair in zip(halves[::2], halves[1::2])]
-    # Of ten values, the second and the ninth enclose the median with a probability above 95 %.
-    ordered = sorted(ratios)
-    pairs = " ".join(f"{ratio:.2f}" for ratio in ratios)
-    print(f"{load:<14} {statistics.median(ordered):.3f} ({ordered[1]:.3f} to {ordered[-2]:.3f})   pairs: {pairs}", flush=True)
+    for name, figure in zip(("throughput", "CPU time"), zip(*halves)):
+        ratios = [statistics.geometric_mean(pair) for pair in zip(figure[::2], figure[1::2])]
+        # Of ten values, the second and the ninth enclose the median with a probability above 95 %.
+        ordered = sorted(ratios)
+        median = f"{statistics.median(ordered):.3f} ({ordered[1]:.3f} to {ordered[-2]:.3f})"
+        print(f"{load:<14} {name:<11} {median}   pairs: {' '.join(f'{ratio:.2f}' for ratio in ratios)}", flush=True)
 
 
 def main():

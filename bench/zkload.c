@@ -120,7 +120,7 @@ static void measure_load(void) {
   close_sessions();
   if (!measured) fail("no operation has completed in the measured time");
   printf("{\"op\":\"%s\",\"sessions\":%d,\"depth\":%d,\"value\":%d,\"ops\":%ld,\"all_ops\":%ld,\"seconds\":%.2f,\"ops_per_s\":%.1f,"
-         "\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"p999_ms\":%.4f,\"max_ms\":%.3f,\"server_cpu_us_per_op\":%.2f,\"server_rss_mb\":%.1f}\n",
+         "\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"p999_ms\":%.4f,\"max_ms\":%.3f,\"server_cpu_us_per_op\":%.4f,\"server_rss_mb\":%.1f}\n",
          load->name, session_count, depth, value_size, measured, completed, elapsed, measured / elapsed, percentile_ms(0.5),
          percentile_ms(0.99), percentile_ms(0.999), percentile_ms(1), (after.cpu_seconds - before.cpu_seconds) * 1e6 / measured,
          after.resident_mb);
