@@ -12,6 +12,7 @@ internal sealed class QuotaTable
 {
     private readonly Dictionary<byte[], Quota> _quotas = new(ByteSequenceComparer.Instance);
     private readonly Dictionary<byte[], Quota>.AlternateLookup<ReadOnlySpan<byte>> _byPath;
+    private readonly PathLengths _lengths = new();
     private readonly ZnodeTree _tree;
     private readonly List<NewQuota> _new = [];
     private readonly List<QuotaUsage> _expected = [];
@@ -28,7 +29,8 @@ internal sealed class QuotaTable
     public bool HasNew => _new.Count > 0;
 
     /// <summary>The quota of exactly this path.</summary>
-    public Quota? Find(ReadOnlySpan<byte> path) => _byPath.TryGetValue(path, out var quota) ? quota : null;
+    public Quota? Find(ReadOnlySpan<byte> path) =>
+        _lengths.MayContain(path) && _byPath.TryGetValue(path, out var quota) ? quota : null;
 
     /// <summary>Whether a change of a znode can change a quota or its usage.</summary>
     public bool AreAffectedBy(ReadOnlySpan<byte> path) => _quotas.Count > 0 || QuotaPath.IsBelowRoot(path);
@@ -105,7 +107,8 @@ internal sealed class QuotaTable
         if (QuotaPath.TryFromLimits(path, out var limited))
         {
             Find(limited)?.RestoreStats(_tree);
-            _byPath.Remove(limited);
+            if (_byPath.Remove(limited))
+                _lengths.Remove(limited);
         }
         else if (QuotaPath.TryFromStats(path, out limited))
         {
@@ -152,6 +155,7 @@ internal sealed class QuotaTable
             return;
         }
         _byPath[limited] = quota = new Quota(limits);
+        _lengths.Add(limited);
         _new.Add(new NewQuota(limited.ToArray(), quota, null));
     }
 

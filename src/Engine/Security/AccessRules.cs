@@ -8,6 +8,8 @@ internal static class AccessRules
 {
     // The permissions, and the lengths of the scheme and the id.
     private const int FixedBytesOfAcl = 3 * sizeof(int);
+    // With more entries and more identities than this, a set is cheaper than comparing each entry with each identity.
+    private const int MaxCompared = 16;
 
     /// <summary>Whether an ACL grants at least one of the needed permissions to a caller.</summary>
     public static bool Allows(ReadOnlySpan<Acl> acls, Permissions needed, ReadOnlySpan<Identity> identities)
@@ -16,11 +18,14 @@ internal static class AccessRules
             return true;
         if (IsSuperuser(identities))
             return true;
+        HashSet<Identity>? exact = null;
+        if (acls.Length > MaxCompared && identities.Length > MaxCompared)
+            identities = Split(identities, out exact);
         foreach (var acl in acls)
         {
             if ((acl.Permissions & needed) == 0)
                 continue;
-            if (acl.Identity == Identity.Anyone)
+            if (acl.Identity == Identity.Anyone || (exact is not null && exact.Contains(acl.Identity)))
                 return true;
             foreach (var identity in identities)
             {
@@ -111,5 +116,20 @@ internal static class AccessRules
             acl = acl with { Identity = acl.Identity with { Id = $"{acl.Identity.Id[..colon]}:x" } };
         }
         return masked;
+    }
+
+    // Returns the identities that can match other ids than their own.
+    private static Identity[] Split(ReadOnlySpan<Identity> identities, out HashSet<Identity> exact)
+    {
+        exact = new HashSet<Identity>(identities.Length);
+        var others = new List<Identity>();
+        foreach (var identity in identities)
+        {
+            if (AuthenticationScheme.MatchesOnlyItself(identity.Scheme, identity.Id))
+                exact.Add(identity);
+            else
+                others.Add(identity);
+        }
+        return [.. others];
     }
 }

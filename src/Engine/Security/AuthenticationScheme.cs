@@ -50,6 +50,10 @@ internal static class AuthenticationScheme
         _ => false,
     };
 
+    /// <summary>Whether <see cref="Matches"/> is true for the caller's own id, and for no other.</summary>
+    public static bool MatchesOnlyItself(string scheme, string callerId) =>
+        scheme is Digest or X509 || (scheme == Sasl && callerId != Super);
+
     /// <summary>Whether the identities of a scheme are included in <see cref="Auth"/>.</summary>
     public static bool IsAuthenticated(string scheme) => scheme is Digest or Sasl or X509;
 

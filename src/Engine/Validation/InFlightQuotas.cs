@@ -13,6 +13,7 @@ internal sealed class InFlightQuotas
     private readonly InFlightChanges _changes;
     private readonly Dictionary<byte[], PendingQuota> _quotas = new(ByteSequenceComparer.Instance);
     private readonly Dictionary<byte[], PendingQuota>.AlternateLookup<ReadOnlySpan<byte>> _byPath;
+    private readonly PathLengths _lengths = new();
     private readonly List<(byte[] Path, PendingQuota? Before)> _undo = [];
     private readonly QuotaSettings _settings;
     private readonly List<byte[]> _measured = [];
@@ -88,7 +89,7 @@ internal sealed class InFlightQuotas
             if (_undo[i].Before is { } before)
                 _quotas[_undo[i].Path] = before;
             else
-                _quotas.Remove(_undo[i].Path);
+                Remove(_undo[i].Path);
         }
         Commit();
     }
@@ -119,7 +120,7 @@ internal sealed class InFlightQuotas
         foreach (var (path, quota) in _quotas)
         {
             if (quota.Zxid <= zxid)
-                _quotas.Remove(path);
+                Remove(path);
         }
     }
 
@@ -127,6 +128,7 @@ internal sealed class InFlightQuotas
     {
         Commit();
         _quotas.Clear();
+        _lengths.Clear();
         _measured.Clear();
         _usages.Clear();
     }
@@ -184,7 +186,8 @@ internal sealed class InFlightQuotas
 
     private bool TryGet(ReadOnlySpan<byte> path, out PendingQuota quota)
     {
-        if (_byPath.TryGetValue(path, out quota))
+        quota = default;
+        if (_lengths.MayContain(path) && _byPath.TryGetValue(path, out quota))
             return quota.Exists;
         if (_state.Quotas.Find(path) is not { } applied)
             return false;
@@ -201,6 +204,15 @@ internal sealed class InFlightQuotas
             if (!exists || before.Zxid != quota.Zxid)
                 _undo.Add((key ?? path.ToArray(), exists ? before : null));
         }
+        int count = _quotas.Count;
         _byPath[path] = quota;
+        if (_quotas.Count > count)
+            _lengths.Add(path);
+    }
+
+    private void Remove(byte[] path)
+    {
+        if (_quotas.Remove(path))
+            _lengths.Remove(path);
     }
 }

@@ -11,10 +11,6 @@ namespace Coordination.Gateway.Authentication;
 /// <remarks>Changed by the thread that reads the connection's requests, under the replica's lock.</remarks>
 internal sealed class ConnectionAuthentication
 {
-    // These bound the memory that a client can use. Each write that is forwarded to a leader contains all identities.
-    private const int MaxIdentities = 256;
-    private const int MaxIdentityBytes = 64 << 10;
-
     private static readonly Identity _super = new(AuthenticationScheme.Super, string.Empty);
     private static readonly byte[] _namePrefix = Encoding.UTF8.GetBytes(ClientNames.Prefix);
 
@@ -85,10 +81,10 @@ internal sealed class ConnectionAuthentication
 
     private bool TryAddDigest(ReadOnlySpan<byte> credentials)
     {
-        if (Caller.Identities.Length >= MaxIdentities)
+        if (Caller.Identities.Length >= IdentityLimits.MaxCount)
             return false;
         var identity = DigestIdentity.FromCredentials(credentials, _options.DigestAlgorithm);
-        if (Caller.With(identity).Identities.Sum(static known => Encoding.UTF8.GetByteCount(known.Id)) > MaxIdentityBytes)
+        if (IdentityLimits.AreTooLong(Caller.With(identity).Identities))
             return false;
         if (identity.Id == _options.SuperDigest)
             Add(_super);

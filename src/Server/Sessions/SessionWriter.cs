@@ -104,7 +104,15 @@ internal sealed class SessionWriter(
 
     private static ZnodeException Failure(in WriteReply reply, long id) => new(reply.Error, $"session 0x{id:x}");
 
-    private Identity[] Identify(SessionOpening opening) => [.. (opening.Credentials ?? []).Select(Identify)];
+    private Identity[] Identify(SessionOpening opening)
+    {
+        Identity[] identities = [.. (opening.Credentials ?? []).Take(IdentityLimits.MaxCount + 1).Select(Identify)];
+        return identities.Length > IdentityLimits.MaxCount || IdentityLimits.AreTooLong(identities)
+            ? throw new ZnodeException(
+                ErrorCode.AuthFailed, AuthenticationScheme.Digest,
+                $"a client may have {IdentityLimits.MaxCount} identities, with {IdentityLimits.MaxBytes >> 10} kB together")
+            : identities;
+    }
 
     private Identity Identify(Credential credential) => credential.Scheme == AuthenticationScheme.Digest
         ? DigestIdentity.FromCredentials(credential.Data, digestAlgorithm)

@@ -1,5 +1,7 @@
 using System.Text;
+using Coordination.Engine.Quotas;
 using Coordination.Engine.Requests;
+using Coordination.Engine.Security;
 using Coordination.Engine.Tests.Servers;
 using Coordination.Engine.Validation;
 using Coordination.Protocol;
@@ -56,6 +58,78 @@ public sealed class WriteLimitTests : IDisposable
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16 << 20);
         Assert.Equal([ErrorCode.Ok, ErrorCode.NoAuth], reply.Results!.TakeLast(2).Select(static result => result.Error));
         Assert.Equal(ErrorCode.NoAuth, ErrorOf(_server.Execute(CallerWith(1), new MultiOperation([check]))));
+    }
+
+    // Comparing each entry with each identity would take far longer than the timeout.
+    [Fact]
+    public async Task Acl_check_is_linear_in_entries_and_identities()
+    {
+        const int Count = 300_000;
+        Acl[] acls = [.. Enumerable.Range(0, Count).Select(static i => new Acl(Permissions.All, new("digest", $"a{i}:x")))];
+        Identity[] identities = [.. Enumerable.Range(0, Count).Select(static i => new Identity("digest", $"b{i}:x"))];
+        Assert.False(await Wait.ForAsync(Task.Run(() => AccessRules.Allows(acls, Permissions.Read, identities))));
+    }
+
+    [Fact]
+    public void Long_acl_matches_many_identities_like_a_short_one()
+    {
+        Identity[] ids =
+        [
+            new("digest", "a:x"), new("digest", "a:y"), new("x509", "CN=a"), new("sasl", "CN=a"), new("sasl", "super"),
+            new("ip", "10.0.0.1"), new("ip", "10.0.0.0/8"), new("ip", "11.0.0.1"), new("other", "a"), Identity.Anyone,
+        ];
+        Acl[] entries = [.. Enumerable.Range(0, 20).Select(static i => new Acl(Permissions.All, new("digest", $"other{i}:x")))];
+        var logins = CallerWith(20).Identities;
+        foreach (var (caller, listed) in ids.SelectMany(caller => ids.Select(listed => (caller, listed))))
+        {
+            var acl = new Acl(Permissions.Read, listed);
+            Assert.Equal(
+                AccessRules.Allows([acl], Permissions.Read, [caller]),
+                AccessRules.Allows([.. entries, acl], Permissions.Read, [.. logins, caller]));
+            Assert.False(AccessRules.Allows([.. entries, acl], Permissions.Write, [.. logins, caller]));
+        }
+    }
+
+    // Hashing each ancestor would take far longer than the timeout.
+    [Fact]
+    public async Task Quota_lookup_is_linear_in_the_depth()
+    {
+        _server.Execute(Caller.Service, Create("/zookeeper/quota/d"));
+        _server.Execute(Caller.Service, Create("/zookeeper/quota/d/zookeeper_limits"));
+        byte[] path = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat("/d", 2_000_000)));
+        var inFlight = new ValidationContext(_server.State, new QuotaSettings()).Quotas;
+        await Wait.ForAsync(Task.Run(() =>
+        {
+            inFlight.Create(path, [], zxid: 1);
+            Assert.True(inFlight.Allow(path, 1, 0));
+            _server.State.Quotas.Created(path, _server.State.Tree.Find("/"u8)!);
+        }));
+        Assert.Equal(1, _server.State.Quotas.Find("/d"u8)!.Count);
+    }
+
+    [Fact]
+    public void Quotas_of_long_paths_apply_in_flight_and_afterwards()
+    {
+        string a = "/a".PadRight(300, 'x'), b = "/b".PadRight(300, 'x');
+        static byte[] LimitsOf(string path) => Encoding.UTF8.GetBytes($"/zookeeper/quota{path}/zookeeper_limits");
+        static CreateOperation Limit(string path) => new(LimitsOf(path), "countHardLimit=2"u8.ToArray(), [Acl.Open], 0, false);
+        foreach (string path in (string[])[a, b, $"/zookeeper/quota{a}", $"/zookeeper/quota{b}"])
+            _server.Execute(Caller.Service, Create(path));
+        _server.Execute(Caller.Service, Limit(b));
+
+        // The multi is rolled back, after it has changed the other quota of this length.
+        WriteOperation[] inFlight =
+            [Limit(a), Create($"{a}/1"), new MultiOperation([Create($"{b}/1"), Create($"{b}/2")]), Create($"{a}/2")];
+        Array.ForEach(inFlight, operation => _server.Validate(Caller.Service, operation));
+        Reply[] replies = [.. inFlight.Select(_ => _server.ApplyNext())];
+        Assert.Equal(
+            [ErrorCode.Ok, ErrorCode.QuotaExceeded, ErrorCode.QuotaExceeded],
+            [replies[1].Error, ErrorOf(replies[2]), replies[3].Error]);
+
+        _server.Execute(Caller.Service, new DeleteOperation(LimitsOf(b), -1));
+        Assert.Equal(ErrorCode.QuotaExceeded, _server.Execute(Caller.Service, Create($"{a}/2")).Error);
+        _server.Execute(Caller.Service, new DeleteOperation(LimitsOf(a), -1));
+        Assert.Equal(ErrorCode.Ok, _server.Execute(Caller.Service, Create($"{a}/2")).Error);
     }
 
     [Fact]

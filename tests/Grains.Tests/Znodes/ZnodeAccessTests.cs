@@ -102,6 +102,20 @@ public sealed class ZnodeAccessTests : IAsyncLifetime
         await Hers.DeleteAsync();
     }
 
+    [Theory]
+    [InlineData(256, 200, 257, 1)]
+    [InlineData(1, 40_000, 2, 40_000)]
+    public async Task Credentials_have_the_limits_of_a_connection(int allowed, int allowedLength, int rejected, int rejectedLength)
+    {
+        static SessionOpening With(int count, int length) =>
+            new(10_000, Credentials: [.. Enumerable.Range(0, count).Select(i => Digest($"{i}".PadRight(length, 'x') + ":secret"))]);
+        var tooMuch = With(rejected, rejectedLength);
+        await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => _silo.Session(9).OpenAsync(tooMuch));
+        await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => _silo.Session(1).AttachAsync(_owner.Password, tooMuch));
+        Assert.True(await _silo.Session(1).PingAsync(_owner.AttachZxid));
+        Assert.Equal(allowed, (await _silo.Session(9).OpenAsync(With(allowed, allowedLength))).Identities.Length);
+    }
+
     [Fact]
     public async Task Unknown_scheme_grants_nothing()
     {

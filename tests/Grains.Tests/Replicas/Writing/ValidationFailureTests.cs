@@ -13,10 +13,13 @@ namespace Coordination.Grains.Tests.Replicas.Writing;
 /// <summary>Requests that must not stop a silo that validates its own writes.</summary>
 public sealed class ValidationFailureTests : IDisposable
 {
-    private readonly Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
+    private const int Ephemerals = 70;
+
     private readonly RecordingLogger<WritePipeline> _logger = new();
     private readonly List<RecordedWrite> _completed = [];
-    private readonly WritePipeline _pipeline;
+    private readonly List<LogRow> _rows = [];
+    private Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
+    private WritePipeline _pipeline;
 
     public ValidationFailureTests() => _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
 
@@ -58,24 +61,60 @@ public sealed class ValidationFailureTests : IDisposable
     [Fact]
     public async Task Session_of_an_earlier_version_is_closed_whatever_its_size()
     {
-        Submit(new OpenSessionOperation(1, [], 1000, Guid.Empty));
-        CommitAll();
-        for (int i = 0; i < 70; i++)
-        {
-            using var batch = new BatchWriter();
-            long zxid = _replica.LastZxid + 1;
-            batch.BeginEntry(new EntryHeader(zxid, 0, 1, i));
-            batch.WriteCreate(Writes.Utf8($"/{i}".PadRight(1 << 20, 'x')), null, [], owner: 1, i + 2);
-            batch.EndEntry(zxid);
-            _pipeline.ApplyForeign(_replica.Tail.Next(zxid, zxid, batch.Body));
-        }
-        _pipeline.Revalidate(null);
+        OpenOversizedSession();
         Submit(new CloseSessionOperation(1, null), Writes.Create("/after"));
         _pipeline.Revalidate(null);
         CommitAll();
         Assert.Equal([ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok], await ErrorsAsync());
         Assert.Empty(_replica.State.Sessions);
         Assert.Equal(0, _replica.State.EphemeralCount);
+    }
+
+    [Fact]
+    public async Task Oversized_session_is_closed_after_a_crash_between_its_entries()
+    {
+        OpenOversizedSession();
+        var close = Submit(new CloseSessionOperation(1, null))[0];
+        Assert.True(_pipeline.TryTake(out var first));
+        Commit(first!);
+        Assert.False(close.Reply.IsCompleted);
+
+        // The next start has only the committed rows.
+        _pipeline.Dispose();
+        _replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
+        _rows.ForEach(row => _pipeline.ApplyForeign(row));
+        _pipeline.Revalidate(null);
+        Assert.Equal([1], _replica.State.Sessions.Keys);
+        Assert.InRange(_replica.State.EphemeralCount, 1, Ephemerals - 1);
+
+        var expiry = Submit(new CloseSessionOperation(1, _replica.State.Sessions[1].AttachZxid))[0];
+        CommitAll();
+        Assert.Equal(ErrorCode.Ok, (await expiry.Reply).Error);
+        Assert.Empty(_replica.State.Sessions);
+        Assert.Equal(CoordinationState.Genesis().Tree.Count, _replica.State.Tree.Count);
+    }
+
+    private void OpenOversizedSession()
+    {
+        Submit(new OpenSessionOperation(1, [], 1000, Guid.Empty));
+        CommitAll();
+        for (int i = 0; i < Ephemerals; i++)
+        {
+            using var batch = new BatchWriter();
+            long zxid = _replica.LastZxid + 1;
+            batch.BeginEntry(new EntryHeader(zxid, 0, 1, i));
+            batch.WriteCreate(Writes.Utf8($"/{i}".PadRight(1 << 20, 'x')), null, [], owner: 1, i + 2);
+            batch.EndEntry(zxid);
+            _pipeline.ApplyForeign(Append(zxid, zxid, batch));
+        }
+        _pipeline.Revalidate(null);
+    }
+
+    private LogRow Append(long firstZxid, long lastZxid, BatchWriter batch)
+    {
+        _rows.Add(_replica.Tail.Next(firstZxid, lastZxid, batch.Body.ToArray()));
+        return _rows[^1];
     }
 
     private RecordedWrite[] Submit(params WriteOperation[] operations)
@@ -96,7 +135,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         var writer = batch.Writer;
         Assert.InRange(writer.Length, 1, LogRow.MaxBodyLength);
-        _pipeline.Apply(batch, writer.Count == 0 ? null : _replica.Tail.Next(writer.FirstZxid, writer.LastZxid, writer.Body));
+        _pipeline.Apply(batch, writer.Count == 0 ? null : Append(writer.FirstZxid, writer.LastZxid, writer));
     }
 
     private async Task<IEnumerable<ErrorCode>> ErrorsAsync() =>
