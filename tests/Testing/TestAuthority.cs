@@ -26,6 +26,14 @@ public sealed class TestAuthority : IDisposable
     public X509Certificate2 Sign(string subject, TimeSpan? until = null) =>
         Sign(new X500DistinguishedName(subject), until);
 
+    /// <summary>Signs a common name that can contain any character.</summary>
+    public X509Certificate2 SignName(string commonName)
+    {
+        var subject = new X500DistinguishedNameBuilder();
+        subject.AddCommonName(commonName);
+        return Sign(subject.Build());
+    }
+
     public X509Certificate2 SignFor(string dnsName) => Sign(new X500DistinguishedName($"CN={dnsName}"), dnsName: dnsName);
 
     public X509Certificate2 Sign(X500DistinguishedName subject, TimeSpan? until = null, string dnsName = "localhost")

@@ -44,6 +44,10 @@ public sealed class SiloTlsTests
         using var clientCertificate = silos.Authority.SignFor(TlsCluster.ClientName);
         Assert.True(await IsAcceptedAsync(silos, siloCertificate));
         Assert.False(await IsAcceptedAsync(silos, clientCertificate));
+        using var forging = silos.Authority.SignName("a\r\n\u001b[2J\u2028forged");
+        Assert.False(await IsAcceptedAsync(silos, forging));
+        await silos.Cluster.Silos[0].ExpectOutputAsync(@"a\u000d\u000a\u001b[2J\u2028forged");
+        Assert.DoesNotContain("\u001b[2J", silos.Cluster.Silos[0].Output, StringComparison.Ordinal);
 
         var intruder = silos.Cluster.Launch();
         await intruder.ExpectOutputAsync("Failed to get ping responses from 2 of 2 active silos");

@@ -90,10 +90,14 @@ public sealed class TlsTests
         await server.Process.ExpectOutputAsync("invalid client certificate CN=alice: ");
         await ExpectRejectionAsync(server, expired);
         await server.Process.ExpectOutputAsync("invalid client certificate CN=expired: NotTimeValid");
+        using var forging = stranger.SignName("a\r\n\u001b[2J\u2028forged");
+        await ExpectRejectionAsync(server, forging);
+        await server.Process.ExpectOutputAsync(@"a\u000d\u000a\u001b[2J\u2028forged");
+        Assert.DoesNotContain("\u001b[2J", server.Process.Output, StringComparison.Ordinal);
         await using var client = await server.ConnectAsync(right);
         await client.CloseSessionAsync();
         string counts = await FourLetterWord.AskAsync(server.Process.ClientEndPoint, "mntr", RunningSilo.Soon);
-        Assert.Contains("\nzk_unsuccessful_handshake\t3\n", counts);
+        Assert.Contains("\nzk_unsuccessful_handshake\t4\n", counts);
         Assert.DoesNotContain("fail: ", server.Process.Output);
     }
 
