@@ -1,7 +1,10 @@
+using Coordination.Engine.Requests;
 using Coordination.Grains.Tests.Logs;
 using Coordination.Server.Background;
+using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
 using Coordination.Storage;
+using Coordination.Storage.Backups;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -31,14 +34,8 @@ public sealed class DiskSpaceTests : CheckpointTest
     public async Task Almost_full_disk_trims_only_rows_of_the_flushed_checkpoint()
     {
         long available = 90 * Megabyte;
-        var disk = new DiskSpaceMonitor(
-            () => new DiskSpace(200 * Megabyte, available, LogFile: 4 * Megabyte), new BackgroundTasks(TimeProvider.System),
-            TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
         var lines = new RecordingLogger<Checkpointer>();
-        var checkpointer = new Checkpointer(
-            _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, _eager with { LogRetention = 256 * Megabyte },
-            TimeProvider.System, lines, disk: disk);
-        disk.Refresh();
+        var (checkpointer, disk) = Create(() => available, lines);
         long first = FirstPosition();
         await WriteMegabytesAsync(3);
         await RunUntilAsync(checkpointer, CheckpointedAsync);
@@ -66,6 +63,43 @@ public sealed class DiskSpaceTests : CheckpointTest
         available = 150 * Megabyte;
         disk.Refresh();
         Assert.Equal(256 * Megabyte, checkpointer.Retention);
+    }
+
+    [Fact]
+    public async Task Backup_is_complete_if_an_early_trim_overtakes_it()
+    {
+        var (checkpointer, _) = Create(static () => 40 * Megabyte, NullLogger<Checkpointer>.Instance);
+        await _silo.Writer.WriteAsync(Caller.Service, Writes.Create("/trimmed"));
+        await WriteMegabytesAsync(3);
+        long acknowledged = _silo.Replica.LastZxid;
+        // The backup has read the position of the checkpoint, and is about to read the rows after it.
+        var log = new FaultyLog(_log)
+        {
+            BeforeRead = () => RunUntilAsync(checkpointer, async () =>
+            {
+                await CheckpointedAsync();
+                await WriteMegabytesAsync(1);
+                await Wait.UntilAsync(() => checkpointer.ShortenedReach is not null);
+            }),
+        };
+        using var backup = new MemoryStream();
+        var counts = await new BackupProducer(log, _silo.Checkpoint, TimeProvider.System).WriteAsync(backup, default);
+
+        Assert.NotNull(checkpointer.ShortenedReach);
+        Assert.Equal(_silo.Replica.State.Tree.Count, counts.Znodes);
+        backup.Position = 0;
+        using var reader = await BackupReader.OpenAsync(backup, "test", default);
+        Assert.InRange(reader.Header.State.Zxid, acknowledged, _silo.Replica.LastZxid);
+    }
+
+    private (Checkpointer, DiskSpaceMonitor) Create(Func<long> available, ILogger<Checkpointer> logger)
+    {
+        var disk = new DiskSpaceMonitor(
+            () => new DiskSpace(200 * Megabyte, available(), LogFile: 4 * Megabyte), new BackgroundTasks(TimeProvider.System),
+            TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
+        disk.Refresh();
+        var options = _eager with { LogRetention = 256 * Megabyte };
+        return (new(_log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, TimeProvider.System, logger, disk: disk), disk);
     }
 
     private static async Task RunUntilAsync(Checkpointer checkpointer, Func<Task> wait)
