@@ -32,6 +32,10 @@ internal class RepairRules
     /// <summary>A damaged leader hands over. It could neither send its data to a member that is behind, nor be replaced.</summary>
     public virtual bool HandsOverWhenDamaged => true;
 
+    /// <summary>A server whose silo loads hands the leadership back to a damaged leader. With slow disks, the two changes of the
+    /// leader can take the whole pause between two handovers, and no row is committed. So the pause doubles.</summary>
+    public virtual int MaxDoublingsOfHandoverPause => 4;
+
     /// <summary>A member whose log has a damaged row, but still takes writes, has its term, its vote and the last rows. It votes
     /// until a committed row has removed its folder. Otherwise damage on two servers would cost the majority, although each row is
     /// intact somewhere.</summary>

@@ -13,7 +13,6 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
     private const int ElectionsPerAttempt = 5;
     // A server needs some time to copy and verify a large checkpoint, and ignores repeated requests meanwhile.
     private const int AttemptsPerSource = 15;
-    private const int MaxDoublings = 4;
 
     private long _nextHandover;
     private int _handovers;
@@ -52,9 +51,8 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
             .FirstOrDefault(member => raft.Node.Membership.IsVoter(member) && contacts.HasCaughtUp(member));
         if (target == MemberId.None)
             return;
-        // Also if it succeeds: a server whose silo loads hands the leadership back. With slow disks, the two changes of the leader
-        // can take the whole pause, and no row is committed. So the pause doubles.
-        _nextHandover = raft.Now + (Interval << Math.Min(_handovers++, MaxDoublings));
+        // Also if it succeeds: a server whose silo loads hands the leadership back.
+        _nextHandover = raft.Now + (Interval << Math.Min(_handovers++, rules.MaxDoublingsOfHandoverPause));
         raft.Node.TransferLeadership(target);
         raft.Drain();
     }

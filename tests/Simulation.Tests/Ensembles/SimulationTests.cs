@@ -34,16 +34,15 @@ public sealed class SimulationTests(ITestOutputHelper output)
             runs < DefaultRuns || recovered > runs * 0.9, "too many runs lose their majority, and do not check the progress");
     }
 
-    // The only other candidates have silos that load, and hand the leadership back.
-    [Theory]
-    [InlineData(6293)]
-    [InlineData(20699)]
-    public void Damaged_leader_commits_rows_between_its_handovers(int seed) =>
-        Assert.Null(SimulationRun.Play(seed, new Mutation()).Failure);
-
     // Disks and links are slow, and the leader's silo is the last to raise the format level.
     [Fact]
-    public void Silos_without_a_turn_write_once_they_forward() => Assert.Null(SimulationRun.Play(89397, new Mutation()).Failure);
+    public void Silos_without_a_turn_write_once_they_forward()
+    {
+        const int Seed = 89397;
+        Assert.Null(SimulationRun.Play(Seed, new Mutation()).Failure);
+        // A change of the random faults can take this case from the seed.
+        Assert.StartsWith("progress", SimulationRun.Play(Seed, Mutation.Of(typeof(NoForwarding))).Failure);
+    }
 
     [Theory]
     [InlineData(typeof(AnswerBeforeFlush), "lost row")]

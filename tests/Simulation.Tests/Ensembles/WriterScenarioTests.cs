@@ -18,7 +18,7 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
     [
         WriterStalls, SiloOfLeaderLoads, SiloFarBehindIsElected, RemovedServerForwards, RepeatedRequestsPileUp, EpochEnds,
         LeaderIsKilled, DisksAreSlow, ConfirmationsAreSlow, DiskOfLeaderHangs, DiskOfFollowerHangs, VotersLackCheckpoints,
-        DecidingRowsAreTrimmed, WriterRestartsAfterARepetition,
+        DecidingRowsAreTrimmed, WriterRestartsAfterARepetition, DamagedLeaderIsElectedAgain,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];
@@ -47,6 +47,7 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
     [InlineData(typeof(NoVoteWithoutCheckpoint), nameof(VotersLackCheckpoints), "progress")]
     [InlineData(typeof(GuessedOutcomes), nameof(DecidingRowsAreTrimmed), "twice")]
     [InlineData(typeof(ForgottenNumbers), nameof(WriterRestartsAfterARepetition), "twice")]
+    [InlineData(typeof(ConstantHandoverPause), nameof(DamagedLeaderIsElectedAgain), "progress")]
     [Trait("Length", "long")]
     public void Broken_rule_is_detected(Type mutation, string scenario, string finding) =>
         output.WriteLine(Seeds.Find(finding, MaxMutationSeeds, seed => Play(scenario, seed, Mutation.Of(mutation))));
@@ -235,6 +236,32 @@ public sealed class WriterScenarioTests(ITestOutputHelper output)
         Followers(ensemble)[0].StallDisk(10_000);
         ensemble.Run(300);
         ensemble.RunUntilAllWrite(maxMilliseconds: 4_000);
+    }
+
+    // The only other candidates have silos that load, and hand the leadership back. With slow disks, that takes seconds.
+    private static void DamagedLeaderIsElectedAgain(QuietEnsemble ensemble)
+    {
+        const int Samples = 300;
+        var (leader, term) = (ensemble.Leader!, ensemble.Term);
+        foreach (var follower in Followers(ensemble))
+        {
+            follower.NeverLoads = true;
+            follower.After(0, _ => follower.RestartSilo(0));
+        }
+        foreach (var server in ensemble.Servers)
+            server.FlushDelay = 300;
+        ensemble.Run(3_000);
+        leader.Spoil(Damage.Log);
+        ensemble.Run(15_000);
+        Expect(ensemble.Term >= term + 4, "handover: the leadership has not returned repeatedly");
+        int leading = 0;
+        for (int sample = 0; sample < Samples; sample++)
+        {
+            ensemble.Run(100);
+            leading += ensemble.Leader == leader ? 1 : 0;
+        }
+        Expect(leading > Samples / 2, $"progress: the only silo leads in {leading} of {Samples} samples");
+        ensemble.RunUntilAllWrite();
     }
 
     // Neither can fetch a checkpoint from the other.

@@ -195,3 +195,8 @@ internal sealed class OneRowInFlight : Mutation
 {
     public override bool IsRowDue(Member member) => member.IsRowDue() && member.Log.Committed == member.Log.Tail;
 }
+
+internal sealed class NoForwarding : ForwardingRules
+{
+    public override bool CanForward(int formatLevel) => false;
+}

@@ -53,8 +53,12 @@ internal class Mutation
     public virtual bool VotesWithoutCheckpoint => true;
 
     /// <param name="type">A mutation, or a class that replaces one of the classes of rules.</param>
-    public static Mutation Of(Type type) =>
-        Activator.CreateInstance(type) is var broken && broken is Mutation mutation ? mutation : new ReplacedRules(broken);
+    public static Mutation Of(Type type) => Activator.CreateInstance(type) switch
+    {
+        Mutation mutation => mutation,
+        RepairRules repair => new() { Repair = repair },
+        var rules => new ReplacedRules(rules),
+    };
 
     /// <summary>Whether the writer closes a row that is not full.</summary>
     public virtual bool IsRowDue(Member member) => member.IsRowDue();

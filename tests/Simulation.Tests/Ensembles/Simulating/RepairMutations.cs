@@ -33,6 +33,11 @@ internal sealed class DamagedLeaderStays : RepairRules
     public override bool HandsOverWhenDamaged => false;
 }
 
+internal sealed class ConstantHandoverPause : RepairRules
+{
+    public override int MaxDoublingsOfHandoverPause => 0;
+}
+
 internal sealed class GivesUpAtOnce : RepairRules
 {
     public override bool GivesUpDamagedLog(bool isRemoved) => true;
