@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Logging;
 using Quartz;
 using Quartz.Util;
 
@@ -98,9 +99,14 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Distr
                 }
             }
         }
-        catch (CoordinationException)
+        catch (CoordinationException exception) when (exception is NoNodeException or NotEmptyException)
         {
-            // Another instance sweeps, or the next sweep does.
+            // Another instance sweeps, or uses the znode.
+        }
+        catch (CoordinationException exception)
+        {
+            options.Logger?.LogWarning(
+                "Cannot delete the old znodes in {Path}; retrying in an hour. {Reason}", OncePath, exception.Message);
         }
     }
 }

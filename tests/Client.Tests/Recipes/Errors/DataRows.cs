@@ -208,7 +208,7 @@ internal static class DataRows
     ];
 
     // A cache may be disposed before it has received the error of a read.
-    private static bool IsRefresh(SentRequest request) =>
+    internal static bool IsRefresh(SentRequest request) =>
         request.Method is nameof(ICoordinationClient.GetDataAsync) or nameof(ICoordinationClient.GetChildrenAsync);
 
     private static DistributedQueue Queue(Trial trial, ICoordinationClient client) =>

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Sessions;
 
@@ -9,13 +10,22 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
 {
     private const int MaxRequests = 300;
 
-    private static readonly Dictionary<string, RecipeRow> _rows = LockRows.All.Concat(DataRows.All).ToDictionary(row => row.Name);
+    private static readonly Dictionary<string, RecipeRow> _rows =
+        LockRows.All.Concat(DataRows.All).Concat(WrapperRows.All).Append(QuartzRow.Row).ToDictionary(row => row.Name);
 
     // These send no request, and start none.
     private static readonly string[] _local =
     [
         "LockHandle.Reenter", "PartitionGroup.GetPartition", "ZnodeCache.TryGet", "ZnodeCache.GetChildren", "JobSchedule.Every",
-        "JobSchedule.GetNextTick",
+        "JobSchedule.GetNextTick", "CronSchedule.Parse", "CronSchedule.GetNextTick", "DistributedLockFactory.Get",
+        "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick",
+    ];
+
+    // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.
+    private static readonly Type[] _localTypes =
+    [
+        typeof(CoordinationServiceCollectionExtensions), typeof(CoordinationHostApplicationBuilderExtensions),
+        typeof(CoordinationHealthChecksBuilderExtensions), typeof(IRecurringJob), typeof(PartitionedService),
     ];
 
     public static TheoryData<string> Rows => [.. _rows.Keys];
@@ -24,9 +34,14 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
     public void Each_public_operation_has_a_row()
     {
         const BindingFlags Declared = BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
+        Type[] wrappers =
+            [typeof(CoordinationQuartzExtensions), typeof(CoordinationSynchronizationHandle), typeof(LeaderElectedService)];
         var operations = typeof(DistributedLock).Assembly.GetExportedTypes()
             .Where(static type => type.Namespace == typeof(DistributedLock).Namespace)
-            .SelectMany(static type => type.GetMethods(Declared))
+            .Concat(wrappers.SelectMany(static type => type.Assembly.GetExportedTypes())).Except(_localTypes)
+            .SelectMany(static type => type.GetMethods(Declared | BindingFlags.NonPublic))
+            // A host calls that method of a service.
+            .Where(static method => method.IsPublic || method is { IsFamily: true, Name: "ExecuteAsync" })
             .Where(static method => !method.IsSpecialName
                 && method.Name is not (nameof(Equals) or nameof(GetHashCode) or nameof(ToString) or "Deconstruct" or "<Clone>$"))
             .Select(static method => $"{method.DeclaringType!.Name.Split('`')[0]}.{method.Name}");

@@ -80,19 +80,16 @@ internal static class LockRows
                 trial.AssertEffects(1);
             },
         },
-        new("recurring job", "DistributedJob.RunAsync", static (trial, _) =>
+        new("recurring job", "DistributedJob.RunAsync", static (trial, _) => trial.RunUntilWorkStopsAsync(stop =>
             Job(trial, new OneTick()).RunAsync(
                 async (tick, _) =>
                 {
                     await trial.HoldAsync(tick.FencingToken, () => tick.IsHeld);
-                    await trial.Abandoned.CancelAsync();
+                    await stop.CancelAsync();
                 },
-                trial.Abandoned.Token))
+                stop.Token)))
         {
-            // The only tick is overdue, so no caller waits for the clock.
-            Prepare = static async trial => await trial.Observer.CreateJsonAsync(
-                trial.Path, JobState.StartingAfter(OneTick.Time.AddSeconds(-1)) with { Schedule = new OneTick().ToString() },
-                SchedulingJson.Default.JobState),
+            Prepare = OneTick.PrepareAsync,
         },
         new("partitions", "PartitionGroup.RunAsync", static (trial, _) => UntilStoppedAsync(stop =>
             new PartitionGroup(trial.Client, trial.Path, 1, new() { Standbys = 1, Logger = trial.Logger }).RunAsync(
@@ -105,7 +102,7 @@ internal static class LockRows
     ];
 
     // The watch of a holder on its own znode, and the list that is sent together with a create that fails.
-    private static bool IsOptional(SentRequest request) =>
+    internal static bool IsOptional(SentRequest request) =>
         request.Method is nameof(ICoordinationClient.ExistsAsync) or nameof(ICoordinationClient.GetChildrenAsync);
 
     private static DistributedReadWriteLock Both(Trial trial) => new(trial.Client, trial.Path);
@@ -133,14 +130,5 @@ internal static class LockRows
         {
             // The work has stopped the recipe.
         }
-    }
-
-    private sealed class OneTick : JobSchedule
-    {
-        public static DateTimeOffset Time { get; } = DateTimeOffset.FromUnixTimeSeconds(_tick.ToUnixTimeSeconds());
-
-        public override DateTimeOffset? GetNextTick(DateTimeOffset after) => after < Time ? Time : null;
-
-        public override string ToString() => "once";
     }
 }

@@ -11,7 +11,10 @@ internal sealed class Trial(FaultyClient faulty, ICoordinationClient observer, R
     private readonly ConcurrentDictionary<long, Func<bool>> _holders = new();
     private readonly ConcurrentQueue<CoordinationException> _errors = new();
     private readonly HashSet<string> _reports = [];
-    private int _requests;
+    private readonly TaskCompletionSource _delivered = new();
+    private readonly Lock _choosing = new();
+    private RecipeRow _row = null!;
+    private int _requestsUntilFault;
     private int _done;
 
     /// <summary>The client of the recipes, which all callers share.</summary>
@@ -53,23 +56,43 @@ internal sealed class Trial(FaultyClient faulty, ICoordinationClient observer, R
         Assert.InRange(holders.Count(static held => held()), 0, maxHolders);
     }
 
+    /// <summary>Runs a recipe that its work stops, and then stops the callers that still wait for work.</summary>
+    public async Task RunUntilWorkStopsAsync(Func<CancellationTokenSource, Task> run)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Abandoned.Token);
+        try
+        {
+            await run(stop);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The work has stopped the recipe.
+        }
+        // First, because a caller that is stopped does not wait for the response to its last request.
+        await EndFaultsAsync();
+        await Abandoned.CancelAsync();
+    }
+
     /// <summary>Runs a row, lets the request with an index fail, and checks the outcome.</summary>
     public async Task RunAsync(RecipeRow row, int index, Func<Task> endSession)
     {
         RecipeLog.ByClient.AddOrUpdate(Client, new RecipeLog(_log));
         await row.Prepare(this);
-        var delivered = new TaskCompletionSource();
+        (_row, _requestsUntilFault) = (row, index);
         faulty.BeforeError = async () =>
         {
             await (fault == RequestFault.SessionEnded ? endSession() : Task.Delay(callers > 1 ? 5 : 0));
-            delivered.SetResult();
+            _delivered.SetResult();
         };
         faulty.Choose = request =>
         {
-            if (Interlocked.Increment(ref _requests) != index + 1)
-                return null;
-            Failed = request;
-            return fault;
+            lock (_choosing)
+            {
+                if (_requestsUntilFault-- != 0)
+                    return null;
+                Failed = request;
+                return fault;
+            }
         };
         var running = Task.WhenAll(Enumerable.Range(0, callers).Select(caller => CallAsync(row, caller)));
         await UntilAsync(() => Task.FromResult(running.IsCompleted), "the callers return");
@@ -78,16 +101,20 @@ internal sealed class Trial(FaultyClient faulty, ICoordinationClient observer, R
         if (fault != RequestFault.Permanent && !row.MayReport(fault))
             Assert.Empty(_errors);
         await UntilAsync(async () => !await HasEphemeralsAsync(Path), "no ephemeral znode is left");
-        faulty.Choose = static _ => null;
-        // A request in the background may have failed after the callers returned.
-        if (Interlocked.Add(ref _requests, index + 1) > 2 * index + 1)
-            await Wait.ForAsync(delivered.Task);
-        // A caller that another one has stopped does not wait for the response to its last request.
-        bool wasStopped = callers > 1 && Abandoned.IsCancellationRequested;
-        if (HasFailedPermanently && !wasStopped && !row.MayIgnore(Failed!))
-            await Wait.UntilAsync(() => !_errors.IsEmpty || _log.Warnings.Count > 0, "the error is thrown or logged");
+        await EndFaultsAsync();
         await observer.SyncAsync();
         await row.Check(this);
+    }
+
+    private async Task EndFaultsAsync()
+    {
+        lock (_choosing)
+            _requestsUntilFault = -1;
+        // A request in the background may have failed after the callers returned.
+        if (Failed is not null)
+            await Wait.ForAsync(_delivered.Task);
+        if (HasFailedPermanently && !_row.MayIgnore(Failed!))
+            await Wait.UntilAsync(() => !_errors.IsEmpty || _log.Warnings.Count > 0, "the error is thrown or logged");
     }
 
     private async Task CallAsync(RecipeRow row, int caller)
