@@ -21,12 +21,14 @@ internal static class DamagedFiles
             return;
         string root = PrivateFiles.CreateFolder(Path.Combine(folder, Name)).FullName;
         var kept = List(folder);
-        if (kept.Count >= MaxKept)
+        // A move that has failed continues in its subfolder. Otherwise a supervisor's restarts would use up the limit.
+        bool continues = kept is [.., var last] && !files.Exists(name => File.Exists(Path.Combine(last.Path, name)));
+        if (!continues && kept.Count >= MaxKept)
             throw new DataFolderException($"{root} has the files of {kept.Count} repairs that were not completed: check the disk");
-        string number = (kept.Count == 0 ? 1 : kept[^1].Number + 1).ToString(CultureInfo.InvariantCulture);
+        string number = (kept.LastOrDefault().Number + (continues ? 0 : 1)).ToString(CultureInfo.InvariantCulture);
         string target = PrivateFiles.CreateFolder(Path.Combine(root, number)).FullName;
         foreach (string name in files)
-            File.Move(Path.Combine(folder, name), Path.Combine(target, name));
+            DiskRename.Move(Path.Combine(folder, name), Path.Combine(target, name));
         foreach (string changed in (string[])[target, root, folder])
             DiskSync.FlushFolder(changed);
     }

@@ -222,10 +222,10 @@ internal sealed class DataFolder : IDataStore
             var incarnation = Guid.NewGuid();
             SqliteLog.Create(files.NewLog, incarnation);
             SqliteCheckpoint.Create(files.NewCheckpoint, incarnation, genesis, znodes);
-            File.Move(files.NewCheckpoint, files.Checkpoint);
+            DiskRename.Move(files.NewCheckpoint, files.Checkpoint);
         }
         DiskSync.FlushFolder(files.Folder);
-        File.Move(files.NewLog, files.Log);
+        DiskRename.Move(files.NewLog, files.Log);
         DiskSync.FlushFolder(files.Folder);
     }
 

@@ -38,7 +38,7 @@ internal sealed class FollowerFile(string folder)
 
     public void TakeOver()
     {
-        File.Move(_path, _takenOver);
+        DiskRename.Move(_path, _takenOver);
         DiskSync.FlushFolder(folder);
     }
 }

@@ -15,7 +15,7 @@ internal static class IncomingFiles
     public static void Accept(string folder, string subfolder)
     {
         DiskSync.FlushFolder(subfolder);
-        Directory.Move(subfolder, Path.Combine(folder, AcceptedName));
+        DiskRename.MoveFolder(subfolder, Path.Combine(folder, AcceptedName));
         DiskSync.FlushFolder(folder);
     }
 
@@ -39,7 +39,7 @@ internal static class IncomingFiles
             File.Delete($"{target}-wal");
             File.Delete($"{target}-shm");
             DiskSync.FlushFolder(folder);
-            File.Move(source, target, overwrite: true);
+            DiskRename.Move(source, target, overwrite: true);
         }
         DiskSync.FlushFolder(folder);
         Directory.Delete(accepted, recursive: true);

@@ -71,7 +71,7 @@ internal sealed record MemberFile(int Server, long Folder, IReadOnlyList<long> F
             file.Write(Encoding.ASCII.GetBytes(ToString()));
             DiskSync.Flush(file);
         }
-        File.Move($"{path}.new", path, overwrite: true);
+        DiskRename.Move($"{path}.new", path, overwrite: true);
         DiskSync.FlushFolder(folder);
     }
 

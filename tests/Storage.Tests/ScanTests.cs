@@ -99,6 +99,18 @@ public sealed class ScanTests : IDisposable
     }
 
     [Fact]
+    public void Failed_move_continues_in_its_subfolder()
+    {
+        // The third attempt has moved the log, and then failed.
+        foreach (int attempt in (int[])[1, 2, 3])
+            Directory.CreateDirectory(_temp.File($"damaged/{attempt}"));
+        File.WriteAllText(_temp.File("damaged/3/log.db"), "");
+        File.WriteAllText(_temp.File("log.db-wal"), "");
+        DamagedFiles.SetAside(_temp.Path, LogFile.Name);
+        Assert.Equal(["log.db", "log.db-wal"], Directory.GetFiles(_temp.File("damaged/3")).Select(Path.GetFileName).Order());
+    }
+
+    [Fact]
     public void Incomplete_repairs_delete_no_files()
     {
         for (int repair = 1; repair <= 3; repair++)

@@ -41,6 +41,24 @@ public sealed class CoordinatingTerminalTests(Servers servers) : IClassFixture<S
             """);
     }
 
+    [Theory]
+    [InlineData(FileCalls.Read, "key x; expect 'continuing without the history'")]
+    [InlineData(FileCalls.Write, "text 'ls /a'; key Enter; expect '/a does not exist'; expect '^coordination>$'; "
+        + "text 'ls /b'; key Enter; expect 'continuing without the history'")]
+    [InlineData(FileCalls.Write, "")]
+    public async Task Shell_reports_a_failing_history_and_continues(FileCalls call, string before)
+    {
+        using var disk = new FaultInjection();
+        disk.Fail(call, "*/coordination/history");
+        await RunAsync($"""
+            mkdir -p data/coordination; echo bHM= >data/coordination/history
+            export {string.Join(' ', disk.Environment.Select(static variable => $"{variable.Key}='{variable.Value}'"))}
+            start first
+            {before}
+            expect '^coordination>$'; text exit; key Enter; expect '^exit code [03]$'; expect 'warning: .* the history'
+            """);
+    }
+
     [Fact]
     public async Task Ctrl_C_ends_the_line_or_the_command_but_not_the_shell()
     {

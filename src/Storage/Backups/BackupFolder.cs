@@ -49,7 +49,7 @@ internal sealed class BackupFolder(string path, string name, string service)
                 await write(stream);
                 DiskSync.Flush(stream);
             }
-            File.Move(written, file);
+            DiskRename.Move(written, file);
             written = file;
             DiskSync.FlushFolder(path);
             return file;

@@ -83,9 +83,9 @@ internal static class FolderRestore
         CheckClosed(log);
         CheckClosed(checkpoint);
         DiskSync.FlushFolder(incomplete);
-        File.Move(checkpoint, Path.Combine(path, CheckpointFile.Name));
+        DiskRename.Move(checkpoint, Path.Combine(path, CheckpointFile.Name));
         DiskSync.FlushFolder(path);
-        File.Move(log, Path.Combine(path, LogFile.Name));
+        DiskRename.Move(log, Path.Combine(path, LogFile.Name));
         DiskSync.FlushFolder(path);
         Directory.Delete(incomplete, recursive: true);
     }

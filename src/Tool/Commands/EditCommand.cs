@@ -30,7 +30,15 @@ internal static class EditCommand
         // Only the user can read the folder.
         string folder = LocalFiles.CreateTemporaryFolder("coordination-edit-");
         string file = Path.Combine(folder, FileName(path));
-        await File.WriteAllBytesAsync(file, old.Data, scope.CancellationToken);
+        try
+        {
+            await File.WriteAllBytesAsync(file, old.Data, scope.CancellationToken);
+        }
+        catch
+        {
+            Directory.Delete(folder, recursive: true);
+            throw;
+        }
         // Editors give their swap and backup files, which can be in other folders, the mode of this one.
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);

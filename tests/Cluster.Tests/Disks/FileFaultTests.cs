@@ -1,10 +1,10 @@
-using static Coordination.Cluster.Tests.Disks.FileCalls;
+using static Coordination.Testing.FileCalls;
 
 namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>The files of a data folder, with each kind of failing call, briefly and until the fault is healed, on one server and on
 /// all. No acknowledged write is lost, and the service returns with nothing but restarts.</summary>
-/// <remarks><see cref="OutputFaultTests"/> has the other files.</remarks>
+/// <remarks><see cref="FollowerFaultTests"/> and <see cref="OutputFaultTests"/> have the other files.</remarks>
 [Trait("Length", "long")]
 public sealed class FileFaultTests(ITestOutputHelper output)
 {
@@ -12,6 +12,8 @@ public sealed class FileFaultTests(ITestOutputHelper output)
     private const string Member = "*/member*";
     private const string Folder = "*/data+([0-9])";
     private const string Transferred = "*/transfer-*";
+    // More than the repairs whose files a folder keeps.
+    private const int FailingRepairs = 4;
 
     private static readonly (string Pattern, FileCalls Calls, Occasion When)[] s_filesOfAllSilos =
     [
@@ -29,6 +31,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         (Folder, Flush, Occasion.FirstStart),
         (Transferred, Read | Write | Flush | Rename, Occasion.Transfer),
         ("*/accepted/*", Rename, Occasion.Transfer),
+        ("*/damaged/*", Flush | Rename, Occasion.Repair),
     ];
 
     /// <summary>When a server makes the call.</summary>
@@ -38,6 +41,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         Restart,
         FirstStart,
         Transfer,
+        Repair,
     }
 
     [SiloTheory]
@@ -54,6 +58,8 @@ public sealed class FileFaultTests(ITestOutputHelper output)
             where file.Calls.HasFlag(call)
             from isLasting in (bool[])[false, true]
             from isOnAll in isEnsemble ? [false, true] : (bool[])[true]
+            // Damage on all servers needs the operator.
+            where !(isOnAll && file.When == Occasion.Repair)
             select new Row(file.Pattern, call, file.When, isLasting, isOnAll),
         ];
         var random = new Random(ClusterSettings.Seed);
@@ -84,6 +90,12 @@ public sealed class FileFaultTests(ITestOutputHelper output)
                 await service.TryWriteAsync(other, SupervisedService.LargeWrite);
             return failing.Count(silo => service.Disks[silo].Hits > 0) >= needed;
         });
+        if (row is { IsLasting: true, When: Occasion.Repair, Call: Rename })
+        {
+            await service.SuperviseUntilAsync(
+                "several starts fail",
+                () => Task.FromResult(service.Disks[victim].Hits >= FailingRepairs * FaultInjection.Once(Rename)));
+        }
         if (row is { IsLasting: true, IsOnAll: false, When: not Occasion.FirstStart })
             await service.SuperviseUntilAsync("the majority serves during the fault", () => service.TryWriteAsync(other));
         if (row is { IsLasting: true, IsOnAll: true, Pattern: FaultInjection.Log, When: Occasion.Writes })
@@ -92,6 +104,8 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         foreach (int silo in failing)
             service.Disks[silo].Heal();
         await service.VerifyAsync();
+        if (row.When == Occasion.Repair)
+            await service.VerifyRepairAsync(victim);
     }
 
     // The supervisor starts the silos that are killed here.
@@ -107,6 +121,9 @@ public sealed class FileFaultTests(ITestOutputHelper output)
                 break;
             case Occasion.Transfer:
                 await service.LeaveBehindAsync(victim, other);
+                break;
+            case Occasion.Repair:
+                await service.DamageAsync(victim);
                 break;
         }
     }

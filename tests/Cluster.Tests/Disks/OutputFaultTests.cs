@@ -1,4 +1,4 @@
-using static Coordination.Cluster.Tests.Disks.FileCalls;
+using static Coordination.Testing.FileCalls;
 
 namespace Coordination.Cluster.Tests.Disks;
 
@@ -9,11 +9,22 @@ public sealed class OutputFaultTests : IDisposable
 {
     private const string Good = "the last good copy";
 
+    private static readonly SiloOptions s_withSuperuser =
+        new() { Arguments = ["--super-digest", "super:lK75jTNcA+U9vtVEw5vB51mj/w4="] };
+
     private readonly FaultInjection _disk = new();
     private readonly TemporaryDirectory _folder = new();
+    private readonly TemporaryDirectory _temporary = new();
+
+    // Not the pipes and sockets of the runtime.
+    private string TemporaryFiles => $"{_temporary.Path}/@(coordination-|tmp)*";
+
+    private string Variables =>
+        $"TMPDIR=\"{_temporary.Path}\" {string.Join(' ', _disk.Environment.Select(static each => $"{each.Key}=\"{each.Value}\""))}";
 
     public void Dispose()
     {
+        _temporary.Dispose();
         _disk.Dispose();
         _folder.Dispose();
     }
@@ -21,8 +32,7 @@ public sealed class OutputFaultTests : IDisposable
     [SiloFact]
     public async Task Tool_reports_each_failed_call_and_can_be_repeated()
     {
-        await using var silo = await SiloProcess.StartAsync(
-            new SiloOptions { Arguments = ["--super-digest", "super:lK75jTNcA+U9vtVEw5vB51mj/w4="] });
+        await using var silo = await SiloProcess.StartAsync(s_withSuperuser);
         Assert.Equal(0, (await RunAsync(silo, "create /config value && coordination backup good.backup")).ExitCode);
         string output = _folder.Combine("out");
         (string Command, string? Replaced)[] commands =
@@ -41,7 +51,7 @@ public sealed class OutputFaultTests : IDisposable
             {
                 foreach (int count in (int[])[FaultInjection.Once(call), FaultInjection.All])
                 {
-                    await AssertFailsAsync(silo, command, call, $"{output}/*", count);
+                    Assert.Contains(output, await AssertFailsAsync(silo, command, call, $"{output}/*", count));
                     if (replaced is not null)
                         Assert.Equal([Good], Directory.GetFiles(output).Select(File.ReadAllText));
                 }
@@ -57,6 +67,82 @@ public sealed class OutputFaultTests : IDisposable
         await AssertFailsAsync(
             silo, $"backup copy --data-dir '{silo.DataDirectory}'", Read, FaultInjection.Checkpoint, FaultInjection.All);
         Assert.Equal(["good.backup"], Directory.GetFileSystemEntries(_folder.Path).Select(Path.GetFileName));
+    }
+
+    [SiloFact]
+    public async Task Tool_reports_a_failing_temporary_file_and_deletes_it()
+    {
+        await using var silo = await SiloProcess.StartAsync(s_withSuperuser);
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        await client.CreateAsync("/config", new byte[10_000]);
+        Assert.Equal(0, (await RunAsync(silo, "export /config good.yaml && coordination backup good.backup")).ExitCode);
+        await client.DeleteAsync("/config");
+        await AssertEachFailsAsync("import - < <(cat good.yaml)");
+        Assert.Equal(ErrorCode.NoNode, (await client.ExistsAsync("/config")).Error);
+        await AssertEachFailsAsync("verify good.backup");
+        await AssertEachFailsAsync("migrate export out");
+        Assert.False(Directory.Exists(_folder.Combine("out")));
+
+        // An import sorts the znodes in files if they exceed 64 MB.
+        for (int i = 0; i < 68; i++)
+            await client.CreateAsync($"/{i}", new byte[1_000_000]);
+        Assert.Equal(0, (await RunAsync(silo, "migrate export out")).ExitCode);
+        await AssertEachFailsAsync("migrate import out --data-dir imported --accept-data");
+        Assert.False(Directory.Exists(_folder.Combine("imported")));
+
+        async Task AssertEachFailsAsync(string command)
+        {
+            foreach (var call in (FileCalls[])[Read, Write])
+            {
+                Assert.Contains(_temporary.Path, await AssertFailsAsync(silo, command, call, TemporaryFiles, FaultInjection.All));
+                Assert.Empty(Directory.GetFileSystemEntries(_temporary.Path));
+            }
+        }
+    }
+
+    [SiloFact]
+    public async Task Edit_changes_nothing_if_its_file_fails()
+    {
+        await using var silo = await SiloProcess.StartAsync(s_withSuperuser);
+        Assert.Equal(0, (await RunAsync(silo, "create /config old")).ExitCode);
+
+        Assert.Contains(_temporary.Path, await EditAsync(Write));
+        Assert.Empty(Directory.GetFileSystemEntries(_temporary.Path));
+        string message = await EditAsync(Read);
+        string kept = Assert.Single(Directory.GetFiles(_temporary.Path, "*", SearchOption.AllDirectories));
+        Assert.Contains($"Your text is in {kept}", message);
+        Assert.Equal("new\n", File.ReadAllText(kept));
+        Assert.Equal("old", (await RunAsync(silo, "get /config")).Text.TrimEnd());
+
+        async Task<string> EditAsync(FileCalls call)
+        {
+            _disk.Fail(call, TemporaryFiles);
+            var run = await ToolRun.RunInTerminalAsync(
+                silo.HostAndPort, "", $"{Variables} VISUAL=\"echo new >\" coordination edit /config");
+            Assert.True(_disk.Hits > 0 && run.ExitCode == 1, $"exit code {run.ExitCode}: {run.Text}");
+            return run.Text;
+        }
+    }
+
+    [SiloFact]
+    public async Task Failed_recovery_keeps_the_last_copy()
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
+        var member = ensemble.Silos[0];
+        await using (var writer = await RawZooKeeperClient.ConnectAsync(member.ClientEndPoint))
+            Assert.True((await writer.CreateAsync("/kept", null)).IsOk);
+        await member.KillAsync();
+        string recover = $"ensemble recover --data-dir '{member.DataDirectory}'";
+        foreach (var call in (FileCalls[])[Read, Write, Flush])
+            await AssertFailsAsync(member, recover, call, FaultInjection.Log, FaultInjection.All);
+
+        // The row whose flush has failed may be in the log.
+        var repeated = await RunAsync(member, recover);
+        Assert.True(repeated.ExitCode == 0 || repeated.Error.Contains("has no data of an ensemble"), repeated.Error);
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = member.DataDirectory });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        Assert.True((await client.CreateAsync("/kept/later", null)).IsOk);
     }
 
     [SiloFact]
@@ -109,15 +195,11 @@ public sealed class OutputFaultTests : IDisposable
     private Task<SiloProcess> StartAsync(params string[] arguments) =>
         SiloProcess.StartAsync(new SiloOptions { Arguments = arguments, Environment = _disk.Environment });
 
-    private Task<ToolRun> RunAsync(SiloProcess silo, string command)
-    {
-        string variables = string.Join(' ', _disk.Environment.Select(static variable => $"{variable.Key}='{variable.Value}'"));
-        return ToolRun.RunShellAsync(
-            silo.HostAndPort,
-            $"cd '{_folder.Path}' && export {variables} COORDINATION_DIGEST=super:secret && coordination {command}");
-    }
+    private Task<ToolRun> RunAsync(SiloProcess silo, string command) => ToolRun.RunShellAsync(
+        silo.HostAndPort, $"cd '{_folder.Path}' && export {Variables} COORDINATION_DIGEST=super:secret && coordination {command}");
 
-    private async Task AssertFailsAsync(SiloProcess silo, string command, FileCalls call, string pattern, int count)
+    // Returns the error message.
+    private async Task<string> AssertFailsAsync(SiloProcess silo, string command, FileCalls call, string pattern, int count)
     {
         _disk.Fail(call, pattern, count);
         var run = await RunAsync(silo, command);
@@ -125,5 +207,6 @@ public sealed class OutputFaultTests : IDisposable
         string outcome = $"{command} exited with {run.ExitCode} after [{string.Join(", ", _disk.FailedCalls)}]: {run.Error}";
         Assert.True(_disk.Hits > 0 && run.ExitCode is > 0 and < 128, $"{call} of {pattern}: {outcome}");
         Assert.True(run.Error.Length > 0 && !run.Error.Contains("   at ", StringComparison.Ordinal), outcome);
+        return run.Error;
     }
 }

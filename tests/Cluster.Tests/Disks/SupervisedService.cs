@@ -1,4 +1,5 @@
 using System.Globalization;
+using Coordination.Storage;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Cluster.Tests.Disks;
@@ -13,6 +14,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
 
     private readonly List<string> _acknowledged = [];
     private string _lastExit = "";
+    private string _damagedLog = "";
     private int _writes;
 
     internal IReadOnlyList<SiloProcess> Silos => cluster.Silos;
@@ -93,6 +95,31 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
             async () => await TryWriteAsync(writer, LargeWrite)
                 && Silos.Where((_, silo) => silo != victim).All(silo => ReadLog(silo, "min") > last + 1),
             () => $"the log is not trimmed:{cluster.Output}");
+    }
+
+    /// <summary>Kills a silo, and destroys its log.</summary>
+    internal async Task DamageAsync(int victim)
+    {
+        // Without this file, damage needs the operator.
+        await Wait.UntilAsync(() => MemberFile.Read(Silos[victim].DataDirectory) is not null);
+        await Silos[victim].KillAsync();
+        _damagedLog = $"damaged before write {_writes}".PadRight(4096);
+        File.WriteAllText(Path.Combine(Silos[victim].DataDirectory, LogFile.Name), _damagedLog);
+    }
+
+    /// <summary>Checks that a silo has kept its damaged files together, and waits until it votes again.</summary>
+    internal async Task VerifyRepairAsync(int victim)
+    {
+        string kept = Path.Combine(Silos[victim].DataDirectory, DamagedFiles.Name);
+        string log = Assert.Single(
+            Directory.GetFiles(kept, LogFile.Name, SearchOption.AllDirectories), file => File.ReadAllText(file) == _damagedLog);
+        Assert.True(File.Exists(Path.Combine(Path.GetDirectoryName(log)!, CheckpointFile.Name)));
+        await Wait.UntilAsync(
+            async () => (await Task.WhenAll(Silos.Select(MonitorAsync)))
+                .Any(static counts => counts.Contains("ensemble_missing_voters\t0", StringComparison.Ordinal)),
+            () => $"the repaired silo does not vote:{cluster.Output}");
+
+        static Task<string> MonitorAsync(SiloProcess silo) => FourLetterWord.AskAsync(silo.ClientEndPoint, "mntr", Wait.Timeout);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,4 +1,3 @@
-using Coordination.Cluster.Tests.Disks;
 using Coordination.Storage;
 
 namespace Coordination.Cluster.Tests.Ensembles;

@@ -84,7 +84,7 @@ internal sealed class MigrateExportCommand
                 DiskSync.Flush(file);
             }
             string complete = Path.Combine(folder, $"snapshot.{zxid:x}");
-            File.Move(written, complete);
+            DiskRename.Move(written, complete);
             written = complete;
             DiskSync.FlushFolder(folder);
         }

@@ -1,4 +1,5 @@
 using Coordination.Inspection;
+using Coordination.Tool.Output;
 using PrettyPrompt;
 using PrettyPrompt.Completion;
 using PrettyPrompt.Consoles;
@@ -21,8 +22,9 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
     private readonly string[] _options;
     private readonly ShellConsole _console = new();
     private readonly PromptConfiguration _configuration = new();
-    private readonly Prompt _prompt;
     private readonly Queue<string> _lines = new();
+    private string? _history = HistoryFile.Prepare();
+    private Prompt _prompt;
     private string[] _candidates = [];
     private (string Text, int Caret)? _edited;
 
@@ -33,7 +35,7 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
     {
         _completer = completer;
         _options = options;
-        _prompt = new Prompt(HistoryFile.Prepare(), this, _console, _configuration);
+        _prompt = new Prompt(_history, this, _console, _configuration);
     }
 
     /// <summary>Reads a line; returns null after Ctrl-D.</summary>
@@ -43,7 +45,7 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
         {
             _configuration.Prompt = CurrentZnode.Path is null or "/" ? "coordination> " : $"coordination {Printable.Line(CurrentZnode.Path)}> ";
             _console.HasTypedAheadKeys = true;
-            var result = await _prompt.ReadLineAsync();
+            var result = await ReadLineAsync();
             if (result is KeyPressCallbackResult)
                 return null;
             // Pasted text can have several lines.
@@ -53,7 +55,17 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
         return _lines.Dequeue();
     }
 
-    public ValueTask DisposeAsync() => _prompt.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await _prompt.DisposeAsync();
+        }
+        catch (Exception failure) when (IsFailureOfHistory(failure))
+        {
+            Messages.Warning($"cannot save the history: {failure.Message}");
+        }
+    }
 
     protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
     [
@@ -107,6 +119,27 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
         string text, int caret, TextSpan spanToBeReplaced, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<CompletionItem>>(
             [.. _candidates.Select(static candidate => new CompletionItem(CommandLineText.Quote(candidate), candidate))]);
+
+    // The prompt reads and writes the history in the background, and throws the errors during a later line.
+    private async Task<PromptResult> ReadLineAsync()
+    {
+        try
+        {
+            return await _prompt.ReadLineAsync();
+        }
+        catch (Exception failure) when (IsFailureOfHistory(failure))
+        {
+            Console.WriteLine();
+            Messages.Warning($"continuing without the history: {failure.Message}. The last line was not run");
+            _history = null;
+            _prompt = new Prompt(_history, this, _console, _configuration);
+            return await _prompt.ReadLineAsync();
+        }
+    }
+
+    private bool IsFailureOfHistory(Exception failure) =>
+        failure is IOException or UnauthorizedAccessException && _history is not null
+        && failure.Message.Contains(_history, StringComparison.Ordinal);
 
     // Inserts what all candidates have in common. If that is nothing new, the list opens.
     private async Task<KeyPress> CompleteAsync(string text, int caret, CancellationToken cancellationToken)

@@ -68,7 +68,7 @@ internal sealed class OutputFile : IDisposable
         // The umask does not apply to a file that exists.
         if (!OperatingSystem.IsWindows() && HasOldFile)
             File.SetUnixFileMode(_temporary, File.GetUnixFileMode(_path));
-        File.Move(_temporary, _path, overwrite: true);
+        DiskRename.Move(_temporary, _path, overwrite: true);
         DiskSync.FlushFolder(Path.GetDirectoryName(_path)!);
     }
 

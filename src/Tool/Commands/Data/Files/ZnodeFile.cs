@@ -83,9 +83,18 @@ internal sealed class ZnodeFile : IDisposable
             return file;
         // A pipe can be read only once.
         var copy = LocalFiles.CreateTemporaryFile();
-        await using (file)
-            await file.CopyToAsync(copy, cancellationToken);
-        return copy;
+        try
+        {
+            await using (file)
+                await file.CopyToAsync(copy, cancellationToken);
+            return copy;
+        }
+        catch
+        {
+            // This deletes the copy.
+            copy.Dispose();
+            throw;
+        }
     }
 
     private void Validate(bool isServerPathAllowed, CancellationToken cancellationToken)

@@ -1,4 +1,4 @@
-namespace Coordination.Cluster.Tests.Disks;
+namespace Coordination.Testing;
 
 /// <summary>Kinds of system calls on a file. Their names are those of faults.c.</summary>
 [Flags]
@@ -11,16 +11,16 @@ public enum FileCalls
 }
 
 /// <summary>Injects disk errors into the processes that run with <see cref="Environment"/>.</summary>
-internal sealed class FaultInjection : IDisposable
+public sealed class FaultInjection : IDisposable
 {
     /// <summary>The pattern of log.db with its companion files.</summary>
-    internal const string Log = "*/log.db*";
+    public const string Log = "*/log.db*";
 
     /// <summary>The pattern of checkpoint.db with its companion files.</summary>
-    internal const string Checkpoint = "*/checkpoint.db*";
+    public const string Checkpoint = "*/checkpoint.db*";
 
     /// <summary>The count of a fault that lasts until <see cref="Heal"/>.</summary>
-    internal const int All = -1;
+    public const int All = -1;
 
     private const int InputOutputError = 5;
     private const int NoSpaceLeft = 28;
@@ -30,47 +30,47 @@ internal sealed class FaultInjection : IDisposable
     private int _faults;
 
     /// <summary>The environment variables that a process needs.</summary>
-    internal IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
+    public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
     {
-        ["LD_PRELOAD"] = PreloadLibrary.Of("tests/Cluster.Tests/Disks/faults.c"),
+        ["LD_PRELOAD"] = PreloadLibrary.Of("tests/Testing/faults.c"),
         ["FAULTS_CONTROL"] = ControlFile,
     };
 
     /// <summary>The failed calls since the latest fault began, such as "read /data/log.db".</summary>
-    internal IReadOnlyList<string> FailedCalls => File.Exists(HitsFile) ? File.ReadAllLines(HitsFile) : [];
+    public IReadOnlyList<string> FailedCalls => File.Exists(HitsFile) ? File.ReadAllLines(HitsFile) : [];
 
     /// <summary>The number of <see cref="FailedCalls"/>.</summary>
-    internal int Hits => FailedCalls.Count;
+    public int Hits => FailedCalls.Count;
 
     /// <summary>Whether a process has loaded the library.</summary>
-    internal bool IsLoaded => File.Exists(ControlFile + ".loaded");
+    public bool IsLoaded => File.Exists(ControlFile + ".loaded");
 
     private string ControlFile => _directory.Combine("control");
 
     private string HitsFile => ControlFile + ".hits";
 
     /// <summary>The count that fails one operation. After a failed rename, .NET tries a link.</summary>
-    internal static int Once(FileCalls call) => call == FileCalls.Rename ? 2 : 1;
+    public static int Once(FileCalls call) => call == FileCalls.Rename ? 2 : 1;
 
     /// <summary>Makes writes to the log fail, because no space is left.</summary>
-    internal void FillDisk() => Control(FileCalls.Write, NoSpaceLeft, Log, All, 0);
+    public void FillDisk() => Control(FileCalls.Write, NoSpaceLeft, Log, All, 0);
 
     /// <summary>Makes writes to the log fail, because the disk quota is exceeded.</summary>
-    internal void ExceedQuota() => Control(FileCalls.Write, QuotaExceeded, Log, All, 0);
+    public void ExceedQuota() => Control(FileCalls.Write, QuotaExceeded, Log, All, 0);
 
     /// <summary>Makes flushes of the log fail.</summary>
-    internal void FailFlushes(int count = All) => Fail(FileCalls.Flush, Log, count);
+    public void FailFlushes(int count = All) => Fail(FileCalls.Flush, Log, count);
 
     /// <summary>Makes calls fail with EIO, in place of any earlier fault.</summary>
     /// <param name="calls">The kinds of the failing calls.</param>
     /// <param name="pattern">A shell pattern for the whole path, in which * also matches slashes and @(a|b) is a choice.</param>
     /// <param name="count">How many calls fail, in all processes together.</param>
     /// <param name="after">How many matching calls succeed first.</param>
-    internal void Fail(FileCalls calls, string pattern, int count = All, int after = 0) =>
+    public void Fail(FileCalls calls, string pattern, int count = All, int after = 0) =>
         Control(calls, InputOutputError, pattern, count, after);
 
     /// <summary>Ends the faults.</summary>
-    internal void Heal() => File.Delete(ControlFile);
+    public void Heal() => File.Delete(ControlFile);
 
     public void Dispose() => _directory.Dispose();
 
