@@ -3,15 +3,23 @@ using Coordination.Providers.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Orleans;
 using Orleans.Configuration;
+using Orleans.Runtime;
 
 namespace Coordination.Providers.Clustering;
 
 /// <summary>Makes the stop of a silo abrupt once the client of its membership table is closed, as an embedded server without a
 /// majority does. Orleans would retry its last writes, and wait for dead silos, for minutes.</summary>
-internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, ClusterMembershipOptions membership)
-    : IHostedService
+internal sealed class SiloStop(
+    IHostedService silo, ISiloLifecycle lifecycle, ICoordinationClient client, ClusterMembershipOptions membership) : IHostedService
 {
+    // Orleans writes the status Dead in the next lower stage, and waits a minute for that, whatever the token says. It reads the
+    // limit of its attempts only before the first, and the majority can be lost later: the other copies may stop at the same time.
+    private const int BeforeLastWrite = ServiceLifecycleStage.RuntimeInitialize + 2;
+
+    private static readonly TimeSpan _attemptsOfLastWrite = TimeSpan.FromSeconds(3);
+
     /// <summary>Wraps Orleans' hosted service. Only its token can shorten a stop.</summary>
     public static void Install(IServiceCollection services)
     {
@@ -20,13 +28,21 @@ internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, 
             if (services[i] is not { ImplementationType: { FullName: "Orleans.Hosting.SiloHostedService" } type })
                 continue;
             services[i] = ServiceDescriptor.Singleton<IHostedService>(provider => new SiloStop(
-                (IHostedService)ActivatorUtilities.CreateInstance(provider, type),
+                (IHostedService)ActivatorUtilities.CreateInstance(provider, type), provider.GetRequiredService<ISiloLifecycle>(),
                 provider.GetRequiredService<RecordStores>().Open<CoordinationClusteringOptions>().Client,
                 provider.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value));
         }
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => silo.StartAsync(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        lifecycle.Subscribe(nameof(SiloStop), BeforeLastWrite, static _ => Task.CompletedTask, _ =>
+        {
+            LimitAttempts(_attemptsOfLastWrite);
+            return Task.CompletedTask;
+        });
+        return silo.StartAsync(cancellationToken);
+    }
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
@@ -39,13 +55,19 @@ internal sealed class SiloStop(IHostedService silo, ICoordinationClient client, 
         await stopped.CancelAsync().ConfigureAwait(false);
         await stopping.ConfigureAwait(false);
 
-        // Even an abrupt stop changes the silo's status twice. Only this option limits the attempts, and zero means no limit.
+        // Even an abrupt stop changes the silo's status twice.
         void Hurry(TimeSpan attempts)
         {
-            if (attempts < membership.MaxJoinAttemptTime || membership.MaxJoinAttemptTime <= TimeSpan.Zero)
-                membership.MaxJoinAttemptTime = attempts;
+            LimitAttempts(attempts);
             abrupt.Cancel();
         }
+    }
+
+    // Only this option limits the attempts to write a status, and zero means no limit.
+    private void LimitAttempts(TimeSpan attempts)
+    {
+        if (attempts < membership.MaxJoinAttemptTime || membership.MaxJoinAttemptTime <= TimeSpan.Zero)
+            membership.MaxJoinAttemptTime = attempts;
     }
 
     private async Task WaitForCloseAsync(CancellationToken cancellationToken)

@@ -4,6 +4,8 @@ using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans;
+using Orleans.Runtime;
 
 namespace Coordination.Client.Tests.Embedding;
 
@@ -56,6 +58,28 @@ public sealed class EmbeddedClusterTests : EmbeddingTest
         await Assert.ThrowsAnyAsync<Exception>(() => writing);
         Assert.DoesNotContain(copies[0].Log.Warnings, static line => line.StartsWith("Abandoning"));
         Timing.ExpectAtMost(elapsed, s_maxStop);
+    });
+
+    [Fact]
+    public Task Stop_ends_in_ten_seconds_when_the_majority_is_lost_at_its_end() => Timing.RepeatOnceAsync(async () =>
+    {
+        _ensemble = NewEnsemble();
+        EmbeddedApplication[] others = [await StartAsync(Member(2)), await StartAsync(Member(3))];
+        var last = Create(Member(1), EmbeddedApplication.AddSilo);
+        var sinceLoss = new Stopwatch();
+        // The silo has then written all but its last status.
+        last.Services.GetRequiredService<ISiloLifecycle>().Subscribe(
+            "loss", ServiceLifecycleStage.RuntimeInitialize + 3, static _ => Task.CompletedTask, async _ =>
+            {
+                await others[0].StopAsync();
+                var stopping = others[1].StopAsync();
+                await Task.WhenAny(stopping, Task.Delay(1000, CancellationToken.None));
+                sinceLoss.Start();
+            });
+        await last.StartAsync();
+        await DisposeAsync(last);
+        Assert.Contains(last.Log.Warnings, static line => line.StartsWith("Closing the client during the stop"));
+        Timing.ExpectAtMost(sinceLoss.Elapsed, s_maxStop);
     });
 
     [Fact]
