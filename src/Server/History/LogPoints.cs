@@ -50,6 +50,12 @@ internal sealed class LogPoints(ILog log, Replica replica)
             return new LogPlace(applied, low - 1, IsInLog: false);
         if (LastZxidIn(row, point) is not { } zxid)
             return new LogPlace(row.FirstZxid - 1, low - 1, IsInLog: point.Zxid == row.FirstZxid - 1);
+        if (point is { Zxid: null, Time: { } time })
+        {
+            var search = new TimeSearch(time.ToUnixTimeMilliseconds(), position => ReadTimeAsync(position, cancellationToken));
+            high = low = await search.FindAsync(low, high);
+            zxid = await ReadRowAsync(low, cancellationToken) is { } found ? LastZxidIn(found, point) ?? zxid : zxid;
+        }
         while (low < high)
         {
             long middle = low + ((high - low + 1) / 2);
@@ -86,6 +92,11 @@ internal sealed class LogPoints(ILog log, Replica replica)
         }
         throw new LogUnavailableException("cannot read the beginning of the log, which is being trimmed");
     }
+
+    private async ValueTask<long> ReadTimeAsync(long position, CancellationToken cancellationToken) =>
+        await ReadRowAsync(position, cancellationToken) is { } row && new BatchReader(row.Body).TryRead(out var entry)
+            ? entry.Header.Time
+            : long.MaxValue;
 
     private async ValueTask<LogRow?> ReadRowAsync(long position, CancellationToken cancellationToken)
     {
