@@ -34,6 +34,8 @@ internal static partial class FilterText
         {
             "" or "-" => "It names no client.",
             "console and HTTP API" or "through Orleans" => "The log does not record that. Use a name or an identity.",
+            // The subject of a certificate has commas, too, and each of its parts an equals sign.
+            _ when client.Contains(',') && !client.Contains('=') => "It is a list. Give one client; * matches a comma.",
             ['0', 'x' or 'X', .. var hex]
                 when !long.TryParse(hex, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _) =>
                 "A session id has up to 16 hexadecimal digits after 0x.",

@@ -17,6 +17,7 @@ public sealed class FilterTextTests
     [InlineData("digest:alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=", "digest:alice")]
     [InlineData("Deploy@ci-7:5120 (4.5 %)", "Deploy@ci-7:5120")]
     [InlineData("session manager", "session manager")]
+    [InlineData("x509:CN=solr,O=Search", "x509:CN=solr,O=Search")]
     public void Client_is_reduced_to_what_the_log_records(string text, string expected)
     {
         Assert.True(FilterText.TryParseClient(text, out string client, out string cause), cause);
@@ -28,6 +29,8 @@ public sealed class FilterTextTests
     [InlineData("10.0.0.", "must be complete")]
     [InlineData("10.0.0", "must be complete")]
     [InlineData("10.0.0.0/33", "must be complete")]
+    [InlineData("10.0.0.7,10.0.0.8", "is a list")]
+    [InlineData("alice, bob", "is a list")]
     [InlineData("0x12g", "hexadecimal digits")]
     [InlineData("through Orleans", "does not record")]
     public void Client_that_cannot_match_is_rejected_with_the_cause(string text, string expected)
