@@ -53,6 +53,10 @@ internal sealed class FollowerControl(ZooKeeperFollower follower, ZooKeeperObser
                 lock (_gate)
                     AddMissing(session, number, chunk);
                 return "";
+            // The tool has lost its connection during a slow takeover, and repeats the request in another session.
+            case FollowerCommand.TakeOver when follower.HasBegunTakeover:
+                await follower.TakeOverAsync([], cancellationToken);
+                return "";
             case FollowerCommand.TakeOver:
                 List<byte[]> missing;
                 lock (_gate)

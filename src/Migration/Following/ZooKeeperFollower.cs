@@ -24,6 +24,8 @@ internal sealed partial class ZooKeeperFollower(
 
     public bool HasTakenOver => _ended.Task.IsCompletedSuccessfully;
 
+    public bool HasBegunTakeover => Volatile.Read(ref _missing) is not null;
+
     /// <summary>Whether a leader has sent anything recently.</summary>
     public bool HasLeader => observer.Leader is not null && observer.Silence < _maxSilence;
 
