@@ -13,6 +13,7 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private FolderWrite? _next;
     private bool _isStopping;
+    private (LogTail After, IReadOnlyList<LogRow> Rows)? _lastRead;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "member disk" }.Start();
 
@@ -38,7 +39,15 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
 
     public LogTail? FindTail(long position) => folder.FindTail(position);
 
-    public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => folder.Read(after, through, maxBytes);
+    /// <remarks>A leader repeats its probe after each response to a heartbeat, and reads under the member's lock. With a row of
+    /// 64 MB, these reads would delay its heartbeats, and then those of each next leader. Committed rows never change, so the last
+    /// read is kept.</remarks>
+    public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes)
+    {
+        if (_lastRead is not { Rows: [.., var last] } read || read.After != after || last.Position > through)
+            _lastRead = (after, folder.Read(after, through, maxBytes));
+        return _lastRead.Value.Rows;
+    }
 
     private void Run()
     {

@@ -90,6 +90,17 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         Assert.InRange(await TrimAsync(), 10, 17);
     }
 
+    [Fact]
+    public void Repeated_probe_does_not_read_the_disk_again()
+    {
+        var disk = new DiskThread(_folder, _gate, _log);
+        var after = disk.FindTail(1)!.Value;
+        var rows = disk.Read(after, through: 17, Megabyte);
+        Assert.Same(rows, disk.Read(after, through: 17, Megabyte));
+        Assert.Equal([2], disk.Read(after, through: 2, Megabyte).Select(static row => row.Position));
+        Assert.Equal(3, disk.Read(rows[0].AsTail(), through: 17, Megabyte)[0].Position);
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
