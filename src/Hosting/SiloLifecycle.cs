@@ -243,6 +243,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     {
         if (Interlocked.Exchange(ref _isEnding, true))
             return;
+        _state?.Tracker.BeginStop();
         _graceOver.CancelAfter(grace);
         _orleansOver.CancelAfter(_maxStopOfOrleans);
         _abandoned.CancelAfter(_maxStop);

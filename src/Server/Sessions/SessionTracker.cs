@@ -22,6 +22,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     private long _lastTick = -1;
     private long _unclosedSince = Never;
     private int _waitingToSchedule;
+    private volatile bool _isStopping;
 
     /// <summary>How long another silo may serve a session after its client has attached it to this one. The session does not expire
     /// before that time and its timeout have passed. Zero where no other silo shares the log.</summary>
@@ -68,6 +69,10 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
         permission.Revoke();
         DisconnectClients();
     }
+
+    /// <summary>A stopping silo hears no client, and its stop can take longer than their timeouts. So it counts as an
+    /// interruption.</summary>
+    public void BeginStop() => _isStopping = true;
 
     /// <summary>Closes all connections that serve a session.</summary>
     public void DisconnectClients()
@@ -152,7 +157,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
             isNewTick = now / _tick >= _nextTick;
             // After a pause of this process, what clients sent meanwhile is still unread.
             bool wasPaused = _lastTick >= 0 && now / _tick > _lastTick + 1;
-            if (wasPaused || permission.IsLogUnavailable(now) || !permission.MayServe(now))
+            if (wasPaused || _isStopping || permission.IsLogUnavailable(now) || !permission.MayServe(now))
                 permission.NoteInterruption(now);
             _lastTick = now / _tick;
         }

@@ -42,6 +42,14 @@ public sealed class SessionTrackerTests : SessionTrackerTest
         Assert.Equal(0, _tracker.Count);
     }
 
+    [Fact]
+    public void Session_does_not_expire_during_a_slow_stop()
+    {
+        _state.Open(1, 4_000, _silo);
+        _tracker.BeginStop();
+        Assert.Empty(TurnEachTick(10));
+    }
+
     // The other silo may serve the client until it learns of the attachment.
     [Fact]
     public void Session_from_another_silo_expires_after_handover_and_timeout()
