@@ -22,6 +22,7 @@ internal sealed class UpdateSubscribers
     private readonly Lock _lock = new();
     private readonly Dictionary<byte[], List<UpdateSubscriber>> _ofZnodes = new(ByteSequenceComparer.Instance);
     private readonly Dictionary<byte[], List<UpdateSubscriber>> _ofTrees = new(ByteSequenceComparer.Instance);
+    private readonly PathLengths _lengths = new();
     private readonly List<UpdateSubscriber> _withPending = [];
     private int _count;
 
@@ -39,6 +40,7 @@ internal sealed class UpdateSubscribers
             if (!byPath.TryGetValue(path, out var subscribers))
                 byPath[path] = subscribers = [];
             subscribers.Add(subscriber);
+            _lengths.Add(path);
             _count++;
         }
     }
@@ -52,6 +54,7 @@ internal sealed class UpdateSubscribers
                 return;
             if (subscribers.Count == 0)
                 byPath.Remove(path);
+            _lengths.Remove(path);
             _count--;
         }
     }
@@ -108,7 +111,7 @@ internal sealed class UpdateSubscribers
 
     private bool Publish(Dictionary<byte[], List<UpdateSubscriber>> byPath, ReadOnlySpan<byte> path, ZnodeUpdate? update)
     {
-        if (!byPath.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(path, out var subscribers))
+        if (!_lengths.MayContain(path) || !byPath.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(path, out var subscribers))
             return false;
         if (update is null)
             return true;

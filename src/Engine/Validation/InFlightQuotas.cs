@@ -1,4 +1,5 @@
 using Coordination.Engine.Quotas;
+using Coordination.Engine.Tree;
 
 namespace Coordination.Engine.Validation;
 

@@ -1,3 +1,5 @@
+using Coordination.Engine.Tree;
+
 namespace Coordination.Engine.Watches;
 
 /// <summary>The watches of one kind, by path. Guarded by its <see cref="WatchTable"/>.</summary>
@@ -9,6 +11,7 @@ internal sealed class PathWatches
     // memory.
     private readonly Dictionary<byte[], object> _watchers = new(ByteSequenceComparer.Instance);
     private readonly Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>> _byPath;
+    private readonly PathLengths _lengths = new();
 
     public PathWatches(WatchKind kind)
     {
@@ -24,6 +27,7 @@ internal sealed class PathWatches
         {
             key = path.ToArray();
             _watchers.Add(key, watcher);
+            _lengths.Add(key);
         }
         else if (watchers is HashSet<Watcher> several)
         {
@@ -86,6 +90,7 @@ internal sealed class PathWatches
         if (watchers is HashSet<Watcher> several && several.Remove(watcher) && several.Count > 0)
             return;
         _watchers.Remove(path);
+        _lengths.Remove(path);
     }
 
     /// <summary>Notifies the watchers of the event's path, and removes their watches.</summary>
@@ -93,6 +98,7 @@ internal sealed class PathWatches
     {
         if (Count == 0 || !_byPath.Remove(dispatcher.Event.Path, out byte[]? key, out object? watchers))
             return;
+        _lengths.Remove(key);
         var watched = new WatchedPath(_kind, key);
         if (watchers is HashSet<Watcher> several)
         {
@@ -111,7 +117,7 @@ internal sealed class PathWatches
     /// <summary>Notifies the watchers of a path, whose watches stay set.</summary>
     public void Fire(ReadOnlySpan<byte> path, scoped in WatchDispatcher dispatcher)
     {
-        if (Count == 0 || !_byPath.TryGetValue(path, out object? watchers))
+        if (Count == 0 || !_lengths.MayContain(path) || !_byPath.TryGetValue(path, out object? watchers))
             return;
         if (watchers is HashSet<Watcher> several)
             dispatcher.Dispatch(several, oneShot: null);

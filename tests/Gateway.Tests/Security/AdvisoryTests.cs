@@ -78,6 +78,10 @@ public sealed class AdvisoryTests
         await reader.AddWatchAsync("/d", AddWatchMode.PersistentRecursive);
         Assert.True((await reader.SetDataAsync(PathAt(Depth), [1])).IsOk);
         Assert.Equal(1, await CountEventsAsync(reader));
+        await using var deep = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        await deep.AddWatchAsync(PathAt(Depth - 10), AddWatchMode.PersistentRecursive);
+        Assert.True((await deep.SetDataAsync(PathAt(Depth), [2])).IsOk);
+        Assert.Equal(1, await CountEventsAsync(deep));
         Assert.Equal(ErrorCode.LimitExceeded, (await reader.DeleteTreeAsync("/d")).Error);
         Assert.Equal(501, (await reader.DeleteTreeAsync(PathAt(Depth - 500))).Value);
     }

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Coordination.Engine.Quotas;
+namespace Coordination.Engine.Tree;
 
 /// <summary>The lengths of the long paths in a table.</summary>
 /// <remarks>A write looks up each ancestor of its znode, and a lookup hashes the whole path. That is quadratic in the depth, so
