@@ -72,7 +72,9 @@ public sealed class JoiningTests(ITestOutputHelper output)
     public async Task Session_ids_are_unique_with_more_silos_than_first_bytes()
     {
         const int firstBytes = 254;
-        await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
+        // The inserted silos send no heartbeats, and must keep their numbers until the last one has started.
+        await using var cluster = await PostgresCluster.StartAsync(
+            new ClusterOptions { Silos = 1, Lease = TimeSpan.FromMinutes(3) });
         Assert.Equal(firstBytes - 1, await DatabaseQuery.QueryAsync<long>(
             cluster.Database,
             $"""
