@@ -22,6 +22,8 @@ internal sealed partial class ChangeGroups
     private readonly Dictionary<string, int> _indexes = [];
     // The indexes of the groups whose newest change is a deletion, by its path.
     private readonly Dictionary<string, int> _deletions = [];
+    // Hashing every ancestor of a deep path would be quadratic.
+    private readonly HashSet<int> _deletedLengths = [];
 
     public static string PatternOf(string path)
     {
@@ -57,7 +59,7 @@ internal sealed partial class ChangeGroups
         var deletions = _deletions.GetAlternateLookup<ReadOnlySpan<char>>();
         for (int end = change.Path.LastIndexOf('/'); end > 0; end = change.Path.LastIndexOf('/', end - 1))
         {
-            if (deletions.TryGetValue(change.Path.AsSpan(0, end), out int index)
+            if (_deletedLengths.Contains(end) && deletions.TryGetValue(change.Path.AsSpan(0, end), out int index)
                 && change.Zxid >= (page[index].DeletionStart ?? page[index].Zxid))
             {
                 return index;
@@ -72,7 +74,10 @@ internal sealed partial class ChangeGroups
         string pattern = PatternOf(change.Path);
         _indexes.Add(pattern, page.Count);
         if (change.Operation == ZnodeUpdateKind.Deleted)
+        {
             _deletions.Add(change.Path, page.Count);
+            _deletedLengths.Add(change.Path.Length);
+        }
         page.Add(change with { Group = new ChangeGroup(pattern, 1, change.Time) });
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Following;
 using Coordination.Engine.Log;
+using Coordination.Engine.Tree;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -26,6 +27,8 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     // By the path of the root. An earlier change can still belong to these.
     private readonly Dictionary<byte[], Deletion>.AlternateLookup<ReadOnlySpan<byte>> _open =
         new Dictionary<byte[], Deletion>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+
+    private readonly PathLengths _lengths = new();
 
     // The time of the oldest change that any open deletion includes.
     private long _oldestTime;
@@ -92,6 +95,7 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     private async Task SearchAsync(HistoryCursor from, long zxid, Action<LoggedChange> visit, CancellationToken cancellationToken)
     {
         _open.Dictionary.Clear();
+        _lengths.Clear();
         var rows = new BackwardLogReader(log, from.Position);
         var rowChanges = new RowChanges(replica.LastZxid, static _ => true);
         while (_cost + rows.Cost < maxCost && await rows.ReadAsync(cancellationToken) is { } row)
@@ -116,7 +120,34 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     private Deletion Open(in LoggedChange logged)
     {
         _oldestTime = logged.Header.Time;
-        return _open[logged.Change.Path.Span] = new Deletion(logged);
+        var path = logged.Change.Path.Span;
+        var deletion = new Deletion(logged, FindInnermost(path));
+        _lengths.Add(path);
+        _open.Dictionary.Add(deletion.Root, deletion);
+        return deletion;
+    }
+
+    private void Close(Deletion deletion)
+    {
+        if (!deletion.IsOpen)
+            return;
+        deletion.IsOpen = false;
+        _open.Dictionary.Remove(deletion.Root);
+        _lengths.Remove(deletion.Root);
+    }
+
+    // The open deletion with the longest root at or above a path.
+    private Deletion? FindInnermost(ReadOnlySpan<byte> path)
+    {
+        for (var root = path; !root.IsEmpty; root = root[..root.LastIndexOf((byte)'/')])
+        {
+            if (!_lengths.MayContain(root))
+                continue;
+            _cost += root.Length / HashedBytesPerCost;
+            if (_open.TryGetValue(root, out var deletion))
+                return deletion;
+        }
+        return null;
     }
 
     // Returns whether the change belongs to the deletion of an ancestor.
@@ -125,18 +156,14 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         if (_open.Dictionary.Count == 0)
             return false;
         var path = logged.Change.Path.Span;
-        if (logged.Change.Kind is EntryKind.Create or EntryKind.Delete)
-            _open.Remove(path);
+        bool createsOrDeletes = logged.Change.Kind is EntryKind.Create or EntryKind.Delete;
         bool isIncluded = false;
-        for (var root = path; !root.IsEmpty; root = root[..root.LastIndexOf((byte)'/')])
+        for (var deletion = FindInnermost(path); deletion is not null; deletion = deletion.Outer)
         {
-            // The ancestors of a very deep path are much longer than its entry.
-            _cost += root.Length / HashedBytesPerCost;
-            if (!_open.TryGetValue(root, out var deletion))
-                continue;
-            if (deletion.BeganAfter(logged))
-                _open.Remove(root);
-            else
+            _cost++;
+            if (deletion.BeganAfter(logged) || (createsOrDeletes && deletion.Root.Length == path.Length))
+                Close(deletion);
+            else if (deletion.IsOpen)
                 isIncluded |= deletion.TryInclude(logged);
         }
         if (isIncluded)
@@ -144,13 +171,21 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         return isIncluded;
     }
 
-    private sealed class Deletion(LoggedChange last)
+    private sealed class Deletion(LoggedChange last, Deletion? outer)
     {
         private readonly Origin? _client = OriginOf(last);
         private long _session = last.SessionId;
         private long _time = last.Header.Time;
         // Whether another session has written in the subtree just before the start.
         private bool _followsWrite;
+
+        public byte[] Root { get; } = last.Change.Path.ToArray();
+
+        /// <summary>The deletion of the nearest ancestor. It was opened earlier, because an ancestor is deleted later. The link
+        /// saves a lookup of each ancestor, which would be quadratic in the depth.</summary>
+        public Deletion? Outer => outer;
+
+        public bool IsOpen { get; set; } = true;
 
         public long Start { get; private set; } = last.Header.Zxid;
 

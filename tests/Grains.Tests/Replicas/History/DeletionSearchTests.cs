@@ -57,6 +57,24 @@ public sealed class DeletionSearchTests : HistoryTest
         Assert.Equal((start, 5000), (top.DeletionStart, top.Group!.Descendants));
     }
 
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 1)]
+    [InlineData(false, 1000)]
+    public async Task Start_of_a_very_deep_deletion_is_found(bool isGrouped, int limit)
+    {
+        string[] paths = [.. Enumerable.Range(1, 3000).Select(static depth => string.Concat(Enumerable.Repeat("/level", depth)))];
+        await WriteAsync(Alice, [.. paths.Chunk(100).Select(static part => Writes.Multi([.. part.Select(Create)]))]);
+        long start = Silo.Replica.LastZxid + 1;
+        await WriteAsync(Alice, [.. paths.Reverse().Chunk(10).Select(static part => Writes.Multi([.. part.Select(Delete)]))]);
+
+        var top = (await ReadAsync(s_all with { IsGrouped = isGrouped, Limit = limit })).Changes[0];
+        Assert.Equal(("/level", start), (top.Path, top.DeletionStart));
+
+        static WriteOperation Create(string path) => Writes.Create(path);
+        static WriteOperation Delete(string path) => Writes.Delete(path);
+    }
+
     private async Task<long[]> RunAsync(string steps)
     {
         await WriteAsync(Alice, [.. "/a /ab /a/x /a/y /a/y/z".Split(' ').Select(static path => Writes.Create(path))]);
