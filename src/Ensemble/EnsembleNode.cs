@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Disk;
+using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
@@ -116,7 +117,8 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     /// <inheritdoc cref="Member.Obstacle"/>
     public string? Obstacle => _gate.Read(static member => member.Obstacle)
-        ?? (Health.Cause is { } cause ? $"it needs the data of the other servers: {cause}. {ManualRepair}" : null);
+        ?? (Health.Cause is { } cause ? $"it needs the data of the other servers: {cause}. {ManualRepair}" : null)
+        ?? (_gate.Read(static member => member.Flushes.State) == DiskState.Stalled ? "its disk does not complete a flush" : null);
 
     /// <inheritdoc cref="Member.Conflict"/>
     public string? Conflict => _gate.Read(static member => member.Conflict);
@@ -153,26 +155,15 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
     /// <exception cref="LogCorruptException">The member has stopped.</exception>
     public async Task<EnsembleStore> OpenStoreAsync(CancellationToken cancellationToken)
     {
-        for (; ; await Task.Delay(_poll, cancellationToken))
+        using var opened = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
+        _ = new CatchUpTrim(_folder, _log).RunAsync(opened.Token);
+        try
         {
-            try
-            {
-                await _gate.Call(static member => member.ReadTailAsync()).WaitAsync(cancellationToken);
-            }
-            catch (LogUnavailableException)
-            {
-                continue;
-            }
-            _awaitsRepair &= Health.Damage != Damage.None;
-            if (_awaitsRepair)
-            {
-                await Task.Delay(_options.ElectionTimeout, cancellationToken);
-            }
-            else if (_gate.Read(static member => member.Log.CommittedState?.Contains(member.Id) == true && !member.IsRemoved))
-            {
-                var administration = new Administration(_gate, _options.Tls is not null);
-                return new EnsembleStore(_gate, _folder, _served = _folder.Files, administration, _options.ElectionTimeout);
-            }
+            return await CatchUpAsync(cancellationToken);
+        }
+        finally
+        {
+            await opened.CancelAsync();
         }
     }
 
@@ -201,6 +192,31 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         await _disk.StopAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!timeout.IsCancellationRequested)
             await _folder.CloseAsync(_closeTimeout);
+    }
+
+    private async Task<EnsembleStore> CatchUpAsync(CancellationToken cancellationToken)
+    {
+        for (; ; await Task.Delay(_poll, cancellationToken))
+        {
+            try
+            {
+                await _gate.Call(static member => member.ReadTailAsync()).WaitAsync(cancellationToken);
+            }
+            catch (LogUnavailableException)
+            {
+                continue;
+            }
+            _awaitsRepair &= Health.Damage != Damage.None;
+            if (_awaitsRepair)
+            {
+                await Task.Delay(_options.ElectionTimeout, cancellationToken);
+            }
+            else if (_gate.Read(static member => member.Log.CommittedState?.Contains(member.Id) == true && !member.IsRemoved))
+            {
+                var administration = new Administration(_gate, _options.Tls is not null);
+                return new EnsembleStore(_gate, _folder, _served = _folder.Files, administration, _options.ElectionTimeout);
+            }
+        }
     }
 
     // The next leader may need the vote of this member.

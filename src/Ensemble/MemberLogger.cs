@@ -44,6 +44,10 @@ internal sealed partial class MemberLogger(ILogger<EnsembleNode> logger)
         Level = LogLevel.Information, Message = "Installed the checkpoint of the leader, with the log up to zxid 0x{Zxid:x}")]
     public partial void CheckpointInstalled(long zxid);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Trimming the log up to the checkpoint, because the disk is almost full "
+        + "while this server catches up. Its history and undo lose these rows")]
+    public partial void TrimmingForCatchUp();
+
     [LoggerMessage(Level = LogLevel.Error, Message = "Found damaged data; repairing it when the other servers allow: {Cause}")]
     public partial void Damaged(string cause);
 

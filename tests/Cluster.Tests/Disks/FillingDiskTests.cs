@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 
 namespace Coordination.Cluster.Tests.Disks;
 
-/// <summary>A silo on a real volume of 200 MB, which only its own process has mounted.</summary>
+/// <summary>A silo on a real volume of 200 MB.</summary>
 [Trait("Length", "long")]
 public sealed class FillingDiskTests
 {
@@ -38,5 +39,44 @@ public sealed class FillingDiskTests
         await silo.ExpectOutputAsync("Low disk space");
         File.Delete(ballast);
         await ExpectAsync("diagnosis_finding{cause=\"low-disk-space\"} 0");
+    }
+
+    [Fact]
+    public async Task Returning_server_trims_its_history_to_catch_up()
+    {
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        string volume = Directory.CreateDirectory(ensemble.FolderOf(0)).FullName;
+        await RunAsync("mount", "-t", "tmpfs", "-o", "size=200m", "none", volume);
+        try
+        {
+            await ensemble.StartAllAsync();
+            await using (var first = await ensemble.ConnectAsync(1))
+                await first.CreateAsync("/large", []);
+            // Either half fits into the volume, but both do not.
+            await WriteAsync(megabytes: 100);
+            await ensemble.Silos[0].TerminateAsync(Wait.Timeout);
+            int version = await WriteAsync(megabytes: 110);
+
+            await ensemble.Silos[0].StartAgainAsync();
+
+            await using var client = await ensemble.ConnectAsync(0);
+            Assert.Equal(version, (await client.ExistsAsync("/large")).Value.Version);
+            Assert.Contains("while this server catches up", ensemble.Silos[0].Output);
+        }
+        finally
+        {
+            await RunAsync("umount", "--lazy", volume);
+        }
+
+        async Task<int> WriteAsync(int megabytes)
+        {
+            await using var client = await ensemble.ConnectAsync(1);
+            for (int i = 0; i < 2 * megabytes; i++)
+                Assert.True((await client.SetDataAsync("/large", RandomNumberGenerator.GetBytes(500_000))).IsOk);
+            return (await client.ExistsAsync("/large")).Value.Version;
+        }
+
+        static Task RunAsync(string program, params string[] arguments) =>
+            ClientProgram.RunAsync(new ProcessStartInfo(program, arguments), "mount", Wait.Timeout);
     }
 }
