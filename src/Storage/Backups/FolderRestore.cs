@@ -94,7 +94,7 @@ internal static class FolderRestore
     private static void CheckClosed(string file)
     {
         if (new FileInfo(file + "-wal") is { Exists: true, Length: > 0 })
-            throw new LogUnavailableException($"{file} cannot be completed: is the disk full?");
+            throw new LogUnavailableException($"{file} cannot be completed: the disk is full, or a write has failed");
     }
 
     private static void DeleteIncomplete(string path)

@@ -183,7 +183,7 @@ internal sealed class SqliteDatabase : IDisposable
         string what = $"{doing} failed: {sqlite3_errmsg(Handle).utf8_to_string()} (SQLite {result})";
         string message = $"{Path}: {what}";
         if (!_open && result == NoRoomForWalIndex)
-            return new LogUnavailableException($"{message}: is the disk full?");
+            return new LogUnavailableException($"{message}: the disk is full, or a write has failed");
         if (result == WriteFailed && SystemError(Handle) == QuotaExceeded)
             return new LogUnavailableException($"{message}: the disk quota is exceeded");
         if (IsReadError(result))
