@@ -174,6 +174,7 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     private sealed class Deletion(LoggedChange last, Deletion? outer)
     {
         private readonly Origin? _client = OriginOf(last);
+        private readonly byte[] _encodedClient = last.Origin.ToArray();
         private long _session = last.SessionId;
         private long _time = last.Header.Time;
         // Whether another session has written in the subtree just before the start.
@@ -205,8 +206,8 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
 
         private bool HasSession(in LoggedChange logged) => _session != 0 && logged.SessionId == _session;
 
-        private bool HasClient(in LoggedChange logged) =>
-            _client is { IsService: false } && OriginOf(logged) is { IsService: false } other && other.Address == _client.Address
-            && other.Identities.SequenceEqual(_client.Identities);
+        private bool HasClient(in LoggedChange logged) => _client is { IsService: false }
+            && (logged.Origin.Span.SequenceEqual(_encodedClient) || (OriginOf(logged) is { IsService: false } other
+                && other.Address == _client.Address && other.Identities.SequenceEqual(_client.Identities)));
     }
 }
