@@ -1,9 +1,12 @@
+using Coordination.Gateway.Auditing;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Connections;
+using Coordination.Gateway.Control;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.History;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Serving;
+using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Updates;
 using Coordination.Server;
 using Coordination.Server.Sessions;
@@ -14,8 +17,7 @@ namespace Coordination.Gateway;
 internal static class GatewayServices
 {
     /// <summary>Adds the services for ZooKeeper's protocol. The host adds the <see cref="GatewayOptions"/>, the
-    /// <see cref="Administrators"/>, the <see cref="Drain"/>, the <see cref="ITopControl"/> and the
-    /// <see cref="ISessionControl"/>.</summary>
+    /// <see cref="Administrators"/>, the <see cref="Drain"/>, and further <see cref="IControlHandler"/>s.</summary>
     public static IServiceCollection AddGateway(this IServiceCollection services)
     {
         services.AddSingleton<ZooKeeperConnectionHandler>().AddSingleton<ConnectRequestHandler>().AddSingleton<GatewayLog>();
@@ -24,10 +26,11 @@ internal static class GatewayServices
         services.AddSingleton<RequestExecutor.Factory>().AddSingleton<UpdateWatches.Factory>().AddSingleton<SaslLogin.Factory>();
         services.AddSingleton<ConnectionTable>().AddSingleton<ConnectionThrottle>().AddSingleton<SessionIds>();
         services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>();
-        services.AddSingleton<PastSearches>();
+        services.AddSingleton<PastSearches>().AddSingleton<OperatorAudit>();
         services.AddSingleton<ServingState>().AddSingleton<ServingMonitor>().AddSingleton<ReadOnlySessions>();
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
-        services.AddSingleton<ConnectRejections>().AddSingleton<BalanceControl>();
+        services.AddSingleton<ConnectRejections>().AddSingleton<ControlTable>().AddSingleton<IControlHandler, BalanceControl>();
+        services.AddSingleton<SharedCapacity>().AddSingleton<TurnScheduler>().AddSingleton<ClientRestrictions>();
         return services.AddSingleton<ServerVersion>().AddSingleton<ServerStatistics>();
     }
 

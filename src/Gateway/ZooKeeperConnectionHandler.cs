@@ -7,6 +7,7 @@ using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Tls;
 using Coordination.Grains;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -17,7 +18,7 @@ namespace Coordination.Gateway;
 /// </summary>
 internal sealed class ZooKeeperConnectionHandler(
     ConnectionTable connections, FourLetterWordHandler words, ConnectRequestHandler connectRequests, GatewayOptions options,
-    ServerStatistics statistics, GatewayLog log) : ConnectionHandler
+    ServerStatistics statistics, GatewayLog log, MemoryBudget memory) : ConnectionHandler
 {
     private const int BytesPerFlush = 16 * 1024;
 
@@ -39,7 +40,7 @@ internal sealed class ZooKeeperConnectionHandler(
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
         try
         {
-            if (await ReadFirstFrameAsync(connection.Transport, remote, stopping) is { } request)
+            if (await ReadFirstFrameAsync(connection, remote, stopping) is { } request)
                 await connectRequests.HandleAsync(new ConnectingClient(connection, remote, traffic, request), stopping);
         }
         catch (Exception e) when (e is OperationCanceledException or ConnectionAbortedException)
@@ -75,8 +76,12 @@ internal sealed class ZooKeeperConnectionHandler(
     }
 
     // Returns null after a four-letter word, or if no connect request arrives.
-    private async Task<ConnectRequest?> ReadFirstFrameAsync(IDuplexPipe transport, EndPoint remote, CancellationToken stopping)
+    private async Task<ConnectRequest?> ReadFirstFrameAsync(
+        ConnectionContext connection, EndPoint remote, CancellationToken stopping)
     {
+        var transport = connection.Transport;
+        // A connect request is short, but its frame can announce any length.
+        using var account = new MemoryAccount(memory, $"ip:{(remote as IPEndPoint)?.Address}", _ => connection.Abort());
         // The end of the input does not cancel: a word that is piped through nc must still be answered.
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         timeout.CancelAfter(options.ConnectTimeout);
@@ -98,7 +103,9 @@ internal sealed class ZooKeeperConnectionHandler(
                     transport.Input.AdvanceTo(consumed);
                     return request;
                 }
+                long length = input.Buffer.Length;
                 transport.Input.AdvanceTo(input.Buffer.Start, input.Buffer.End);
+                account.Update(length);
                 if (input.IsCompleted)
                 {
                     statistics.DroppedConnections.Count();

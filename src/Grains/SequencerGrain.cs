@@ -23,7 +23,8 @@ internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader) : 
             throw new ArgumentException("a counter's name must be well-formed Unicode", nameof(counter));
         if (count is < 1 or > MaxNumbers)
             throw new ArgumentException($"a block must have 1 to {MaxNumbers} numbers", nameof(count));
-        var reply = await writer.WriteAsync(Caller.Service, new TakeNumbersOperation(counter, count));
+        var take = new TakeNumbersOperation(counter, count);
+        var reply = await writer.WriteInTurnAsync(Caller.Service, take, counter, counter.Length);
         if (reply.Error != ErrorCode.Ok)
             throw new ZnodeException(reply.Error, counter, reply.Zxid);
         return new NumberBlock(reply.FirstNumber, count, reply.Zxid);

@@ -193,9 +193,9 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
     private async Task<WriteReply> WriteAsync(WriteOperation operation, SessionTicket? ticket)
     {
         var caller = await _verifier.VerifyAsync(Path, ticket);
-        var reply = await _writer.WriteAsync(caller, operation);
-        byte[]? data = (operation as CreateOperation)?.Data ?? (operation as SetDataOperation)?.Data;
-        Count(caller, new Usage(1, _path.Length + (data?.Length ?? 0), 0, reply.Error == ErrorCode.Ok ? 0 : 1), operation);
+        int length = _path.Length + (((operation as CreateOperation)?.Data ?? (operation as SetDataOperation)?.Data)?.Length ?? 0);
+        var reply = await _writer.WriteInTurnAsync(caller, operation, Path, length);
+        Count(caller, new Usage(1, length, 0, reply.Error == ErrorCode.Ok ? 0 : 1), operation);
         if (reply.IsUnknown)
             throw new TimeoutException($"the ensemble has not decided the write of {Path} in time; it may still be applied");
         return reply.Error == ErrorCode.Ok ? reply : throw new ZnodeException(reply.Error, Path, reply.Zxid);

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Coordination.Hosting.Activity;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Http.ConsoleHosting;
@@ -53,6 +54,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("start the mode's tasks", Do(() => mode.StartTasks(Get<SiloTasks>()))),
         ("watch the disk", Do(() => Get<SiloTasks>().Run(Get<DiskSpaceMonitor>().RunAsync))),
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
+        ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
         ("accept clients", token => _app!.StartAsync(token)),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),

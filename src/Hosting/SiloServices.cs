@@ -1,11 +1,12 @@
 using Coordination.Gateway;
-using Coordination.Gateway.Serving;
+using Coordination.Gateway.Control;
 using Coordination.Hosting.Activity;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Reports;
@@ -40,8 +41,8 @@ internal static class SiloServices
         bool hasSuperuser =
             options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;
         builder.Services.AddSingleton(mode.Drain).AddSingleton(new Administrators(state.Replica, hasSuperuser));
-        builder.Services.AddSingleton<TopControl>().AddSingleton<ISessionControl, SessionControl>()
-            .AddSingleton<ITopControl>(static provider => provider.GetRequiredService<TopControl>());
+        builder.Services.AddControl<TopControl>().AddControl<SessionControl>().AddControl<RestrictionControl>();
+        builder.Services.AddSingleton<StoredRestrictions>();
         builder.Services.AddSingleton<OwnReports>().AddSingleton<GrainPeerReports>().AddSingleton(mode.GetPeerReports);
         builder.AddOrleansSupervisor(ports);
         builder.WebHost.Listen(ports);
@@ -63,14 +64,18 @@ internal static class SiloServices
             app.MapAdminPages();
             app.MapConsole();
         }
-        // It counts from its creation on.
+        // The histograms count from their creation on.
         if (options.HttpPort != 0 || options.MetricsEndPoint is not null)
-            app.Services.GetRequiredService<MetricsPage>();
+            app.Services.GetServices<IMetricSource>();
         return app;
     }
 
+    public static IServiceCollection AddControl<T>(this IServiceCollection services)
+        where T : class, IControlHandler =>
+        services.AddSingleton<T>().AddSingleton<IControlHandler>(static provider => provider.GetRequiredService<T>());
+
     private static IServiceCollection AddHttpPages(this IServiceCollection services, Storage.IDataStore store) => services
-        .AddSingleton(new StoreMonitor(store)).AddSingleton<ConfigurationReport>().AddSingleton<MetricsPage>()
+        .AddSingleton(new StoreMonitor(store)).AddSingleton<ConfigurationReport>()
         .AddSingleton<AdminListings>().AddSingleton<ClusterCommands>().AddSingleton<AdminCommands>()
         .AddSingleton(provider => new ConsoleHost(provider, provider.GetRequiredService<SiloOptions>(), store.TicketKey));
 }

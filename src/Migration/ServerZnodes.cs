@@ -11,5 +11,6 @@ internal static class ServerZnodes
 
     public static bool Contains(ReadOnlySpan<byte> path) =>
         path.SequenceEqual(Config) || path.SequenceEqual("/zookeeper/extensions"u8)
+        || path.SequenceEqual("/zookeeper/config/restrictions"u8)
         || (path.StartsWith(Orleans) && path[Orleans.Length..] is [] or [(byte)'/', ..]);
 }

@@ -133,4 +133,7 @@ public enum OperationCode
 
     /// <summary>Ends the session of another client.</summary>
     EndSession = 7021,
+
+    /// <summary>Lists, sets or lifts the limits and blocks of clients.</summary>
+    Restrict = 7022,
 }

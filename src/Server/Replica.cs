@@ -20,6 +20,7 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     private LogTail _tail = tail;
     private long _lastZxid = state.LastZxid;
     private long _appliedBytes;
+    private long _firedBeforeEntry;
     // Completes when the entry that is applied incrementally is applied; null if there is none.
     private TaskCompletionSource? _incremental;
 
@@ -47,6 +48,9 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     /// <summary>How many bytes of log were applied since the start.</summary>
     public long AppliedBytes => Volatile.Read(ref _appliedBytes);
 
+    /// <summary>How many watches the last entry has fired. The caller holds the lock.</summary>
+    public long EventsOfLastEntry => State.Watches.Fired - _firedBeforeEntry;
+
     /// <summary>Raised after a row was applied, on the thread that applies the log, which must not be blocked.</summary>
     public event Action<LogRow>? RowApplied;
 
@@ -62,6 +66,7 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     /// <returns>The rest of the work, after which the caller calls <see cref="End"/>; null if the entry is applied.</returns>
     internal IncrementalApply? Apply(in LogEntry entry, List<ChangeResult> results)
     {
+        _firedBeforeEntry = State.Watches.Fired;
         var rest = State.Begin(entry, results);
         if (rest is null)
             Volatile.Write(ref _lastZxid, State.LastZxid);

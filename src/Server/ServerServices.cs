@@ -3,6 +3,7 @@ using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
+using Coordination.Server.Fairness;
 using Coordination.Server.History;
 using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
@@ -22,6 +23,7 @@ internal static class ServerServices
         services.AddSingleton(store.Log).AddSingleton(store.Checkpoint).AddSingleton(store.Notices);
         services.AddSingleton(replica).AddSingleton(tracker).AddSingleton(permission).AddSingleton<BackgroundTasks>();
         services.AddSingleton<CommitLoop>().AddSingleton<SiloWriter>().AddSingleton<QuotaLog>();
+        services.AddSingleton<WriteAdmission>().AddSingleton<GrainAdmission>().AddSingleton<SlowedClients>();
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
         services.AddSingleton<GrainReadiness>().AddSingleton<ExtensionsPublisher>().AddSingleton<ConfigPublisher>();

@@ -46,7 +46,10 @@ public class CoordinationException : Exception
         string what = path is null ? operation : $"{operation} {path}";
         return (expected, found) switch
         {
+            (null, null) when code == ErrorCode.SystemError =>
+                $"{what}: {code}; a server may be above its memory limit, have a full disk, or lack its database",
             (null, null) => $"{what}: {code}",
+            (null, _) when code == ErrorCode.SystemError => $"{what}: {code}, because {found}",
             (null, _) => $"{what}: {code}, found {found}",
             (_, null) => $"{what}: {code}, expected {expected}",
             _ => $"{what}: {code}, expected {expected}, found {found}",

@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Errors;
@@ -5,6 +6,15 @@ namespace Coordination.Client.Errors;
 /// <summary>Converts the error codes of servers to exceptions.</summary>
 internal static class ServerError
 {
+    /// <summary>Reads the text with which a silo can explain a <see cref="ErrorCode.SystemError"/>; null if there is
+    /// none.</summary>
+    internal static string? ReadCause(ErrorCode code, JuteReader body)
+    {
+        if (code != ErrorCode.SystemError || body.Remaining <= sizeof(int) || body.ReadInt() != body.Remaining)
+            return null;
+        return Encoding.UTF8.GetString(body.Take(body.Remaining));
+    }
+
     /// <summary>Creates the exception for a write that was sent again, and that the first attempt may have applied.</summary>
     internal static CoordinationException ToRetryException(
         ErrorCode code, string operation, string? path, int? expectedVersion, string? missingRoot) => code switch

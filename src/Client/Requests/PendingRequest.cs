@@ -183,8 +183,9 @@ internal abstract class PendingRequest<TResult> : PendingRequest, IValueTaskSour
         if (!IsResult(error))
         {
             OnFinished();
-            SetException(isRepeated
-                ? ServerError.ToRetryException(error, Name, ClientPath, ExpectedVersion, MissingRoot)
+            SetException(
+                isRepeated ? ServerError.ToRetryException(error, Name, ClientPath, ExpectedVersion, MissingRoot)
+                : ServerError.ReadCause(error, body) is { } cause ? new CoordinationException(error, Name, ClientPath, found: cause)
                 : ServerError.ToException(error, Name, ClientPath, ExpectedVersion, MissingRoot));
             return;
         }

@@ -43,14 +43,14 @@ internal sealed class CreateValidator(ValidationContext context)
             return ErrorCode.NoAuth;
         if (parent.EphemeralOwner != 0)
             return ErrorCode.NoChildrenForEphemerals;
-        if (!context.MayGrow(caller))
+        int length = create.Data?.Length ?? 0;
+        byte[] encodedAcl = AclTable.Encode(acls);
+        if (!context.MayGrow(caller, path, length, encodedAcl.Length, IsEphemeral(create)))
             return ErrorCode.SystemError;
         if (caller.SessionId == 0 && IsEphemeral(create))
             return ErrorCode.SessionExpired;
 
         long owner = OwnerOf(create, caller);
-        int length = create.Data?.Length ?? 0;
-        byte[] encodedAcl = AclTable.Encode(acls);
         if (!context.HasRoomFor((long)path.Length + length + encodedAcl.Length)
             || (IsEphemeral(create) && !context.Ephemerals.TryAdd(caller.SessionId, path.Length))
             || (QuotaPath.TryFromLimits(path, out _) && !context.TryAddQuota()))

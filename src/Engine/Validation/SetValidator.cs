@@ -19,8 +19,11 @@ internal sealed class SetValidator(ValidationContext context)
         if (!context.Allows(znode.Acls, Permissions.Write, caller))
             return ErrorCode.NoAuth;
         int length = set.Data?.Length ?? 0;
-        if ((!context.MayGrow(caller) && length > znode.DataLength) || !context.HasRoomFor((long)set.Path.Length + length))
+        if ((length > znode.DataLength && !context.MayGrow(caller, set.Path, length, 0, znode.EphemeralOwner != 0))
+            || !context.HasRoomFor((long)set.Path.Length + length))
+        {
             return ErrorCode.SystemError;
+        }
         bool affectsQuotas = _quotas.AreAffectedBy(set.Path);
         if (affectsQuotas && !_quotas.Allow(set.Path, 0, length - znode.DataLength))
             return ErrorCode.QuotaExceeded;

@@ -26,6 +26,7 @@ internal sealed class ValidationContext
         Changes = new InFlightChanges(state);
         Quotas = new InFlightQuotas(state, Changes, quotas);
         Ephemerals = new InFlightEphemerals(state);
+        Reserve = new MemoryReserve(Changes);
     }
 
     /// <summary>The applied state.</summary>
@@ -36,6 +37,8 @@ internal sealed class ValidationContext
     public InFlightQuotas Quotas { get; }
 
     public InFlightEphemerals Ephemerals { get; }
+
+    public MemoryReserve Reserve { get; }
 
     /// <summary>The batch that the entry is written to.</summary>
     public BatchWriter Batch { get; private set; } = null!;
@@ -51,7 +54,9 @@ internal sealed class ValidationContext
 
     // The service's znodes record which silos are alive and which sessions need an owner. They are few for each silo and session,
     // and a cluster that could not write them would not recover from the failure of a silo.
-    public bool MayGrow(Caller caller) => HasRoomToGrow || ReferenceEquals(caller, Caller.Service);
+    public bool MayGrow(Caller caller, ReadOnlySpan<byte> path, int dataLength, int aclLength, bool isEphemeral) =>
+        HasRoomToGrow || ReferenceEquals(caller, Caller.Service)
+        || Reserve.TryTake(caller, path, dataLength, aclLength, isEphemeral, Time);
 
     public void BeginEntry(BatchWriter batch, in EntryHeader header)
     {
@@ -62,6 +67,8 @@ internal sealed class ValidationContext
         (_authBytes, _operations, _newQuotas) = (WriteLimits.AuthBytesPerRequest, 1, 0);
         _checkedAcls.Clear();
         Ephemerals.BeginEntry();
+        if (HasRoomToGrow)
+            Reserve.NoteRoom(Time);
     }
 
     public void BeginMulti(int operations)

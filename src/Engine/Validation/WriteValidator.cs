@@ -51,13 +51,20 @@ internal sealed class WriteValidator
     internal bool HasBegunEpoch { get; set; }
 
     /// <summary>Whether there is enough memory for the tree to grow. If not, creates and growing sets of clients fail with
-    /// <see cref="ErrorCode.SystemError"/>, and deletes succeed.</summary>
+    /// <see cref="ErrorCode.SystemError"/>, except those of the <see cref="MemoryReserve"/>.</summary>
     /// <remarks>The error is not <see cref="ErrorCode.QuotaExceeded"/>, because clients before ZooKeeper 3.7 crash on
     /// it.</remarks>
     public bool HasRoomToGrow
     {
         get => _context.HasRoomToGrow;
         set => _context.HasRoomToGrow = value;
+    }
+
+    /// <inheritdoc cref="MemoryReserve.Size"/>
+    public long ReserveBytes
+    {
+        get => _context.Reserve.Size;
+        init => _context.Reserve.Size = value;
     }
 
     /// <summary>Whether znodes may have a time to live; otherwise such creates fail with <see cref="ErrorCode.Unimplemented"/>.
@@ -74,7 +81,8 @@ internal sealed class WriteValidator
 
     /// <summary>Creates a validator for the requests of all silos. It has the quota settings of this one, because the usage in
     /// flight is correct only if all requests count.</summary>
-    public WriteValidator CreateForLeader(bool beginsEpoch) => new(_state, _silo, _quotas) { BeginsEpoch = beginsEpoch };
+    public WriteValidator CreateForLeader(bool beginsEpoch) =>
+        new(_state, _silo, _quotas) { BeginsEpoch = beginsEpoch, ReserveBytes = ReserveBytes };
 
     /// <summary>Appends an entry that changes nothing to a batch.</summary>
     public void AddNothing(long time, BatchWriter batch)

@@ -21,6 +21,9 @@ internal sealed class PathWatches
 
     public int Count { get; private set; }
 
+    /// <summary>How often a watch has fired.</summary>
+    public long Fired { get; private set; }
+
     public void Add(ReadOnlySpan<byte> path, Watcher watcher)
     {
         if (!_byPath.TryGetValue(path, out byte[]? key, out object? watchers))
@@ -99,6 +102,7 @@ internal sealed class PathWatches
         if (Count == 0 || !_byPath.Remove(dispatcher.Event.Path, out byte[]? key, out object? watchers))
             return;
         _lengths.Remove(key);
+        Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
         var watched = new WatchedPath(_kind, key);
         if (watchers is HashSet<Watcher> several)
         {
@@ -119,6 +123,7 @@ internal sealed class PathWatches
     {
         if (Count == 0 || !_lengths.MayContain(path) || !_byPath.TryGetValue(path, out object? watchers))
             return;
+        Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
         if (watchers is HashSet<Watcher> several)
             dispatcher.Dispatch(several, oneShot: null);
         else

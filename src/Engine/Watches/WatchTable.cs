@@ -22,6 +22,9 @@ internal sealed class WatchTable
     /// <summary>The number of watches. As in ZooKeeper, a persistent one counts twice: for data and for children.</summary>
     public int Count => _data.Count + _children.Count + (2 * _persistent.Count) + _recursive.Count;
 
+    /// <inheritdoc cref="PathWatches.Fired"/>
+    public long Fired => _data.Fired + _children.Fired + _persistent.Fired + _recursive.Fired;
+
     public void Add(WatchKind kind, ReadOnlySpan<byte> path, Watcher watcher)
     {
         lock (_lock)

@@ -21,6 +21,9 @@ internal readonly record struct WatchedPath(WatchKind Kind, byte[] Path)
 /// <see cref="WatchTable"/>.</remarks>
 internal sealed class WatchedPathSet
 {
+    // The slot, the entry in the table of all watches, and the header of the path's array.
+    private const int BytesPerWatch = 96;
+
     private SegmentedList<Slot> _slots;
     private SegmentedList<int> _buckets;
     private uint _mask;
@@ -29,6 +32,9 @@ internal sealed class WatchedPathSet
     private int _free;
 
     public int Count { get; private set; }
+
+    /// <summary>The memory of the watches, as if no other watcher shared their paths.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Adds a watch that is not in the set.</summary>
     public void Add(WatchedPath watched)
@@ -39,6 +45,7 @@ internal sealed class WatchedPathSet
         ref int bucket = ref BucketOf(watched.GetHashCode());
         _slots[slot - 1] = new Slot(watched, bucket);
         bucket = slot;
+        Bytes += BytesPerWatch + watched.Path.Length;
         if (++Count > _buckets.Count)
             SplitBucket();
     }
@@ -58,6 +65,7 @@ internal sealed class WatchedPathSet
                 at = new Slot(default, _free);
                 _free = slot;
                 Count--;
+                Bytes -= BytesPerWatch + watched.Path.Length;
                 return;
             }
             link = ref at.Next;

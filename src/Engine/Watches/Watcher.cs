@@ -12,6 +12,9 @@ internal abstract class Watcher
     /// by the <see cref="WatchTable"/>.</summary>
     internal long LastEventNumber { get; set; }
 
+    /// <inheritdoc cref="WatchedPathSet.Bytes"/>
+    public long WatchedBytes => Watched.Bytes;
+
     /// <summary>Whether exists ignores ACLs for the watcher. Its watches must then fire, too, and reveal nothing more.</summary>
     public virtual bool SeesAllStats => false;
 

@@ -26,6 +26,13 @@ internal static class AuditLine
     public static string OfSessionEnd(Caller caller, long session, bool? isSuccess) =>
         new Builder(caller).Add("operation", "endSession").Add("ended_session", $"0x{session:x}").End(isSuccess);
 
+    /// <summary>The line for an administrator's attempt to limit a client, to block it with a rate of 0, or to lift either with a
+    /// duration of 0.</summary>
+    public static string OfRestriction(Caller caller, string client, int rate, int seconds, bool? isSuccess) => new Builder(caller)
+        .Add("operation", seconds == 0 ? "liftRestriction" : rate == 0 ? "blockClient" : "limitClient").Add("client", client)
+        .Add("rate", rate > 0 ? rate.ToString(CultureInfo.InvariantCulture) : null)
+        .Add("seconds", seconds > 0 ? seconds.ToString(CultureInfo.InvariantCulture) : null).End(isSuccess);
+
     /// <summary>The line for an ephemeral znode that was deleted with its session.</summary>
     public static string OfEphemeral(long session, ReadOnlySpan<byte> path) => new Builder(session, Environment.UserName)
         .Add("operation", "ephemeralZNodeDeletionOnSessionCloseOrExpire").Add("znode", path).End(isSuccess: true);

@@ -1,8 +1,12 @@
 using System.IO.Pipelines;
 using System.Net;
+using Coordination.Engine.Watches;
 using Coordination.Gateway.Activity;
+using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Fairness;
+using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 
 namespace Coordination.Gateway.Connections;
@@ -14,8 +18,12 @@ namespace Coordination.Gateway.Connections;
 internal sealed class ClientChannel(
     AttachedSession session, PipeReader input, Outbox outbox, Action abort, EndPoint? remote, ConnectionTraffic traffic,
     ConnectionActivity activity, Replica replica, SessionTracker tracker, GatewayOptions options, ServerStatistics statistics,
-    GatewayLog log) : IAfterApply
+    GatewayLog log, SharedCapacity capacity) : IAfterApply
 {
+    private static readonly TimeSpan _slowedAfterDisconnect = TimeSpan.FromSeconds(30);
+
+    private Watcher? _watcher;
+    private long _inputBytes;
     private TaskCompletionSource? _writesAnswered;
     private int _writesInFlight;
     private int _addedFrames;
@@ -28,6 +36,11 @@ internal sealed class ClientChannel(
     public Outbox Outbox => outbox;
 
     public ConnectionActivity Activity => activity;
+
+    /// <summary>The memory of the connection; null before <see cref="CountMemory"/>.</summary>
+    public MemoryAccount Memory { get; private set; } = null!;
+
+    public bool IsMemoryShort => capacity.Memory.IsUnderPressure;
 
     /// <summary>The client's address.</summary>
     public EndPoint? Remote => remote;
@@ -49,6 +62,20 @@ internal sealed class ClientChannel(
     /// <summary>Set while requests are answered on the thread that reads them, which flushes the outbox afterwards. Guarded by
     /// the outbox's gate.</summary>
     public bool IsAnswering { get; set; }
+
+    /// <summary>Begins to count the memory of the connection, including that of its watches.</summary>
+    public void CountMemory(string principal, Watcher watcher)
+    {
+        (Memory, _watcher) = (new MemoryAccount(capacity.Memory, principal, DisconnectForMemory), watcher);
+        outbox.Changed = UpdateMemory;
+    }
+
+    /// <summary>Counts the input that has arrived and is not handled. The caller holds no lock.</summary>
+    public void HoldInput(long bytes)
+    {
+        _inputBytes = bytes;
+        UpdateMemory();
+    }
 
     /// <summary>Counts packets.</summary>
     public void Count(int received, int sent)
@@ -82,7 +109,10 @@ internal sealed class ClientChannel(
     public void FrameAdded()
     {
         _addedFrames++;
-        if (IsAnswering || _isFlushScheduled)
+        if (IsAnswering)
+            return;
+        outbox.EndFrame();
+        if (_isFlushScheduled)
             return;
         _isFlushScheduled = true;
         replica.CallAfterApply(this);
@@ -126,6 +156,7 @@ internal sealed class ClientChannel(
         if (writesAnswered is null || _isEnding)
             outbox.Flush();
         writesAnswered?.SetResult();
+        UpdateMemory();
         if (exceededLimit is { } limit)
         {
             log.ClientNotReading(session.Tracked.Id, limit);
@@ -149,5 +180,18 @@ internal sealed class ClientChannel(
         _isEnding = true;
         outbox.Close();
         ThreadPool.UnsafeQueueUserWorkItem(static callback => callback(), abort, preferLocal: false);
+    }
+
+    private void UpdateMemory() => Memory.Update(outbox.HeldBytes + _inputBytes + _watcher!.WatchedBytes);
+
+    // No event may be dropped on an open connection. After a lost one, the client renews its watches.
+    private void DisconnectForMemory(long bytes)
+    {
+        Abort();
+        outbox.Flush();
+        long id = session.Tracked?.Id ?? 0;
+        capacity.Disconnected.Add(id, Memory.Principal, _slowedAfterDisconnect);
+        capacity.Slowed.Note(Memory.Principal, id, SlowReason.Disconnected, TimeSpan.Zero);
+        LogClosing($"--connection-memory-limit is reached, and it holds {bytes >> 10} kB of input, unsent output and watches");
     }
 }

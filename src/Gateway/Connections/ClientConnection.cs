@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Serving;
+using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Updates;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -12,8 +13,8 @@ namespace Coordination.Gateway.Connections;
 /// <remarks>Requests that a client sent before its connection was lost are still carried out, above all closeSession.</remarks>
 internal sealed class ClientConnection(
     ClientChannel channel, PipeReader pipe, Action abort, ConnectionTraffic traffic, ConnectionWatcher watcher,
-    UpdateWatches updateWatches, ConnectionWrites writes, RequestReader reader, RequestExecutor executor, Replica replica,
-    SessionTracker tracker, ServerStatistics statistics) : ISessionConnection, IAsyncDisposable
+    UpdateWatches updateWatches, ConnectionWrites writes, RequestReader reader, RequestExecutor executor, ConnectionShare share,
+    Replica replica, SessionTracker tracker, ServerStatistics statistics) : ISessionConnection, IAsyncDisposable
 {
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
 
@@ -103,6 +104,8 @@ internal sealed class ClientConnection(
     {
         channel.End();
         executor.ConnectionLost();
+        share.Dispose();
+        channel.Memory.Dispose();
         if (Session is null)
             return;
         _session.Unbind(this);
@@ -118,38 +121,42 @@ internal sealed class ClientConnection(
     {
         while (!channel.IsEnding)
         {
-            var input = await pipe.ReadAsync(cancellationToken);
+            var reading = pipe.ReadAsync(cancellationToken);
+            bool hasWaited = !reading.IsCompleted;
+            var input = await reading;
             if (input.IsCanceled)
                 return;
+            share.Received(hasWaited);
             // The input is released only after all of it was handled: if the client resets the connection, as it does when it
             // closes it with unread responses, it cannot be read again.
             var remaining = input.Buffer;
             RequestStep step = RequestStepKind.Continue;
             while (step.Kind != RequestStepKind.Receive && !channel.IsEnding)
             {
+                share.Refresh();
+                if (!remaining.IsEmpty && (share.Left <= 0 || step.Kind == RequestStepKind.LeaveSocketThread))
+                    await share.NextTurnAsync(cancellationToken);
                 long now = tracker.Now;
-                if (!_session.IsServed(now))
+                if (!_session.IsServed(now) || channel.IsEnding)
                     return;
                 if (!remaining.IsEmpty)
                     Session.Touch(now);
-                bool isOnSocketThread = step.Kind != RequestStepKind.LeaveSocketThread;
+                bool isOnSocketThread = step.Kind is not (RequestStepKind.LeaveSocketThread or RequestStepKind.Admit);
                 step = reader.Read(remaining, isOnSocketThread, out var consumed);
                 remaining = remaining.Slice(consumed);
+                channel.HoldInput(remaining.Length);
                 switch (step.Kind)
                 {
                     case RequestStepKind.Receive when input.IsCompleted:
                         statistics.DroppedConnections.Count();
                         return;
-                    case RequestStepKind.Receive:
+                    case RequestStepKind.Receive or RequestStepKind.Continue or RequestStepKind.LeaveSocketThread:
                         break;
                     case RequestStepKind.Close:
                         return;
                     case RequestStepKind.CloseSession:
                         await CloseSessionAsync(step.Xid);
                         return;
-                    case RequestStepKind.LeaveSocketThread:
-                        await Task.Yield();
-                        break;
                     default:
                         await executor.ExecuteAsync(step, cancellationToken);
                         break;

@@ -1,7 +1,9 @@
 using Coordination.Engine.Requests;
+using Coordination.Engine.Security;
 using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Serving;
+using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Updates;
 using Coordination.Server;
 using Coordination.Server.Activity;
@@ -13,7 +15,7 @@ namespace Coordination.Gateway.Connections;
 internal sealed class ClientConnectionFactory(
     AttachedSession.Factory sessionFactory, UpdateWatches.Factory updatesFactory, ConnectionReads.Factory readsFactory,
     ConnectionWrites.Factory writesFactory, RequestExecutor.Factory executorFactory, Replica replica, SessionTracker tracker,
-    GatewayOptions options, ServerStatistics statistics, GatewayLog log, ActivityRecorder recorder)
+    GatewayOptions options, ServerStatistics statistics, GatewayLog log, ActivityRecorder recorder, SharedCapacity capacity)
 {
     public ClientConnection Create(
         ConnectingClient client, Outbox outbox, long sessionId, long attachZxid, ReadOnlySession? readOnly = null)
@@ -25,13 +27,17 @@ internal sealed class ClientConnectionFactory(
         var authentication = new ConnectionAuthentication(options.Authentication, caller);
         var activity = new ConnectionActivity(recorder, authentication, client.Remote);
         var channel = new ClientChannel(
-            session, input, outbox, abort, client.Remote, client.Traffic, activity, replica, tracker, options, statistics, log);
-        var watcher = new ConnectionWatcher(channel, authentication, replica);
+            session, input, outbox, abort, client.Remote, client.Traffic, activity, replica, tracker, options, statistics, log,
+            capacity);
+        var watcher = new ConnectionWatcher(channel, authentication, replica, capacity.Turns);
+        channel.CountMemory(Principal.Of(caller.Identities), watcher);
+        var share = new ConnectionShare(capacity, channel, authentication, client.Socket);
         var updates = updatesFactory.Create(channel, watcher);
         var reads = readsFactory.Create(channel, authentication, watcher, updates);
         var writes = writesFactory.Create(channel, authentication, new QueuedReads(channel, reads, replica, options));
-        var reader = new RequestReader(channel, authentication, reads, writes, options, statistics);
-        var executor = executorFactory.Create(channel, authentication, reads, watcher);
-        return new(channel, input, abort, client.Traffic, watcher, updates, writes, reader, executor, replica, tracker, statistics);
+        var reader = new RequestReader(channel, authentication, reads, writes, share, options, statistics);
+        var executor = executorFactory.Create(channel, authentication, reads, watcher, share);
+        return new(
+            channel, input, abort, client.Traffic, watcher, updates, writes, reader, executor, share, replica, tracker, statistics);
     }
 }

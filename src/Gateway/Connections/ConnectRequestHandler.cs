@@ -1,4 +1,6 @@
+using Coordination.Engine.Security;
 using Coordination.Gateway.Serving;
+using Coordination.Gateway.Sharing;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -12,7 +14,7 @@ namespace Coordination.Gateway.Connections;
 internal sealed class ConnectRequestHandler(
     Replica replica, LogTailReader tail, SessionCalls sessions, SessionIds sessionIds, ReadOnlySessions readOnlySessions,
     ServingState serving, ConnectionThrottle throttle, ClientConnectionFactory connections, GatewayOptions options,
-    ConnectRejections rejections, ServerStatistics statistics, GatewayLog log)
+    ConnectRejections rejections, ServerStatistics statistics, GatewayLog log, SharedCapacity capacity)
 {
     /// <summary>Runs until the connection ends, or the silo stops.</summary>
     public async Task HandleAsync(ConnectingClient client, CancellationToken stopping)
@@ -22,6 +24,12 @@ internal sealed class ConnectRequestHandler(
         {
             statistics.RejectedConnections.Count();
             log.Closing(client.Remote, "too many sessions are being opened; the connection throttle rejects this one");
+            return;
+        }
+        // After the session's expiry, its client must learn of that.
+        if (capacity.Restrictions.IsBlocked(client.Request.SessionId) && IsOpen(client.Request.SessionId))
+        {
+            statistics.RejectedConnections.Count();
             return;
         }
         switch (serving.Mode)
@@ -55,7 +63,7 @@ internal sealed class ConnectRequestHandler(
             // After the restore of a backup, a session with the client's id is an older state of it, and must not be attached. Some
             // clients, such as kazoo, also send the old zxid when they ask for a new session.
             if (!isDataReplaced || client.Request.SessionId == 0)
-                ticket = await AttachAsync(client.Request, client.Connection.ConnectionClosed);
+                ticket = await AttachAsync(client, stopping);
         }
         catch (ZnodeException e) when (e.Code == ErrorCode.SystemError && readOnlySessions.CanWaitForLog)
         {
@@ -63,7 +71,7 @@ internal sealed class ConnectRequestHandler(
             await ServeReadOnlyAsync(client, stopping);
             return;
         }
-        await using var outbox = client.CreateOutbox();
+        await using var outbox = client.CreateOutbox(capacity.Turns);
         if (ticket is null)
         {
             client.RejectSession(outbox, isReadOnly: false);
@@ -92,7 +100,7 @@ internal sealed class ConnectRequestHandler(
             return;
         // Clients look for another server if the server reports a read-only session. A standalone silo has no other.
         bool isReadOnly = session is null ? !readOnlySessions.CanWaitForLog : !session.IsOnFullDisk;
-        await using var outbox = client.CreateOutbox();
+        await using var outbox = client.CreateOutbox(capacity.Turns);
         if (session is null)
         {
             client.RejectSession(outbox, isReadOnly);
@@ -130,12 +138,15 @@ internal sealed class ConnectRequestHandler(
     }
 
     // Returns null if the session does not exist, or if the password is wrong.
-    private async Task<SessionTicket?> AttachAsync(ConnectRequest request, CancellationToken closed)
+    private async Task<SessionTicket?> AttachAsync(ConnectingClient client, CancellationToken stopping)
     {
+        var (request, closed) = (client.Request, client.Connection.ConnectionClosed);
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
             return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
-        return await sessions.OpenAsync(sessionIds.Next, opening);
+        string principal = Principal.Of(client.GetIdentities(options.Authentication));
+        // The end of the input does not cancel: a client may close its side after its last request, and still read the responses.
+        return await capacity.OpenSessionAsync(principal, () => sessions.OpenAsync(sessionIds.Next, opening), stopping);
     }
 
     private bool IsOpen(long sessionId)

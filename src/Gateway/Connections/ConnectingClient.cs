@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Gateway.Authentication;
+using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Tls;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.Connections;
@@ -19,7 +20,14 @@ internal sealed record ConnectingClient(
         .. Connection.Features.Get<VerifiedIdentities>()?.Identities ?? [],
     ];
 
-    public Outbox CreateOutbox() => new(Connection.Transport.Output, GetPlainSocket(), Connection.Abort);
+    /// <summary>Null for a connection within the process or through a grain.</summary>
+    public Socket? Socket => Connection.Features.Get<IConnectionSocketFeature>()?.Socket;
+
+    public Outbox CreateOutbox(TurnScheduler turns)
+    {
+        ClientSocket.LimitUnsent(Socket);
+        return new(Connection.Transport.Output, GetPlainSocket(), Connection.Abort, turns);
+    }
 
     public void RejectSession(Outbox outbox, bool isReadOnly)
     {
@@ -34,11 +42,8 @@ internal sealed record ConnectingClient(
     // Responses are written to the socket directly, except for an encrypted connection.
     private Socket? GetPlainSocket()
     {
-        if (Connection.Features.Get<TlsIdentities>() is not null
-            || Connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
-        {
+        if (Connection.Features.Get<TlsIdentities>() is not null || Socket is not { } socket)
             return null;
-        }
         try
         {
             socket.Blocking = false;

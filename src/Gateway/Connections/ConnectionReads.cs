@@ -1,6 +1,7 @@
 using Coordination.Engine;
 using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
+using Coordination.Gateway.Control;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Updates;
 using Coordination.Protocol;
@@ -26,7 +27,8 @@ internal sealed class ConnectionReads(
     private bool _hasCaughtUp;
 
     /// <summary>Answers requests until one needs something else first.</summary>
-    public RequestStep AnswerNext(ref FrameSplitter frames, long readAt)
+    /// <param name="maxTaken">The number of taken frames at which the connection's turn ends.</param>
+    public RequestStep AnswerNext(ref FrameSplitter frames, long readAt, int maxTaken)
     {
         int answered = 0;
         long zxid;
@@ -40,7 +42,7 @@ internal sealed class ConnectionReads(
             {
                 channel.IsAnswering = true;
                 while (step.Kind == RequestStepKind.Continue && answered < MaxRequestsPerLock && channel.HasRoom
-                    && frames.TryPeek(out var frame))
+                    && (answered == 0 || frames.Taken < maxTaken) && frames.TryPeek(out var frame))
                 {
                     var record = new JuteReader(frame);
                     var header = RequestHeader.Read(ref record);
@@ -171,8 +173,7 @@ internal sealed class ConnectionReads(
     private static bool IsBarrier(OperationCode operation) =>
         WriteDecoder.IsWrite(operation) || WatchRenewal.IsRenewal(operation) || operation == OperationCode.History
         || operation is OperationCode.Sync or OperationCode.Backup or OperationCode.CloseSession or OperationCode.Sasl
-            or OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble or OperationCode.Balance
-            or OperationCode.Top or OperationCode.EndSession;
+        || ControlTable.Contains(operation);
 
     // A request that touches several znodes, or sets a watch without looking at the znode, waits until the entry is applied.
     private bool IsSettled(RequestHeader header, JuteReader record) => header.Operation switch

@@ -2,13 +2,15 @@ using Coordination.Engine.Security;
 using Coordination.Engine.Watches;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 using Coordination.Server;
 
 namespace Coordination.Gateway.Connections;
 
 /// <summary>Sends the events of a connection's watches.</summary>
-internal sealed class ConnectionWatcher(ClientChannel channel, ConnectionAuthentication authentication, Replica replica) : Watcher
+internal sealed class ConnectionWatcher(
+    ClientChannel channel, ConnectionAuthentication authentication, Replica replica, TurnScheduler turns) : Watcher
 {
     /// <summary>How many watches are set or removed while the replica's lock is held once.</summary>
     public const int MaxWatchesPerLock = 256;
@@ -56,7 +58,7 @@ internal sealed class ConnectionWatcher(ClientChannel channel, ConnectionAuthent
                     return;
             }
             // Do not hold up the other connections of a socket thread, or a writer.
-            await Task.Yield();
+            await turns.NextTurn();
             replica.Lock.YieldToWriter();
         }
     }

@@ -1,5 +1,6 @@
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
+using Coordination.Server.Fairness;
 
 namespace Coordination.Gateway.Connections;
 
@@ -15,6 +16,9 @@ internal sealed class ConnectionWrite(
 
     /// <summary>The number of bytes that count towards the limit for large requests; 0 for a request that is not large.</summary>
     public int LargeBytes { get; init; }
+
+    /// <summary>Its room in the pipeline.</summary>
+    public WriteGrant Grant { get; set; }
 
     /// <summary>When the request was read, as a timestamp of <see cref="System.Diagnostics.Stopwatch"/>.</summary>
     public long ReadAt { get; } = readAt;

@@ -86,6 +86,7 @@ internal sealed class ConnectionWrites(
     {
         if (write.LargeBytes > 0)
             largeRequests.Leave(write.LargeBytes);
+        write.Grant.Complete(outcome);
         lock (_outbox.Gate)
         {
             // Only a lost connection tells a client that the outcome is unknown. The closed outbox discards all further frames.
@@ -94,6 +95,12 @@ internal sealed class ConnectionWrites(
                 channel.Abort();
             int start = _outbox.Buffer.Length;
             WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);
+            // Only clients that know our extensions number their writes. Others might not expect a record after an error.
+            if (outcome.Error == ErrorCode.SystemError && write.Once.IsGiven && !pipeline.HasRoomToGrow)
+            {
+                _outbox.Buffer.WriteString("the server is above its memory limit (--memory-hard-limit)");
+                ResponseFrame.End(_outbox.Buffer, start);
+            }
             var sizes = new ResponseSizes();
             sizes.Add(_outbox.Buffer.Length - start);
             channel.Activity.CountWrite(write.Operation, outcome, write.Length + _outbox.Buffer.Length - start, write.ReadAt);

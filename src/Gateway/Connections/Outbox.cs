@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
@@ -13,10 +14,14 @@ namespace Coordination.Gateway.Connections;
 /// <param name="transport">Sends what the socket does not accept.</param>
 /// <param name="socket">The connection's socket, in non-blocking mode; null if the bytes must pass through the transport, as
 /// for encryption.</param>
-internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort) : IAsyncDisposable
+internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort, TurnScheduler turns) : IAsyncDisposable
 {
     private const int KeptCapacity = 16 * 1024;
+    // The transport copies what it receives, and a buffer that grows leaves its smaller arrays in the pool. So a backlog is kept in
+    // chunks, and passed on in chunks.
+    private const int ChunkBytes = 60 * 1024;
 
+    private static readonly TimeSpan _stallTime = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly PipeWriter _transport = transport;
@@ -24,9 +29,13 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     private Socket? _socket = socket;
     private JuteBuffer _filling = new();
     private JuteBuffer _sending = new();
-    // Buffers that precede _filling, each with the response whose header is at its end.
-    private Queue<(JuteBuffer Buffer, DeferredResponse Response)>? _deferred;
-    private int _deferredLength;
+    // How much of _sending the socket or the transport has accepted.
+    private int _accepted;
+    // Buffers that precede _filling: chunks, and buffers with the deferred response whose header is at their end.
+    private Queue<(JuteBuffer Buffer, DeferredResponse? Response)>? _queued;
+    private int _queuedLength;
+    private int _deferredCount;
+    private bool _isStalled;
     // The response that is to be completed in _sending.
     private DeferredResponse? _incomplete;
     private Exception? _failure;
@@ -44,16 +53,31 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
 
     /// <summary>The number of bytes that wait until the client has received earlier ones, without the records of deferred
     /// responses.</summary>
-    public int Unsent => _deferredLength + _filling.Length;
+    public int Unsent => _queuedLength + _filling.Length;
 
     /// <summary>How many of the unsent bytes can be responses to queued reads. Guarded by <see cref="Gate"/>.</summary>
     public int UnsentOfQueuedReads { get; set; }
 
     /// <summary>Whether a deferred response waits until the client has received earlier frames.</summary>
-    public bool HasDeferred => _deferredLength > 0;
+    public bool HasDeferred => _deferredCount > 0;
 
     /// <summary>The memory that the snapshots of those responses retain, in bytes. Guarded by <see cref="Gate"/>.</summary>
     public long Retained { get; private set; }
+
+    /// <summary>The memory that waits for the client. Snapshots count only if it does not read: they share their memory with the
+    /// tree until the znodes change.</summary>
+    public long HeldBytes => _isClosed ? 0 : Unsent + _sending.Length + (_isStalled ? Retained + ChunkBytes : 0);
+
+    /// <summary>Called without a lock when <see cref="HeldBytes"/> has changed after a wait for the client.</summary>
+    public Action? Changed { get; set; }
+
+    /// <summary>Marks the end of a frame, after which <see cref="Buffer"/> may be another. The caller holds <see cref="Gate"/>.
+    /// </summary>
+    public void EndFrame()
+    {
+        if (_filling.Length >= ChunkBytes)
+            Enqueue(response: null);
+    }
 
     /// <summary>Sends the buffer, unless another thread is sending, which then sends this buffer too. After the connection is
     /// closed, the buffer is emptied, so that the remaining requests have room for their responses.</summary>
@@ -61,6 +85,8 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     {
         lock (Gate)
         {
+            if (_isClosed)
+                Discard();
             if (_isSending || !TryTakeBuffer())
                 return;
             _isSending = true;
@@ -68,20 +94,19 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
         Send();
     }
 
-    /// <summary>Completes the response at the end of the buffer when it is the next to be sent, on a thread of the pool and without
+    /// <summary>Completes the response at the end of the buffer when it is the next to be sent, in a turn of its own and without
     /// any lock. So only one large response at a time is encoded. The caller holds <see cref="Gate"/>.</summary>
     public void Defer(DeferredResponse response)
     {
-        (_deferred ??= new()).Enqueue((_filling, response));
-        _deferredLength += _filling.Length;
+        Enqueue(response);
+        _deferredCount++;
         Retained += response.RetainedBytes;
-        _filling = new JuteBuffer();
     }
 
     /// <summary>Waits until everything is sent, or the connection is closed.</summary>
     public Task WaitUntilSentAsync() => WaitAsync(ref _emptied);
 
-    /// <summary>Waits until one buffer is sent, or the connection is closed.</summary>
+    /// <summary>Waits until one chunk is sent, or the connection is closed.</summary>
     public Task WaitForProgressAsync() => WaitAsync(ref _progressed);
 
     /// <summary>Sends nothing more.</summary>
@@ -116,6 +141,13 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
             ExceptionDispatchInfo.Throw(_failure);
     }
 
+    private void Enqueue(DeferredResponse? response)
+    {
+        (_queued ??= new()).Enqueue((_filling, response));
+        _queuedLength += _filling.Length;
+        _filling = new JuteBuffer();
+    }
+
     private Task WaitAsync(ref TaskCompletionSource? signal)
     {
         lock (Gate)
@@ -134,8 +166,10 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
             ValueTask<FlushResult> sent;
             try
             {
-                int accepted = SendToSocket();
-                sent = accepted == _sending.Length ? default : _transport.WriteAsync(_sending.WrittenMemory[accepted..]);
+                _accepted += SendToSocket();
+                var chunk = _sending.WrittenMemory.Slice(_accepted, Math.Min(ChunkBytes, _sending.Length - _accepted));
+                _accepted += chunk.Length;
+                sent = chunk.IsEmpty ? default : _transport.WriteAsync(chunk);
             }
             catch (InvalidOperationException)
             {
@@ -180,24 +214,36 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     {
         try
         {
-            if (TryTakeNextBuffer(await sent))
+            var sending = sent.AsTask();
+            await ((Task)sending).WaitAsync(_stallTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_isStalled = !sending.IsCompleted)
+                Changed?.Invoke();
+            var result = await sending;
+            _isStalled = false;
+            if (TryTakeNextBuffer(result))
                 Send();
         }
         catch (Exception e) when (e is InvalidOperationException or IOException or OperationCanceledException)
         {
             StopSending();
         }
+        Changed?.Invoke();
     }
 
     private async Task EncodeAndSendAsync(DeferredResponse response)
     {
         // The caller's thread applies entries or polls sockets.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await turns.NextTurn();
         try
         {
             _incomplete = null;
-            response.WriteRest(_sending);
-            Send();
+            if (!_isClosed)
+                response.WriteRest(_sending);
+            if (_isClosed)
+                StopSending();
+            else
+                Send();
+            Changed?.Invoke();
         }
         catch (Exception e)
         {
@@ -221,9 +267,16 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     {
         lock (Gate)
         {
-            _sending.Clear(KeptCapacity);
             if (result.IsCompleted || result.IsCanceled)
                 _isClosed = true;
+            // A client that has received a part of a large buffer is alive.
+            if (!_isClosed && _accepted < _sending.Length)
+            {
+                Signal(ref _progressed);
+                return true;
+            }
+            _sending.Clear(KeptCapacity);
+            _accepted = 0;
             bool isTaken = TryTakeBuffer();
             if (isTaken)
                 Signal(ref _progressed);
@@ -240,12 +293,13 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
             Discard();
         if (Unsent == 0)
             return false;
-        if (HasDeferred)
+        if (_queued is { Count: > 0 })
         {
             _sending.Dispose();
-            (_sending, _incomplete) = _deferred!.Dequeue();
-            _deferredLength -= _sending.Length;
-            Retained -= _incomplete.RetainedBytes;
+            (_sending, _incomplete) = _queued.Dequeue();
+            _queuedLength -= _sending.Length;
+            _deferredCount -= _incomplete is null ? 0 : 1;
+            Retained -= _incomplete?.RetainedBytes ?? 0;
         }
         else
         {
@@ -258,7 +312,7 @@ internal sealed class Outbox(PipeWriter transport, Socket? socket, Action abort)
     private void Discard()
     {
         _filling.Clear(KeptCapacity);
-        (_deferred, _deferredLength, Retained) = (null, 0, 0);
+        (_queued, _queuedLength, _deferredCount, Retained) = (null, 0, 0, 0);
     }
 
     private void EndSending()

@@ -10,6 +10,9 @@ namespace Coordination.Gateway.Connections;
 /// <see cref="ReadReservation"/>. The outbox's gate guards the queue.</remarks>
 internal sealed class QueuedReads(ClientChannel channel, ConnectionReads reads, Replica replica, GatewayOptions options)
 {
+    // While the memory budget is short, a read that can have a large response waits instead.
+    private const int MaxUnderPressure = 4096;
+
     private readonly Outbox _outbox = channel.Outbox;
     private int _count;
     private long _reserved;
@@ -26,7 +29,7 @@ internal sealed class QueuedReads(ClientChannel channel, ConnectionReads reads, 
         lock (_outbox.Gate)
         {
             if (write.IsAnswered || !channel.HasRoom || _count >= options.MaxWritesInFlight
-                || _reserved + bytes > ReadReservation.Limit(options))
+                || _reserved + bytes > ReadReservation.Limit(options) || (bytes > MaxUnderPressure && channel.IsMemoryShort))
             {
                 return false;
             }

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using Coordination.Engine.Security;
 using Coordination.Gateway.Authentication;
+using Coordination.Gateway.Control;
 using Coordination.Gateway.History;
 using Coordination.Gateway.Requests;
-using Coordination.Gateway.Serving;
+using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
@@ -14,9 +15,8 @@ namespace Coordination.Gateway.Connections;
 /// <summary>Carries out the steps that take time. No thread is blocked, and no lock is held for long.</summary>
 internal sealed class RequestExecutor(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher,
-    Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, PastSearches past, GatewayOptions options,
-    ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, IFollowerControl? follower,
-    IEnsembleControl? ensemble, ITopControl top, ISessionControl sessions)
+    ConnectionShare share, Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, PastSearches past,
+    GatewayOptions options, ServerStatistics statistics, SaslLogin.Factory logins, ControlTable controls)
 {
     private readonly Outbox _outbox = channel.Outbox;
     private ConnectionTransfer? _backup;
@@ -29,6 +29,7 @@ internal sealed class RequestExecutor(
     {
         RequestStepKind.AwaitWrites => channel.WhenWritesAnsweredAsync(cancellationToken),
         RequestStepKind.Throttle => ThrottleAsync(cancellationToken),
+        RequestStepKind.Admit => AdmitAsync(step.Length, cancellationToken),
         RequestStepKind.AwaitSettled => replica.WhenSettledAsync(cancellationToken),
         RequestStepKind.CatchUp => reads.CatchUpAsync(cancellationToken),
         RequestStepKind.Sync => SyncAsync(step.Xid, step.Record, cancellationToken),
@@ -68,7 +69,21 @@ internal sealed class RequestExecutor(
         }
     }
 
-    // Returns after each buffer that the client has received: its pings are not read meanwhile, and the caller touches its session.
+    private async Task AdmitAsync(int length, CancellationToken cancellationToken)
+    {
+        statistics.BeginThrottle();
+        try
+        {
+            await share.AdmitAsync(length, cancellationToken);
+            await pipeline.WaitForRoomAsync(cancellationToken);
+        }
+        finally
+        {
+            statistics.EndThrottle();
+        }
+    }
+
+    // Returns after each chunk that the client has received: its pings are not read meanwhile, and the caller touches its session.
     private async ValueTask WaitForClientAsync(CancellationToken cancellationToken)
     {
         if (!channel.HasRoom)
@@ -132,18 +147,8 @@ internal sealed class RequestExecutor(
     {
         await Task.Yield();
         var (operation, record) = request;
-        var caller = new ControlCaller(authentication.Caller, channel.Remote);
-        var (error, response) = operation switch
-        {
-            OperationCode.Migrate when follower is not null => await follower.AnswerAsync(record, caller, cancellationToken),
-            OperationCode.Ensemble when ensemble is not null => await ensemble.AnswerAsync(record, caller, cancellationToken),
-            OperationCode.Reconfig when ensemble is not null => await ensemble.ReconfigureAsync(record, caller, cancellationToken),
-            OperationCode.Balance => balance.Answer(record, caller),
-            OperationCode.Top => await top.AnswerAsync(record, caller, cancellationToken),
-            OperationCode.EndSession => await sessions.AnswerAsync(record, caller, cancellationToken),
-            OperationCode.Reconfig => (ErrorCode.ReconfigDisabled, []),
-            _ => (ErrorCode.Unimplemented, []),
-        };
+        var (error, response) =
+            await controls.AnswerAsync(operation, record, authentication.Caller, channel.Remote, cancellationToken);
         lock (_outbox.Gate)
         {
             int start = ResponseFrame.Begin(_outbox.Buffer, xid, replica.LastZxid, error);
@@ -165,7 +170,7 @@ internal sealed class RequestExecutor(
                 _outbox.Flush();
                 await WaitForClientAsync(cancellationToken);
                 await replica.WhenSettledAsync(cancellationToken);
-                await Task.Yield();
+                await share.Yield();
                 replica.Lock.YieldToWriter();
             }
         }
@@ -202,13 +207,14 @@ internal sealed class RequestExecutor(
 
     private async Task CompleteAsync(IncrementalRead read, CancellationToken cancellationToken)
     {
-        await Task.Yield();
+        await share.Yield();
         try
         {
             while (!channel.IsEnding && !TryComplete(read))
             {
-                replica.Lock.YieldToWriter();
                 await replica.WhenSettledAsync(cancellationToken);
+                await share.Yield();
+                replica.Lock.YieldToWriter();
             }
         }
         catch (MalformedRecordException e)
@@ -242,16 +248,15 @@ internal sealed class RequestExecutor(
         }
     }
 
-    /// <remarks>There is a follower only during a migration, and an ensemble only without a database.</remarks>
     public sealed class Factory(
         Replica replica, WritePipeline pipeline, LogTailReader tail, ClientBackups backups, PastSearches past,
-        GatewayOptions options, ServerStatistics statistics, BalanceControl balance, SaslLogin.Factory logins, ITopControl top,
-        ISessionControl sessions, IFollowerControl? follower = null, IEnsembleControl? ensemble = null)
+        GatewayOptions options, ServerStatistics statistics, SaslLogin.Factory logins, ControlTable controls)
     {
         public RequestExecutor Create(
-            ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher) =>
+            ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWatcher watcher,
+            ConnectionShare share) =>
             new(
-                channel, authentication, reads, watcher, replica, pipeline, tail, backups, past, options, statistics, balance,
-                logins, follower, ensemble, top, sessions);
+                channel, authentication, reads, watcher, share, replica, pipeline, tail, backups, past, options, statistics,
+                logins, controls);
     }
 }

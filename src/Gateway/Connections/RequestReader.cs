@@ -2,7 +2,9 @@ using System.Buffers;
 using System.Diagnostics;
 using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
+using Coordination.Gateway.Control;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 using Coordination.Server.Activity;
 
@@ -12,11 +14,11 @@ namespace Coordination.Gateway.Connections;
 /// or queued, and for any other request it returns what must be done before the next one.</summary>
 internal sealed class RequestReader(
     ClientChannel channel, ConnectionAuthentication authentication, ConnectionReads reads, ConnectionWrites writes,
-    GatewayOptions options, ServerStatistics statistics)
+    ConnectionShare share, GatewayOptions options, ServerStatistics statistics)
 {
     private const int LongRequestLength = 32 * 1024;
 
-    /// <summary>Handles requests until one needs a step that takes time.</summary>
+    /// <summary>Handles requests until one needs a step that takes time, or the turn ends.</summary>
     /// <param name="input">The bytes that have arrived.</param>
     /// <param name="isOnSocketThread">Whether other connections wait for this thread.</param>
     /// <param name="consumed">The start of the first request that was not handled.</param>
@@ -24,12 +26,13 @@ internal sealed class RequestReader(
     {
         var frames = new FrameSplitter(input, options.MaxFrameLength);
         long readAt = Stopwatch.GetTimestamp();
+        int unsent = channel.Outbox.Unsent;
         RequestStep step;
         try
         {
             do
                 step = ReadNext(ref frames, readAt, isOnSocketThread);
-            while (step.Kind == RequestStepKind.Continue);
+            while (step.Kind == RequestStepKind.Continue && frames.Taken < share.Left);
         }
         catch (Exception e) when (e is FrameLengthException or MalformedRecordException)
         {
@@ -39,9 +42,12 @@ internal sealed class RequestReader(
         consumed = frames.Position;
         if (frames.Taken > 0)
         {
+            long received = input.Slice(input.Start, consumed).Length;
             channel.Count(frames.Taken, 0);
-            statistics.CountReceived(input.Slice(input.Start, consumed).Length);
+            statistics.CountReceived(received);
+            share.Charge(frames.Taken, received + Math.Max(0, channel.Outbox.Unsent - unsent));
         }
+        share.RefundCredit();
         writes.Submit();
         channel.Outbox.Flush();
         return step;
@@ -53,18 +59,23 @@ internal sealed class RequestReader(
             return RequestStepKind.Receive;
         var record = new JuteReader(frame);
         var header = RequestHeader.Read(ref record);
+        if (share.IsBlockedAt(header.Operation))
+            return RequestStepKind.Close;
         if ((authentication.IsRequired && header.Operation != OperationCode.Sasl) || channel.Session.Rejects(header.Operation))
-            return channel.HasRoom ? reads.AnswerNext(ref frames, readAt) : RequestStepKind.Throttle;
+            return channel.HasRoom ? reads.AnswerNext(ref frames, readAt, share.Left) : RequestStepKind.Throttle;
         if (isOnSocketThread && IsLong(frame.Length, WriteDecoder.OperationOf(header, record)))
             return RequestStepKind.LeaveSocketThread;
         if (WriteDecoder.IsWrite(header.Operation))
         {
             if (!writes.HasRoom)
                 return RequestStepKind.Throttle;
+            if (!share.TryAdmit(frame.Length))
+                return RequestStep.Admit(frame.Length);
             if (writes.TryDecode(header, ref record, frame.Length, readAt) is { } write)
             {
                 if (!writes.TryAdd(write))
                     return RequestStepKind.Close;
+                write.Grant = share.TakeGrant(frame.Length);
                 frames.Take(frame.Length);
                 return RequestStepKind.Continue;
             }
@@ -88,15 +99,14 @@ internal sealed class RequestReader(
             step = RequestStep.Backup(header.Xid, record.ReadInt());
         else if (header.Operation == OperationCode.History)
             step = RequestStep.History(header.Xid, record.ReadInt(), record.ReadBufferAsArray() ?? []);
-        else if (header.Operation is OperationCode.Migrate or OperationCode.Reconfig or OperationCode.Ensemble
-            or OperationCode.Balance or OperationCode.Top or OperationCode.EndSession)
+        else if (ControlTable.Contains(header.Operation))
             step = RequestStep.Control(header, record.Take(record.Remaining).ToArray());
         else if (header.Operation == OperationCode.CloseSession)
             step = RequestStep.CloseSession(header.Xid);
         else if (WatchRenewal.IsRenewal(header.Operation))
             step = RequestStep.SetWatches(WatchRenewal.Read(header, ref record));
         else
-            return reads.AnswerNext(ref frames, readAt);
+            return reads.AnswerNext(ref frames, readAt, share.Left);
         if (step.Kind is RequestStepKind.Sync or RequestStepKind.SetWatches)
         {
             channel.Activity.CountAlone(

@@ -6,7 +6,7 @@ namespace Coordination.Gateway.Connections;
 /// <summary>What a connection does before it looks at the next request.</summary>
 internal enum RequestStepKind
 {
-    /// <summary>Look at the next request.</summary>
+    /// <summary>Look at the next request, if necessary in a new turn.</summary>
     Continue,
 
     /// <summary>Wait for more input: the next request has not arrived in full.</summary>
@@ -18,10 +18,13 @@ internal enum RequestStepKind
     /// <summary>Wait until there is room for another write, or for another response.</summary>
     Throttle,
 
+    /// <summary>Wait until the next write is admitted to the pipeline.</summary>
+    Admit,
+
     /// <summary>Wait until no entry is applied in part.</summary>
     AwaitSettled,
 
-    /// <summary>Continue on a thread of the pool: the next request takes long to decode or to validate.</summary>
+    /// <summary>Continue in a new turn: the next request takes long to decode or to validate.</summary>
     LeaveSocketThread,
 
     /// <summary>Apply the log up to its tail: the znode of the next read may exist on another silo already.</summary>
@@ -72,6 +75,9 @@ internal readonly struct RequestStep
     /// <summary>The xid of a sync, a sasl request, a backup, a search, a control request or a closeSession.</summary>
     public int Xid { get; }
 
+    /// <summary>The length of the write that is to be admitted.</summary>
+    public int Length => Xid;
+
     /// <summary>The record of a sync, or the token of a sasl request.</summary>
     public byte[] Record => (byte[])_data!;
 
@@ -91,6 +97,8 @@ internal readonly struct RequestStep
     public IncrementalRead Read => (IncrementalRead)_data!;
 
     public static implicit operator RequestStep(RequestStepKind kind) => new(kind);
+
+    public static RequestStep Admit(int length) => new(RequestStepKind.Admit, length);
 
     public static RequestStep Sync(int xid, byte[] record) => new(RequestStepKind.Sync, xid, record);
 

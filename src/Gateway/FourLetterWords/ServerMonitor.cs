@@ -13,7 +13,7 @@ namespace Coordination.Gateway.FourLetterWords;
 internal sealed class ServerMonitor(
     Replica replica, WritePipeline pipeline, ServerStatistics statistics, ConnectionTable connections,
     ServerVersion version, ServingState serving, ClusterView cluster, ReadOnlySessions readOnlySessions, CommitMetrics commits,
-    SessionExpiry expiry, IFollowerControl? follower = null, IEnsembleMonitor? ensemble = null)
+    SessionExpiry expiry, IFollowerLag? follower = null, IEnsembleMonitor? ensemble = null)
 {
     private static readonly FrozenSet<string> _counters = FrozenSet.Create(
         "packets_sent", "packets_received", "auth_failed_count", "large_requests_rejected", "unsuccessful_handshake",

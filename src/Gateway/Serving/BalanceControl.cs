@@ -12,12 +12,15 @@ namespace Coordination.Gateway.Serving;
 /// <summary>Answers the requests of <c>coordination rebalance</c> and <c>coordination drain</c>. The tool decides which sessions
 /// move and when, so no more of them move after it has ended.</summary>
 internal sealed partial class BalanceControl(
-    ConnectionTable connections, ConnectRejections rejections, Drain drain, Administrators administrators, Replica replica,
-    SessionTracker tracker, ClusterView cluster, ILogger<BalanceControl> logger, AuditLog? audit = null)
+    ConnectionTable connections, ConnectRejections rejections, Drain drain, Replica replica,
+    SessionTracker tracker, ClusterView cluster, ILogger<BalanceControl> logger, AuditLog? audit = null) : IControlHandler
 {
     private const int SessionsPerLock = 256;
 
-    public (ErrorCode Error, byte[] Response) Answer(byte[] request, ControlCaller caller)
+    public IEnumerable<ControlOperation> Operations =>
+        [new(OperationCode.Balance, ControlAccess.Administrator, (request, caller, _) => Task.FromResult(Answer(request, caller)))];
+
+    private (ErrorCode Error, byte[] Response) Answer(byte[] request, ControlCaller caller)
     {
         BalanceCommand command;
         long[] sessions;
@@ -32,7 +35,7 @@ internal sealed partial class BalanceControl(
         }
         if (!Enum.IsDefined(command))
             return (ErrorCode.BadArguments, []);
-        bool isAdministrator = administrators.Include(caller);
+        bool isAdministrator = caller.IsPermitted;
         var error = ErrorCode.Ok;
         if (command != BalanceCommand.Read)
         {

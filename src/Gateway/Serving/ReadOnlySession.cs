@@ -19,7 +19,8 @@ internal sealed record ReadOnlySession(byte[] Password, bool IsLocal, bool IsOnF
     public ErrorCode Error => IsOnFullDisk ? ErrorCode.SystemError : ErrorCode.NotReadOnly;
 
     /// <summary>Whether an operation needs the log. ZooKeeper's read-only server rejects the same ones.</summary>
-    public bool Rejects(OperationCode operation) => WriteDecoder.IsWrite(operation) || operation == OperationCode.EndSession
+    public bool Rejects(OperationCode operation) => WriteDecoder.IsWrite(operation)
+        || operation is OperationCode.EndSession or OperationCode.Restrict
         || (operation is OperationCode.Sync or OperationCode.Reconfig or OperationCode.Check or OperationCode.WatchFrom or OperationCode.Backup
             && !IsOnFullDisk)
         || (operation == OperationCode.CloseSession && !IsLocal);

@@ -2,7 +2,6 @@ using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Gateway.Auditing;
 using Coordination.Gateway.FourLetterWords;
-using Coordination.Gateway.Serving;
 using Coordination.Inspection.Sessions;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -13,14 +12,15 @@ namespace Coordination.Hosting.Activity;
 
 /// <summary>Ends a session for an administrator, with the same log entry as an expiry. So any silo can write it, and the silo that
 /// owns the session disconnects the client when it applies the entry.</summary>
-internal sealed partial class SessionControl(
-    Administrators administrators, Replica replica, LogTailReader tail, SiloWriter writer, ServerListings listings,
-    ILoggerFactory loggers, AuditLog? audit = null) : ISessionControl
+internal sealed class SessionControl(
+    Replica replica, LogTailReader tail, SiloWriter writer, ServerListings listings, OperatorAudit audit) : IControlHandler
 {
     private const int MaxPaths = 500;
     private const int MaxPathBytes = 512 * 1024;
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
+
+    public IEnumerable<ControlOperation> Operations => [new(OperationCode.EndSession, ControlAccess.Administrator, AnswerAsync)];
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         byte[] request, ControlCaller caller, CancellationToken cancellationToken)
@@ -37,12 +37,15 @@ internal sealed partial class SessionControl(
             return (ErrorCode.MarshallingError, []);
         }
         (ErrorCode Error, byte[] Response) result =
-            !(isForwarded ? administrators.MayWriteConfig(caller) : administrators.Include(caller)) ? (ErrorCode.NoAuth, [])
+            !caller.IsPermittedIf(isForwarded) ? (ErrorCode.NoAuth, [])
             : session == caller.Session.SessionId ? (ErrorCode.BadArguments, [])
             : await EndAsync(session, isDryRun, caller.Session, cancellationToken);
         // The tool and the console begin with a dry run, so that is where they are rejected.
         if (!isDryRun || result.Error == ErrorCode.NoAuth)
-            Audit(caller.Session, session, result.Error);
+        {
+            bool? isSuccess = result.Error == ErrorCode.OperationTimeout ? null : result.Error == ErrorCode.Ok;
+            audit.Write(AuditLine.OfSessionEnd(caller.Session, session, isSuccess));
+        }
         return result;
     }
 
@@ -101,17 +104,4 @@ internal sealed partial class SessionControl(
         }
         return new SessionEphemerals(Math.Max(count, paths.Count), paths);
     }
-
-    // Without an audit log, the line goes to the silo's log, as the changes of the console do.
-    private void Audit(Caller caller, long session, ErrorCode error)
-    {
-        string line = AuditLine.OfSessionEnd(caller, session, error == ErrorCode.OperationTimeout ? null : error == ErrorCode.Ok);
-        if (audit is not null)
-            audit.TakeLine(line);
-        else
-            LogLine(loggers.CreateLogger("audit"), line);
-    }
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "{Line}")]
-    private static partial void LogLine(ILogger logger, string line);
 }

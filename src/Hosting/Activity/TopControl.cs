@@ -3,6 +3,7 @@ using System.Text.Json;
 using Coordination.Engine;
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
 using Coordination.Inspection.Activity;
@@ -10,16 +11,21 @@ using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
 using Coordination.Server.Cluster;
+using Coordination.Server.Fairness;
 
 namespace Coordination.Hosting.Activity;
 
 /// <summary>Combines the busiest clients and paths of all silos.</summary>
 internal sealed class TopControl(
-    ActivityRecorder recorder, Replica replica, Administrators administrators, ClusterView cluster, SiloOptions options,
-    GatewayOptions gateway, IPeerReports peers) : ITopControl
+    ActivityRecorder recorder, Replica replica, SlowedClients slowed, ClusterView cluster, SiloOptions options,
+    GatewayOptions gateway, IPeerReports peers) : IControlHandler
 {
+    private const int MaxSlowed = 10;
+
     // A report takes milliseconds, and every client may ask for one.
     private readonly SemaphoreSlim _turn = new(1);
+
+    public IEnumerable<ControlOperation> Operations => [new(OperationCode.Top, ControlAccess.Administrator, AnswerAsync)];
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         byte[] request, ControlCaller caller, CancellationToken cancellationToken)
@@ -60,7 +66,7 @@ internal sealed class TopControl(
 
     // Those callers can list the clients anyway: on the page of sessions, or with the four-letter word.
     private bool MaySeeClients(ControlCaller caller) => caller.Remote is IInProcessEndPoint
-        || gateway.AllFourLetterWords || gateway.FourLetterWords.Contains("cons") || administrators.Include(caller);
+        || gateway.AllFourLetterWords || gateway.FourLetterWords.Contains("cons") || caller.IsPermitted;
 
     private TopReport Combine(TopReport[] reports, TopQuery query, bool withClients)
     {
@@ -73,6 +79,8 @@ internal sealed class TopControl(
         }
         var clients = TopRanking.Clients(reports.SelectMany(static report => report.Clients), query.By, query.Limit);
         var paths = TopRanking.Paths(reports.SelectMany(static report => report.Paths), query.By, query.Limit);
+        List<string> delays = withClients ? [.. reports.SelectMany(static report => report.Slowed ?? [])] : [];
+        notes.AddRange(delays);
         if (!withClients)
         {
             notes.Add("Clients are left out. They are shown to administrators, and if the silo permits the four-letter word cons.");
@@ -81,7 +89,10 @@ internal sealed class TopControl(
         return new TopReport(
             reports.Max(static report => report.Seconds), Round(TopRanking.Sum(reports.Select(static report => report.Total))),
             clients.ConvertAll(static row => row with { Rates = Round(row.Rates), PathShare = Round(row.PathShare) }),
-            paths.ConvertAll(static row => row with { Rates = Round(row.Rates), ClientShare = Round(row.ClientShare) }), notes);
+            paths.ConvertAll(static row => row with { Rates = Round(row.Rates), ClientShare = Round(row.ClientShare) }), notes)
+        {
+            Slowed = delays,
+        };
     }
 
     private static double Round(double value) => Math.Round(value, 3);
@@ -94,7 +105,11 @@ internal sealed class TopControl(
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            return new SiloTop(recorder, replica, options.AdvertisedClientAddress).Read(query);
+            string address = options.AdvertisedClientAddress;
+            return new SiloTop(recorder, replica, address).Read(query) with
+            {
+                Slowed = [.. slowed.Read().Take(MaxSlowed).Select(client => SharingChecks.Describe(client, address))],
+            };
         }
         finally
         {

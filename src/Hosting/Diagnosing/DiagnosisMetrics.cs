@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Checkpoints;
 
@@ -8,15 +8,14 @@ namespace Coordination.Hosting.Diagnosing;
 /// <summary>The findings as metrics, and the measurements behind them that no other metric has.</summary>
 internal sealed class DiagnosisMetrics(
     SiloDiagnosis diagnosis, SlowLinks links, MembershipChecks membership, CertificateChecks certificates,
-    Checkpointer checkpointer, DiskSpaceMonitor disk, TimeProvider time, ScheduledBackups? backups = null)
+    Checkpointer checkpointer, DiskSpaceMonitor disk, TimeProvider time, ScheduledBackups? backups = null) : IMetricSource
 {
-    /// <summary>Appends the metrics in Prometheus' text format.</summary>
-    public void Render(StringBuilder text)
+    public IEnumerable<Metric> ReadMetrics()
     {
         var found = diagnosis.Find().Select(static finding => finding.Cause).ToHashSet();
-        text.Append("# TYPE diagnosis_finding gauge\n");
-        foreach (string cause in Causes.OfSilo)
-            text.Append($"diagnosis_finding{{cause=\"{cause}\"}} {(found.Contains(cause) ? 1 : 0)}\n");
+        yield return Metric.Labelled(
+            "diagnosis_finding", "gauge",
+            Causes.OfSilo.Select(cause => ($"cause=\"{cause}\"", (object)(found.Contains(cause) ? 1 : 0))));
         var (now, space) = (time.GetUtcNow(), disk.Latest);
         (string Name, double? Value)[] gauges =
         [
@@ -32,6 +31,6 @@ internal sealed class DiagnosisMetrics(
             ("certificate_expiry_seconds", (certificates.FirstExpiry - now)?.TotalSeconds),
         ];
         foreach (var (name, value) in gauges.Where(static gauge => gauge.Value is not null))
-            text.Append(CultureInfo.InvariantCulture, $"# TYPE {name} gauge\n{name} {value:0.###}\n");
+            yield return Metric.Gauge(name, string.Create(CultureInfo.InvariantCulture, $"{value:0.###}"));
     }
 }

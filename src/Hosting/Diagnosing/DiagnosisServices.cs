@@ -1,5 +1,6 @@
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Modes;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 
 namespace Coordination.Hosting.Diagnosing;
@@ -13,8 +14,10 @@ internal static class DiagnosisServices
             TimeSpan.FromDays(options[KnownOptions.CertificateWarningDays])));
         services.AddSingleton(mode.Samples).AddSingleton<Sampler>().AddSingleton<SlowLinks>().AddSingleton<SamplingTask>();
         services.AddChecks<ServingChecks>().AddChecks<SpeedChecks>().AddChecks<MembershipChecks>().AddChecks<TaskChecks>();
-        services.AddChecks<CertificateChecks>().AddChecks<DiskChecks>();
-        services.AddSingleton<SiloDiagnosis>().AddSingleton<DiagnosisMetrics>();
+        services.AddChecks<CertificateChecks>().AddChecks<DiskChecks>().AddChecks<SharingChecks>();
+        services.AddSingleton<SiloDiagnosis>().AddSingleton<SiloHealth>();
+        services.AddSingleton<IMetricSource, SiloMetrics>().AddSingleton<IMetricSource, DiagnosisMetrics>();
+        services.AddSingleton<IMetricSource, CommitHistograms>();
         return services.AddSingleton<IDiagnosisReport>(static provider => provider.GetRequiredService<SiloDiagnosis>());
     }
 

@@ -1,48 +1,48 @@
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Modes;
+using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Memory;
-using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
-using Coordination.Storage;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>Finds out whether this silo serves its clients, and whether they keep their sessions.</summary>
 internal sealed class ServingChecks(
-    ServingState serving, SiloMode mode, SessionTracker tracker, ILog log, WritePipeline pipeline, MemoryMonitor memory,
-    MemoryLimits limits, SampleHistory history) : IChecks
+    SiloHealth health, SiloMode mode, WritePipeline pipeline, MemoryMonitor memory, MemoryLimits limits, SampleHistory history)
+    : IChecks
 {
     public IEnumerable<Finding> Find(string address)
     {
-        if (serving.Mode != ServingMode.ReadWrite)
+        var state = health.Read();
+        if (state.Mode != ServingMode.ReadWrite)
         {
             yield return Finding.Critical(
                 Causes.NotServing, $"{address} {mode.ReadOnlyCause.ForConsole}.",
-                serving.Mode == ServingMode.ReadOnly ? "It serves only read-only clients." : "It serves no clients.",
+                state.Mode == ServingMode.ReadOnly ? "It serves only read-only clients." : "It serves no clients.",
                 mode.ReadOnlyCause.Remedy);
         }
-        else if (tracker.IsLogUnavailable(tracker.Now))
+        else if (state.IsLogUnavailable)
         {
             yield return Finding.Critical(
                 Causes.LogUnavailable, $"{address} receives no response from the log, so writes wait.",
                 $"Writes in flight: {Count(pipeline.RequestsInFlight)}.",
                 "Check the network, and the database or the other servers of the ensemble.");
         }
-        if (serving.IsDraining)
+        if (state.IsDraining)
         {
             yield return Finding.Warning(
                 Causes.Draining, $"{address} is draining.", "Its readiness check fails.",
                 $"After the maintenance, run coordination drain --end {address}.");
         }
-        if (!log.IsWritable)
+        if (!state.IsLogWritable)
         {
             yield return Finding.Critical(
                 Causes.LogNotWritable, $"{address} cannot write the log, so writes fail.", "The last append has failed.",
                 "Free space on the disk; the silo then continues by itself.");
         }
-        if (FindMemory(address) is { } finding)
+        if (FindMemory(state, address) is { } finding)
             yield return finding;
         if (Trends.FindExpiryWave(history) is var (expired, of, time))
         {
@@ -54,8 +54,8 @@ internal sealed class ServingChecks(
         }
     }
 
-    private Finding? FindMemory(string address) =>
-        !pipeline.HasRoomToGrow
+    private Finding? FindMemory(HealthSnapshot state, string address) =>
+        !state.HasRoomToGrow
             ? Finding.Critical(
                 Causes.Memory, $"{address} uses more memory than --memory-hard-limit, so creates and growing sets fail.",
                 DescribeMemory(limits.Hard),

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
-using Coordination.Gateway.Serving;
 using Coordination.Server;
 using Coordination.Server.Cluster;
 using Coordination.Hosting.Options;
@@ -16,11 +15,17 @@ namespace Coordination.Hosting.Ensembles;
 /// <summary>Answers <c>reconfig</c> and the requests of <c>coordination ensemble</c>.</summary>
 internal sealed partial class EnsembleControl(
     Administration administration, Replica replica, LogTailReader tail, ConfigPublisher publisher, ClusterView cluster,
-    SiloOptions options, Administrators administrators, ILogger<EnsembleControl> logger) : IEnsembleControl
+    SiloOptions options, ILogger<EnsembleControl> logger) : IControlHandler
 {
     private static readonly TimeSpan _publishTimeout = TimeSpan.FromSeconds(2);
 
     private static ReadOnlySpan<byte> ConfigPath => "/zookeeper/config"u8;
+
+    public IEnumerable<ControlOperation> Operations =>
+    [
+        new(OperationCode.Reconfig, ControlAccess.ConfigWriter, ReconfigureAsync),
+        new(OperationCode.Ensemble, ControlAccess.Administrator, AnswerAsync),
+    ];
 
     public async Task<Response> ReconfigureAsync(byte[] request, ControlCaller caller, CancellationToken cancellationToken)
     {
@@ -32,7 +37,7 @@ internal sealed partial class EnsembleControl(
             var (joining, leaving, version) = ReadReconfig(request);
             if (version is not null && version != (await administration.ReadAsync(cancellationToken)).State.Version)
                 return (ErrorCode.BadVersion, []);
-            if (!administrators.MayWriteConfig(caller))
+            if (!caller.IsPermitted)
                 return (ErrorCode.NoAuth, []);
             var result = await administration.ReconfigureAsync(joining, leaving, version, cancellationToken);
             await FinishAsync("reconfig", result, caller, cancellationToken);
@@ -40,7 +45,7 @@ internal sealed partial class EnsembleControl(
         }
         catch (Exception failure) when (failure is FormatException or MalformedRecordException)
         {
-            if (administrators.MayWriteConfig(caller))
+            if (caller.IsPermitted)
                 LogRejected("reconfig", caller.Remote, Printable(failure.Message));
             return (failure is FormatException ? ErrorCode.BadArguments : ErrorCode.MarshallingError, []);
         }
@@ -57,7 +62,7 @@ internal sealed partial class EnsembleControl(
         {
             var body = new JuteReader(request);
             var (command, servers) = ((OperatorCommand)body.ReadInt(), body.ReadString());
-            if (command != OperatorCommand.Status && !administrators.Include(caller))
+            if (command != OperatorCommand.Status && !caller.IsPermitted)
                 return (ErrorCode.NoAuth, []);
             result = await ExecuteAsync(command, servers, cancellationToken);
             if (command != OperatorCommand.Status)

@@ -2,12 +2,14 @@ using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
+using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Connects the health of the silo and that of its member.</summary>
-internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime) : IChecks
+internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime)
+    : IChecks, IModeHealth
 {
     private static readonly TimeSpan _roundTripInterval = TimeSpan.FromSeconds(1);
 

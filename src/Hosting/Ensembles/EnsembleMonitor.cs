@@ -1,22 +1,22 @@
-using System.Text;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.FourLetterWords;
+using Coordination.Hosting.Monitoring;
 using Coordination.Server;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>The metrics of a member. Those without the prefix <c>ensemble_</c> have ZooKeeper's names and meanings.</summary>
 /// <remarks>They count from the start of the process, because the member continues when its silo starts again.</remarks>
-internal sealed class EnsembleMonitor(EnsembleStore store, FolderHealth folder) : IEnsembleMonitor
+internal sealed class EnsembleMonitor(EnsembleStore store, FolderHealth folder) : IEnsembleMonitor, IMetricSource
 {
     public IEnumerable<KeyValuePair<string, object>> AllValues()
     {
         var status = store.Status;
         foreach (var (name, _, value) in Values(status))
             yield return new(name, value);
-        foreach (var (name, _, value) in RepairMonitor.Values(folder))
+        foreach (var (name, value) in RepairMonitor.ReadMetrics(folder).SelectMany(static metric => metric.Samples))
             yield return new(name, value);
         foreach (var (name, (count, sum, min, max)) in Summaries(status))
         {
@@ -28,17 +28,19 @@ internal sealed class EnsembleMonitor(EnsembleStore store, FolderHealth folder) 
         }
     }
 
-    /// <summary>Appends the metrics in Prometheus' text format.</summary>
-    public void Render(StringBuilder text)
+    public IEnumerable<Metric> ReadMetrics()
     {
         var status = store.Status;
         foreach (var (name, type, value) in Values(status))
-            text.Append($"# TYPE {name} {type}\n{name} {ServerMonitor.TextOf(value)}\n");
+            yield return Metric.Of(name, type, ServerMonitor.TextOf(value));
         foreach (var (name, times) in Summaries(status))
         {
-            text.Append($"# TYPE {name} summary\n{name}_count {ServerMonitor.TextOf(times.Count)}\n");
-            text.Append($"{name}_sum {ServerMonitor.TextOf(times.Sum.TotalMilliseconds)}\n");
+            yield return new Metric(
+                name, "summary",
+                [($"{name}_count", times.Count), ($"{name}_sum", ServerMonitor.TextOf(times.Sum.TotalMilliseconds))]);
         }
+        foreach (var metric in RepairMonitor.ReadMetrics(folder))
+            yield return metric;
     }
 
     private static IEnumerable<(string Name, string Type, object Value)> Values(MemberStatus status)

@@ -1,5 +1,5 @@
-using System.Globalization;
 using Coordination.Ensemble.Repairing;
+using Coordination.Hosting.Monitoring;
 using Coordination.Server;
 using Coordination.Server.Background;
 
@@ -22,17 +22,13 @@ internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks
     }
 
     /// <summary>The metrics, which a server also has while its silo does not run.</summary>
-    public static (string Name, string Type, long Value)[] Values(FolderHealth health) =>
+    public static Metric[] ReadMetrics(FolderHealth health) =>
     [
-        ("ensemble_damaged", "gauge", health.Cause is null ? 0 : 1),
-        ("ensemble_digest_mismatch", "gauge", health.Digests.Differing.Count == 0 ? 0 : 1),
-        ("ensemble_repairs_total", "counter", health.Repairs),
-        ("ensemble_verifications_total", "counter", health.Verifications),
+        Metric.Gauge("ensemble_damaged", health.Cause is not null),
+        Metric.Gauge("ensemble_digest_mismatch", health.Digests.Differing.Count > 0),
+        Metric.Counter("ensemble_repairs_total", health.Repairs),
+        Metric.Counter("ensemble_verifications_total", health.Verifications),
     ];
-
-    /// <summary>Returns the <see cref="Values"/> in Prometheus' text format.</summary>
-    public static string Render(FolderHealth health) => string.Concat(Values(health).Select(static metric =>
-        string.Create(CultureInfo.InvariantCulture, $"# TYPE {metric.Name} {metric.Type}\n{metric.Name} {metric.Value}\n")));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {

@@ -5,6 +5,7 @@ using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server.Background;
@@ -62,8 +63,7 @@ internal static partial class WaitingServer
         app.MapGet(
             "/metrics",
             () => Results.Text(
-                $"# TYPE serving_clients gauge\nserving_clients 0\n{RepairMonitor.Render(health)}",
-                "text/plain; version=0.0.4; charset=utf-8"));
+                Metric.Render([Metric.Gauge("serving_clients", false), .. RepairMonitor.ReadMetrics(health)]), Metric.ContentType));
         app.MapFallback(
             "{*path}", () => SiloPages.NotReady($"waiting for the ensemble: {obstacle() ?? "receiving its log"}\n"));
         return app;

@@ -8,6 +8,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Reports;
@@ -91,8 +92,9 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         ZnodeMembershipTable.TakeGenerationAsync(services, cancellationToken);
 
     public override void AddServices(IServiceCollection services) => services.AddSharedLog(_store.Silos, SyncLimit!.Value)
-        .AddChecks<EnsembleHealth>().AddSingleton<EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
-        .AddSingleton(_store).AddSingleton(_store.Administration).AddSingleton<IEnsembleControl, EnsembleControl>()
+        .AddChecks<EnsembleHealth>().AddSingleton<IModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
+        .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
+        .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
         .AddSingleton(_health).AddSingleton<RepairMonitor>()
         .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
 

@@ -64,7 +64,8 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
 
     public override void AddServices(IServiceCollection services) => base.AddServices(services
         .AddSingleton(file).AddSingleton(_servers).AddSingleton(_observer!)
-        .AddSingleton<FollowedLog>().AddSingleton<ZooKeeperFollower>().AddSingleton<IFollowerControl, FollowerControl>());
+        .AddSingleton<FollowedLog>().AddSingleton<ZooKeeperFollower>().AddControl<FollowerControl>()
+        .AddSingleton<IFollowerLag>(static provider => provider.GetRequiredService<FollowerControl>()));
 
     public override void StartTasks(SiloTasks tasks)
     {

@@ -108,9 +108,11 @@ internal static class KnownOptions
     public static readonly MillisecondsOption BackupInterval = new("backup-interval", 24 * 60 * 60 * 1000, 1000, int.MaxValue);
     public static readonly NumberOption BackupKeep = new("backup-keep", 7, 1, 1_000_000);
     public static readonly MegabytesOption MemorySoftLimit = new(
-        "memory-soft-limit", static values => Math.Min(PercentOfMemory(70), MemoryHardLimit!.Read(values)), 1, int.MaxValue);
+        "memory-soft-limit", static values => Math.Min(PercentOfMemory(65), MemoryHardLimit!.Read(values)), 1, int.MaxValue);
     public static readonly MegabytesOption MemoryHardLimit =
-        new("memory-hard-limit", static _ => PercentOfMemory(85), 1, int.MaxValue);
+        new("memory-hard-limit", static _ => PercentOfMemory(75), 1, int.MaxValue);
+    public static readonly MegabytesOption ConnectionMemoryLimit =
+        new("connection-memory-limit", static _ => Math.Max(8, PercentOfMemory(15)), 8, int.MaxValue);
 
     public static readonly FlagOption ExtendedTypesEnabled = new("extended-types-enabled", true);
     public static readonly MillisecondsOption ContainerCheckInterval =

@@ -39,6 +39,7 @@ internal static class ServiceSettings
         services.AddSingleton(new SiloLease(options[KnownOptions.SiloLease]));
         services.AddSingleton(new SessionLimits(options[KnownOptions.MinSessionTimeout], options[KnownOptions.MaxSessionTimeout]));
         services.AddSingleton(new MemoryLimits(options[KnownOptions.MemorySoftLimit], options[KnownOptions.MemoryHardLimit]));
+        services.AddSingleton(new MemoryBudget(options[KnownOptions.ConnectionMemoryLimit], TimeProvider.System));
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });
@@ -65,6 +66,7 @@ internal static class ServiceSettings
             {
                 IsTimeToLiveEnabled = options[KnownOptions.ExtendedTypesEnabled],
                 BeginsEpoch = mode.BeginsEpoch,
+                ReserveBytes = provider.GetRequiredService<MemoryLimits>().Reserve,
             };
             return new WritePipeline(
                 state.Replica, TimeProvider.System, validator, options[KnownOptions.GlobalOutstandingLimit],

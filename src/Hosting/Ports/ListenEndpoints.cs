@@ -21,7 +21,9 @@ internal sealed record ListenEndpoint(NumberOption PortOption, AddressOption Add
 /// <summary>The ports of the silo. An error names the option that configures the port.</summary>
 internal sealed class ListenEndpoints : IDisposable
 {
-    private const int Backlog = 512;
+    /// <summary>After the failure of a server, all its clients connect at once. A dropped attempt is repeated only after a second.
+    /// </summary>
+    public const int Backlog = 4096;
 
     // Orleans takes its two sockets on different threads.
     private readonly Lock _lock = new();

@@ -20,8 +20,9 @@ internal static class Listeners
         {
             // Requests are processed on the thread that received them, which saves a context switch per read.
             sockets.UnsafePreferInlineScheduling = true;
-            // An incomplete frame of the maximum length must fit.
-            sockets.MaxReadBufferSize = 2L * options.JuteMaxBuffer + 64 * 1024;
+            // Further requests wait in the socket. A longer frame still fits, because bytes that were examined do not count.
+            sockets.MaxReadBufferSize = 64 * 1024;
+            sockets.Backlog = ListenEndpoints.Backlog;
             sockets.CreateBoundListenSocket = endpoints.Take;
         });
         // Kestrel uses the last factory that was registered.

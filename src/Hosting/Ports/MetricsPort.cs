@@ -31,11 +31,10 @@ internal sealed partial class MetricsPort : IStartupFilter
     {
         // Leave the thread that polls the sockets to the ZooKeeper clients.
         await Task.Yield();
-        var metrics = context.RequestServices.GetRequiredService<MetricsPage>();
         var result = context.Request.Path != "/metrics" ? Results.NotFound()
             : !HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method)
                 ? Results.StatusCode(StatusCodes.Status405MethodNotAllowed)
-            : Results.Text(metrics.Render(), "text/plain; version=0.0.4; charset=utf-8");
+            : SiloPages.Metrics(context);
         await result.ExecuteAsync(context);
     }
 }

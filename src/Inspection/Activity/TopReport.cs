@@ -54,7 +54,12 @@ internal sealed record BusyPath(string Path, Rates Rates, TopClient? Client, dou
 
 /// <summary>The busiest clients and paths of the last seconds.</summary>
 internal sealed record TopReport(
-    int Seconds, Rates Total, IReadOnlyList<BusyClient> Clients, IReadOnlyList<BusyPath> Paths, IReadOnlyList<string> Notes);
+    int Seconds, Rates Total, IReadOnlyList<BusyClient> Clients, IReadOnlyList<BusyPath> Paths, IReadOnlyList<string> Notes)
+{
+    /// <summary>The notes that name the clients which a silo slows down; null from an earlier version. One silo's report has
+    /// them only here, because not every reader may see clients.</summary>
+    public IReadOnlyList<string>? Slowed { get; init; }
+}
 
 [JsonSerializable(typeof(TopReport))]
 internal sealed partial class TopReportJson : JsonSerializerContext;

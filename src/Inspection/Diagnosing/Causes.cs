@@ -23,6 +23,7 @@ internal static class Causes
     public const string MissingServer = "missing-server";
     public const string Damaged = "damaged";
     public const string DifferentTree = "different-tree";
+    public const string SlowedClient = "slowed-client";
 
     // Only a reader of several servers finds these.
     public const string NoResponse = "no-response";
@@ -36,6 +37,6 @@ internal static class Causes
     [
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, LowDiskSpace,
+        Damaged, DifferentTree, LowDiskSpace, SlowedClient,
     ];
 }

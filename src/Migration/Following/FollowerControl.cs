@@ -1,5 +1,4 @@
 using System.Buffers;
-using Coordination.Engine.Security;
 using Coordination.Protocol;
 using Coordination.Server;
 
@@ -7,7 +6,7 @@ namespace Coordination.Migration.Following;
 
 /// <summary>Answers the requests of <c>migrate takeover</c> and <c>migrate verify</c>.</summary>
 internal sealed class FollowerControl(ZooKeeperFollower follower, ZooKeeperObserver observer, FollowedServers servers)
-    : IFollowerControl
+    : IControlHandler, IFollowerLag
 {
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _missing = new();
@@ -18,10 +17,13 @@ internal sealed class FollowerControl(ZooKeeperFollower follower, ZooKeeperObser
 
     public TimeSpan? Lag => follower.HasTakenOver ? null : follower.Lag;
 
+    public IEnumerable<ControlOperation> Operations =>
+        [new(OperationCode.Migrate, ControlAccess.SuperuserOrThisMachine, AnswerAsync)];
+
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         byte[] request, ControlCaller caller, CancellationToken cancellationToken)
     {
-        if (!AccessRules.IsSuperuser(caller.Session.Identities) && !caller.IsThisMachine)
+        if (!caller.IsPermitted)
             return (ErrorCode.NoAuth, []);
         try
         {

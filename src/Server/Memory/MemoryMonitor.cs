@@ -11,10 +11,18 @@ internal sealed partial class MemoryMonitor(
     MemoryLimits limits, IProcessMemory memory, Replica replica, WritePipeline pipeline, TimeProvider time,
     ILogger<MemoryMonitor> logger)
 {
-    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
+    // Less than any znode needs beside its path and data.
+    private const int MinBytesPerZnode = 96;
+
+    // One client can add more than 100 MB per second.
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan _maxAgeAboveLimit = TimeSpan.FromMinutes(1);
 
     private readonly CollectionBackoff _backoff = new(time);
     private long _lastCollection = -1;
+    private long _collectedAt;
+    // The state when Live was set.
+    private StateSize _measured;
     private bool _hasWarned;
     // The largest state since the last requested collection.
     private StateSize _largest;
@@ -41,8 +49,15 @@ internal sealed partial class MemoryMonitor(
         _largest = StateSize.Max(_largest, size);
         if (usage.FullCollection > 0 && usage.FullCollection != _lastCollection)
         {
-            _lastCollection = usage.FullCollection;
+            (_lastCollection, _collectedAt, _measured) = (usage.FullCollection, time.GetTimestamp(), size);
             CheckLimits(usage.Live);
+        }
+        // A fast leak would use up the heap before a collection confirms it.
+        long growth = size.DataSize - _measured.DataSize + ((long)(size.Znodes - _measured.Znodes) * MinBytesPerZnode);
+        if (pipeline.HasRoomToGrow && Live + growth >= limits.Hard)
+        {
+            _measured = size;
+            CheckLimits(Live + growth);
         }
         if (!IsCollectionUseful(usage, size) || !_backoff.TryStart(IsUrgent(usage)))
             return;
@@ -75,9 +90,10 @@ internal sealed partial class MemoryMonitor(
         _hasWarned = warns;
     }
 
-    // Until a limit is known to be exceeded, high memory use is reason enough; afterwards, only a smaller state.
+    // Until a limit is known to be exceeded, high memory use is reason enough; afterwards, a smaller state. But memory can
+    // also become free while the state stays the same, and a silo that rejects writes may never collect by itself.
     private bool IsCollectionUseful(in MemoryUsage usage, in StateSize size) =>
-        !pipeline.HasRoomToGrow ? size.IsLessThan(_largest)
+        !pipeline.HasRoomToGrow ? size.IsLessThan(_largest) || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit
         : usage.Used >= limits.Hard || (!_hasWarned && usage.Used >= limits.Soft);
 
     // The growth is so large that, if it is the tree, the limit would soon be far exceeded.
@@ -106,7 +122,11 @@ internal sealed partial class MemoryMonitor(
 
 /// <param name="Soft">The memory use in bytes from which on the silo logs a warning.</param>
 /// <param name="Hard">The memory use in bytes from which on the silo rejects writes that make the tree grow.</param>
-internal sealed record MemoryLimits(long Soft, long Hard);
+internal sealed record MemoryLimits(long Soft, long Hard)
+{
+    /// <summary>The bytes above the hard limit for the znodes of locks and of membership.</summary>
+    public long Reserve => Math.Max(8 << 20, Hard / 32);
+}
 
 /// <summary>The size of the state that a silo keeps for its clients.</summary>
 internal readonly record struct StateSize(int Znodes, long DataSize, int Sessions, int Watches)

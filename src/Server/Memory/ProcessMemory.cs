@@ -1,10 +1,16 @@
 namespace Coordination.Server.Memory;
 
 /// <summary>The memory of this process, as reported by the runtime and the operating system.</summary>
-internal sealed class ProcessMemory : IProcessMemory
+/// <remarks>The memory of connections does not count. It has its own limit, and must not make the creates of other clients fail.
+/// </remarks>
+internal sealed class ProcessMemory(MemoryBudget connections) : IProcessMemory
 {
     // A heap of this size is compacted within milliseconds.
     private const long MaxSmallHeap = 32 << 20;
+
+    private long _collection;
+    // The most that connections can have held during that collection.
+    private long _heldAtCollection;
 
     /// <summary>Returns the garbage of the start to the operating system, if the heap is small. An idle silo would keep it, because
     /// it allocates too little for a collection.</summary>
@@ -23,7 +29,11 @@ internal sealed class ProcessMemory : IProcessMemory
             full = background;
         // Committed memory of the heap is not all in use, and the process also uses memory outside the heap.
         long outside = Math.Max(0, Environment.WorkingSet - last.TotalCommittedBytes);
-        return new MemoryUsage(outside + InUse(last), outside + InUse(full), full.Index);
+        if (full.Index != _collection)
+            (_collection, _heldAtCollection) = (full.Index, connections.TakePeak());
+        return new MemoryUsage(
+            outside + Math.Max(0, InUse(last) - connections.Used), outside + Math.Max(0, InUse(full) - _heldAtCollection),
+            full.Index);
     }
 
     /// <remarks>In the background: a compacting collection of a heap of gigabytes would stop all threads for longer than a session

@@ -17,6 +17,9 @@ internal sealed partial class SessionCalls(
     ILogger<SessionCalls>? logger = null)
 {
     private const int BypassSlots = 1024;
+    // A grain, its directory entry and its reminder cost several times as much as the entry of a session. So a crowd of clients,
+    // as after the failure of a server, is served directly.
+    private const int MaxGrainCalls = 32;
     // How often the grain's timeout may pass while the log is slow or unavailable.
     private const int MaxWaits = 25;
 
@@ -30,6 +33,10 @@ internal sealed partial class SessionCalls(
     // The same for all new sessions. Their grains are on this silo, so one that fails shows a failure of Orleans itself.
     private long _opensBypassedUntil;
     private long _quietUntil;
+    private long _crowdedUntil;
+    private int _grainCalls;
+
+    private bool IsCrowded => time.GetTimestamp() < Volatile.Read(ref _crowdedUntil);
 
     private long EndOfBypass => time.GetTimestamp() + (long)(_bypassTime.TotalSeconds * time.TimestampFrequency);
 
@@ -40,7 +47,7 @@ internal sealed partial class SessionCalls(
     public async Task<SessionTicket> OpenAsync(Func<long> nextId, SessionOpening opening)
     {
         long id = nextId();
-        var ticket = readiness.Grains is null || time.GetTimestamp() < Volatile.Read(ref _opensBypassedUntil)
+        var ticket = readiness.Grains is null || IsCrowded || time.GetTimestamp() < Volatile.Read(ref _opensBypassedUntil)
             ? await writer.OpenAsync(id, opening)
             : await CallAsync(id, grain => grain.OpenAsync(opening), () => OpenInsteadOfGrainAsync(id, nextId, opening));
         await CatchUpAsync(ticket);
@@ -128,7 +135,7 @@ internal sealed partial class SessionCalls(
     private async Task<SessionTicket?> AttachByGrainAsync(
         long id, byte[] password, SessionOpening opening, CancellationToken closed)
     {
-        if (IsBypassed(id))
+        if (IsBypassed(id) || IsCrowded)
             return await writer.AttachAsync(id, password, opening, closed);
         // With the zxid, an attachment that the grain writes after the timeout fails, and does not take the session from its
         // client.
@@ -175,7 +182,19 @@ internal sealed partial class SessionCalls(
         }
         return await direct();
 
-        async Task<T> CallGrainAsync() => await byGrain(grains.GetGrain<ISessionGrain>(id));
+        async Task<T> CallGrainAsync()
+        {
+            if (Interlocked.Increment(ref _grainCalls) > MaxGrainCalls)
+                Volatile.Write(ref _crowdedUntil, EndOfBypass);
+            try
+            {
+                return await byGrain(grains.GetGrain<ISessionGrain>(id));
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _grainCalls);
+            }
+        }
     }
 
     // Returns false if the grain hangs. While the log is slow, a direct write would be no faster.
@@ -251,7 +270,7 @@ internal sealed partial class SessionCalls(
 }
 
 /// <summary>Whether Orleans has started, so that grains can be called. ZooKeeper clients are served earlier.</summary>
-/// <remarks>Creating the grain factory takes a quarter of a silo's start, so no service for those clients may depend on it.</remarks>
+/// <remarks>Creating the grain factory takes a quarter of a silo's start, so no service of those clients may need it.</remarks>
 internal sealed class GrainReadiness
 {
     private volatile IGrainFactory? _grains;

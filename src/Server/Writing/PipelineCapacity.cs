@@ -1,8 +1,10 @@
 namespace Coordination.Server.Writing;
 
 /// <summary>Limits the requests and bytes in flight in a <see cref="WritePipeline"/>.</summary>
-/// <remarks>The pipeline's gate guards all changes; reading needs no lock. Once full, the pipeline accepts no requests until half
-/// of its capacity is free, so that callers do not alternate between waiting and continuing.</remarks>
+/// <remarks><see cref="Fairness.WriteAdmission"/> normally keeps the pipeline far below these limits. They apply to the writes that
+/// bypass it, and with a low <c>--global-outstanding-limit</c>. The pipeline's gate guards all changes; reading needs no lock.
+/// Once full, the pipeline accepts no requests until half of its capacity is free, so that callers do not alternate between waiting
+/// and continuing.</remarks>
 internal sealed class PipelineCapacity(int maxRequests)
 {
     public const int DefaultMaxRequests = 16 * 1024;

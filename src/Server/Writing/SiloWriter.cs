@@ -1,16 +1,24 @@
 using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
+using Coordination.Server.Fairness;
 
 namespace Coordination.Server.Writing;
 
 /// <summary>Writes through the pipeline, for callers that await the result: grains and background tasks.</summary>
-internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = null)
+internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = null, GrainAdmission? admission = null)
 {
     /// <param name="caller">The session and identities to write with.</param>
     /// <param name="cancellationToken">Cancels the wait, not the write.</param>
     public Task<WriteReply> WriteAsync(Caller caller, WriteOperation operation, CancellationToken cancellationToken = default) =>
         WriteAsync(new PendingWrite(caller, operation, audit), cancellationToken);
+
+    /// <summary>Writes for the client of a grain, which shares the pipeline with all other clients.</summary>
+    /// <inheritdoc cref="GrainAdmission.RunAsync"/>
+    public Task<WriteReply> WriteInTurnAsync(Caller caller, WriteOperation operation, string key, int length) => admission is null
+        ? WriteAsync(caller, operation)
+        : admission.RunAsync(
+            caller, key, length, grant => WriteAsync(new PendingWrite(caller, operation, audit) { Grant = grant }, default));
 
     /// <summary>Writes as the service, unless the write is withdrawn before the leader of an ensemble has received it.</summary>
     public Task<WriteReply> WriteUnlessWithdrawnAsync(WriteOperation operation, CancellationToken withdrawal) =>
@@ -34,10 +42,13 @@ internal sealed class PendingWrite(Caller caller, WriteOperation operation, IWri
 
     public CancellationToken Withdrawal { get; init; }
 
+    public WriteGrant Grant { get; init; }
+
     public override bool IsWithdrawn => Withdrawal.IsCancellationRequested;
 
     public override void Complete(in WriteOutcome outcome)
     {
+        Grant.Complete(outcome);
         if (!outcome.IsUnknown)
             audit?.Take(Caller, Operation, outcome);
         var result = outcome.Results.IsEmpty ? default : outcome.Results[0];

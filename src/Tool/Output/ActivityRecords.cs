@@ -12,3 +12,6 @@ internal sealed record BusyPathJson(string Path, RatesJson Rates, TopClientJson?
 
 // end-session
 internal sealed record EndedSessionJson(string Session, bool IsEnded, int Ephemerals, IEnumerable<string> Paths) : JsonRecord;
+
+// restrict
+internal sealed record RestrictedJson(string Client, int? Rate, string Until) : JsonRecord;

@@ -16,7 +16,7 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(ExportJson)), JsonSerializable(typeof(MoveJson)), JsonSerializable(typeof(ChangeJson))]
 [JsonSerializable(typeof(UpdateJson)), JsonSerializable(typeof(WatchJson)), JsonSerializable(typeof(ContenderJson))]
 [JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(PastDataJson))]
-[JsonSerializable(typeof(TopJson)), JsonSerializable(typeof(EndedSessionJson))]
+[JsonSerializable(typeof(TopJson)), JsonSerializable(typeof(EndedSessionJson)), JsonSerializable(typeof(RestrictedJson))]
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(StatusJson)), JsonSerializable(typeof(EnsembleStatusJson))]
 [JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]

@@ -19,6 +19,8 @@ internal static class PageRoutes
         Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
         new("GET", "/session/end", RouteAccess.Change, SessionEndModel.ReviewAsync),
         new("POST", "/session/end", RouteAccess.Change, SessionEndModel.SubmitAsync),
+        new("GET", "/restrictions", RouteAccess.Change, RestrictionsModel.ShowAsync),
+        new("POST", "/restrictions", RouteAccess.Change, RestrictionsModel.SubmitAsync),
         Page<TopPage, TopModel>("/top/{path}", TopModel.ReadAsync),
         Page<ClusterPage, ClusterReport>("/cluster", request => request.Server.ReadClusterAsync(request.Token)),
         Page<SizePage, SizeReport>("/size/{path}", SizeReport.ReadAsync),

@@ -67,6 +67,8 @@ public sealed class SharedProcessTests : EmbeddingTest
             await client.CreateAsync($"/tree/{i}", megabyte);
         await client.CreateAsync("/last", megabyte);
         await Wait.UntilAsync(async () => !await CanGrowAsync());
+        var rejection = await Assert.ThrowsAsync<CoordinationException>(async () => await client.CreateAsync("/more", megabyte));
+        Assert.EndsWith("because the server is above its memory limit (--memory-hard-limit)", rejection.Message);
         await client.DeleteRecursiveAsync("/tree");
         await Wait.UntilAsync(CanGrowAsync);
         GC.KeepAlive(ballast);
@@ -80,7 +82,7 @@ public sealed class SharedProcessTests : EmbeddingTest
         {
             try
             {
-                await client.CreateAsync($"/{Guid.NewGuid()}");
+                await client.CreateAsync($"/{Guid.NewGuid()}", new byte[1]);
                 return true;
             }
             catch (CoordinationException rejection) when (rejection.Code == ErrorCode.SystemError)

@@ -3,11 +3,11 @@ using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
+using Coordination.Gateway.Control;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
 using Coordination.Migration.Replaying;
-using Coordination.Server;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -87,11 +87,12 @@ public sealed class FollowerPartTests : IDisposable
     public async Task Client_on_another_machine_cannot_control_the_follower()
     {
         // An address for documentation. The request is rejected before the follower is needed.
-        var caller = new ControlCaller(new Caller(1, 0, []), IPEndPoint.Parse("203.0.113.7:5000"));
-        var control = new FollowerControl(null!, null!, null!);
-        Assert.Equal(Protocol.ErrorCode.NoAuth, (await control.AnswerAsync([], caller, default)).Error);
-        caller = caller with { Remote = new IPEndPoint(IPAddress.Loopback, 5000) };
-        Assert.Equal(Protocol.ErrorCode.BadArguments, (await control.AnswerAsync([], caller, default)).Error);
+        var table = new ControlTable([new FollowerControl(null!, null!, null!)], new Administrators(null!, hasSuperuser: true));
+        Assert.Equal(Protocol.ErrorCode.NoAuth, await AskAsync("203.0.113.7:5000"));
+        Assert.Equal(Protocol.ErrorCode.BadArguments, await AskAsync("127.0.0.1:5000"));
+
+        async Task<Protocol.ErrorCode> AskAsync(string from) => (await table.AnswerAsync(
+            Protocol.OperationCode.Migrate, [], new Caller(1, 0, []), IPEndPoint.Parse(from), default)).Error;
     }
 
     private void Write(int count)

@@ -21,11 +21,11 @@ internal sealed class EngineServer : IServer
     private int _writers = 1;
     private long _nextSession = 1;
 
-    public EngineServer(CheckpointRows start)
+    public EngineServer(CheckpointRows start, long reserveBytes = 0)
     {
         _base = start;
         State = start.Load();
-        _validator = new WriteValidator(State, s_silo);
+        _validator = new WriteValidator(State, s_silo) { ReserveBytes = reserveBytes };
     }
 
     public CoordinationState State { get; }

@@ -36,8 +36,10 @@ public sealed class MemoryLimitTests
 
         // Sessions can still be opened, so that clients can delete data.
         await using var session = await RawZooKeeperClient.ConnectAsync(full.ClientEndPoint);
-        Assert.Equal(ErrorCode.SystemError, (await session.CreateAsync("/new", null)).Error);
-        Assert.Equal(ErrorCode.SystemError, (await session.Create2Async("/new", null, CreateMode.Ephemeral)).Error);
+        Assert.Equal(ErrorCode.SystemError, (await session.CreateAsync("/new", [1])).Error);
+        Assert.Equal(ErrorCode.SystemError, (await session.Create2Async("/new", new byte[5000], CreateMode.Ephemeral)).Error);
+        Assert.True((await session.CreateAsync("/locks", null)).IsOk);
+        Assert.True((await session.CreateAsync("/locks/lock-", new byte[100], CreateMode.EphemeralSequential)).IsOk);
         Assert.Equal(ErrorCode.SystemError, (await session.SetDataAsync("/old", new byte[101])).Error);
         Assert.True((await session.SetDataAsync("/old", new byte[100])).IsOk);
         Assert.True((await session.SetDataAsync("/old", new byte[50])).IsOk);
@@ -50,7 +52,7 @@ public sealed class MemoryLimitTests
         Assert.Equal(ErrorCode.NodeExists, (await session.CreateAsync("/old", null)).Error);
         Assert.Equal(ErrorCode.NoNode, (await session.CreateAsync("/none/child", null)).Error);
 
-        var growing = await session.MultiAsync(MultiOperation.Delete("/old/in-multi"), MultiOperation.Create("/new", null));
+        var growing = await session.MultiAsync(MultiOperation.Delete("/old/in-multi"), MultiOperation.Create("/new", [1]));
         Assert.Equal(ErrorCode.SystemError, growing.Error);
         var shrinking = (await session.MultiAsync(
             MultiOperation.Check("/old", -1), MultiOperation.Delete("/old/in-multi"))).Value;

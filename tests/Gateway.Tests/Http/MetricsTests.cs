@@ -113,6 +113,7 @@ public sealed partial class MetricsTests(HttpSilo silo)
         Assert.Equal(
             [
                 "auth_failed_count", "background_task_failures", "bytes_received_count", "connection_drop_count",
+                "connection_memory_disconnects_total",
                 "connection_rejected", "connection_request_count", "connection_revalidate_count", "dotnet_gc_gen0_collections",
                 "dotnet_gc_gen1_collections", "dotnet_gc_gen2_collections", "dotnet_total_allocated_bytes",
                 "large_requests_rejected", "packets_received", "packets_sent", "process_cpu_seconds_total",

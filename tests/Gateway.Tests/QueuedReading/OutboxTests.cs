@@ -6,9 +6,11 @@ using Coordination.Engine.Requests;
 using Coordination.Gateway.Activity;
 using Coordination.Gateway.Connections;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Tests.Wire;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Memory;
 using ErrorCode = Coordination.Protocol.ErrorCode;
 using OperationCode = Coordination.Protocol.OperationCode;
 
@@ -21,16 +23,21 @@ public sealed class OutboxTests : IAsyncLifetime
 
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
     private readonly TaskCompletionSource _aborted = new();
+    private readonly TurnScheduler _turns = new();
     private Outbox _outbox = null!;
     private int _encoded;
 
     public Task InitializeAsync()
     {
-        _outbox = new Outbox(_pipe.Writer, socket: null, _aborted.SetResult);
+        _outbox = new Outbox(_pipe.Writer, socket: null, _aborted.SetResult, _turns);
         return Task.CompletedTask;
     }
 
-    public Task DisposeAsync() => _pipe.Reader.CompleteAsync().AsTask();
+    public Task DisposeAsync()
+    {
+        _turns.Dispose();
+        return _pipe.Reader.CompleteAsync().AsTask();
+    }
 
     [Fact]
     public async Task Deferred_responses_are_encoded_in_order_as_the_client_reads()
@@ -105,10 +112,12 @@ public sealed class OutboxTests : IAsyncLifetime
     private (ClientChannel Channel, QueuedReads Reads, ConnectionWrites Writes) CreateConnection()
     {
         var (options, statistics) = (new GatewayOptions(), new ServerStatistics());
+        var time = TimeProvider.System;
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
-            null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!);
+            null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!,
+            new SharedCapacity(_turns, null!, new MemoryBudget(1 << 30, time), null!, null!, null!, options, time));
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);

@@ -14,6 +14,7 @@ internal static class CoordinatingCommands
         TopCommand.Create(),
         SessionsCommand.Create(),
         EndSessionCommand.Create(),
+        RestrictCommand.Create(),
         StatusCommand.Create(),
         HoldCommand.CreateLock(),
         HoldCommand.CreateElect(),

@@ -98,6 +98,26 @@ public sealed class MemoryMonitorTests : IDisposable
     }
 
     [Fact]
+    public void Limit_lifts_when_memory_is_free_without_any_delete()
+    {
+        Fill(301);
+        _memory.Tree = 200 * Megabyte;
+        Assert.True(SecondsUntil(() => _pipeline.HasRoomToGrow) <= 62);
+    }
+
+    [Fact]
+    public void Growth_of_the_tree_counts_before_any_collection()
+    {
+        _memory.Tree = 250 * Megabyte;
+        _memory.Collect();
+        CheckAfterASecond();
+        _monitor.Check(new StateSize(_znodes, (_znodes * 100) + (49 * Megabyte), 1, 0));
+        Assert.True(_pipeline.HasRoomToGrow);
+        _monitor.Check(new StateSize(_znodes, (_znodes * 100) + (51 * Megabyte), 1, 0));
+        Assert.False(_pipeline.HasRoomToGrow);
+    }
+
+    [Fact]
     public void Insufficient_deletes_request_fewer_collections()
     {
         Fill(400);

@@ -1,0 +1,68 @@
+namespace Coordination.Server.Fairness;
+
+/// <summary>Decides how much may be in the ordered pipeline: what fills the disks and the links, and a small queue.</summary>
+/// <remarks>
+/// <para>The rule is that of FAST TCP. Of the cost in flight, the fraction <c>shortest latency / latency</c> is in service, and the
+/// rest is queued. After each round trip, the window becomes the part in service and <see cref="Queued"/>.</para>
+/// <para>In an ensemble, all silos feed the queue of one leader. Each keeps the same amount in it, so the leader serves busy silos
+/// equally, and needs no scheduler of its own. Not thread-safe.</para>
+/// </remarks>
+internal sealed class AdmissionWindow(TimeProvider time)
+{
+    /// <summary>Several full rows, so that the next flush never waits for clients. A quiet client waits behind this much.</summary>
+    public const long Queued = 384 << 10;
+
+    private const long MaxSize = 32 << 20;
+
+    // Disks and links change, so the shortest latency is measured again. That needs an almost empty queue: with a full one, the
+    // queue would count as a part of the link, and the window would grow with each period.
+    private static readonly TimeSpan _period = TimeSpan.FromSeconds(30);
+
+    private long _admitted;
+    private long _released;
+    // A round trip ends when _released reaches _mark. The pipeline completes requests in their order.
+    private long? _mark;
+    private long _markedAt;
+    private long _peak;
+    private long _shortest = long.MaxValue;
+    private long _periodBegan = time.GetTimestamp();
+
+    public long Size { get; private set; } = Queued;
+
+    public long InFlight => _admitted - _released;
+
+    public bool HasRoom => InFlight < Size;
+
+    public void Admit(long cost)
+    {
+        _admitted += cost;
+        if (_mark is null)
+            (_mark, _markedAt, _peak) = (_admitted, time.GetTimestamp(), 0);
+        _peak = Math.Max(_peak, InFlight);
+    }
+
+    /// <summary>Takes back what was admitted, but never entered the pipeline.</summary>
+    public void Refund(long cost)
+    {
+        _admitted -= cost;
+        if (_mark > _admitted)
+            _mark = InFlight > 0 ? _admitted : null;
+    }
+
+    public void Release(long cost)
+    {
+        _released += cost;
+        if (!(_released >= _mark))
+            return;
+        _mark = null;
+        long now = time.GetTimestamp();
+        if (time.GetElapsedTime(_periodBegan, now) > _period)
+        {
+            (Size, _shortest, _periodBegan) = (Queued, long.MaxValue, now);
+            return;
+        }
+        long latency = Math.Max(1, now - _markedAt);
+        _shortest = Math.Min(_shortest, latency);
+        Size = Math.Min(MaxSize, Queued + (long)((double)Math.Min(_peak, Size) * _shortest / latency));
+    }
+}

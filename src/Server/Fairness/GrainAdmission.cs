@@ -1,0 +1,59 @@
+using Coordination.Engine.Requests;
+using Coordination.Engine.Security;
+
+namespace Coordination.Server.Fairness;
+
+/// <summary>Admits the writes of grain calls. They have no connection, so a flow exists while it has calls.</summary>
+internal sealed class GrainAdmission(WriteAdmission admission)
+{
+    // A little less than Orleans' timeout for responses, after which no caller waits.
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(25);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(long Session, string Key), (WriteFlow Flow, int Calls)> _flows = [];
+
+    /// <summary>Waits for the caller's turn, and then writes.</summary>
+    /// <param name="key">The path or the counter, which tells callers without a session apart.</param>
+    /// <param name="length">The length of the path and the data.</param>
+    /// <param name="write">Submits the write, which completes the grant.</param>
+    /// <exception cref="TimeoutException">The write was not admitted in time, and is never applied.</exception>
+    public async Task<T> RunAsync<T>(Caller caller, string key, int length, Func<WriteGrant, Task<T>> write)
+    {
+        var id = (caller.SessionId, caller.SessionId == 0 ? key : "");
+        var flow = Enter(id, caller);
+        try
+        {
+            int cost = flow.CostOf(length);
+            var grant = admission.TryAdmit(flow, cost) ?? await admission.AdmitAsync(flow, cost, _timeout, CancellationToken.None)
+                ?? throw new TimeoutException($"the write of {key} was not applied: too many earlier writes of its caller wait");
+            return await write(grant);
+        }
+        finally
+        {
+            Leave(id);
+        }
+    }
+
+    private WriteFlow Enter((long, string) id, Caller caller)
+    {
+        lock (_lock)
+        {
+            var (flow, calls) = _flows.GetValueOrDefault(id);
+            flow ??= admission.Open(Principal.Of(caller.Identities), caller.SessionId);
+            _flows[id] = (flow, calls + 1);
+            return flow;
+        }
+    }
+
+    private void Leave((long, string) id)
+    {
+        lock (_lock)
+        {
+            _flows.Remove(id, out var entry);
+            if (entry.Calls > 1)
+                _flows[id] = (entry.Flow, entry.Calls - 1);
+            else
+                entry.Flow.Dispose();
+        }
+    }
+}

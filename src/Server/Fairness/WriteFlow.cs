@@ -1,0 +1,73 @@
+using Coordination.Engine.Requests;
+
+namespace Coordination.Server.Fairness;
+
+/// <summary>The writes of one session, which get one share of their principal's.</summary>
+/// <remarks>The lock of the <see cref="WriteAdmission"/> guards all changes.</remarks>
+internal sealed class WriteFlow(WriteAdmission admission, PrincipalFlows principal, long sessionId) : IDisposable
+{
+    private const int UnknownCost = 8 << 10;
+
+    public WriteAdmission Admission => admission;
+
+    public PrincipalFlows Principal => principal;
+
+    public long SessionId => sessionId;
+
+    public FairTag Tag { get; } = new();
+
+    /// <summary>The cost that is admitted and not released.</summary>
+    public long InFlight { get; set; }
+
+    public int Waiting { get; set; }
+
+    /// <summary>The <see cref="WriteCost.HiddenIn"/> of recent writes, which predicts that of the next.</summary>
+    public int HiddenCost { get; set; }
+
+    public bool HasCompleted { get; set; }
+
+    /// <remarks>Until the first write has shown its hidden cost, further ones count as expensive. A burst could otherwise fill the
+    /// window with writes that each cause a thousand events.</remarks>
+    public int CostOf(int requestLength) =>
+        WriteCost.OfOperation + requestLength + (HasCompleted || InFlight == 0 ? HiddenCost : UnknownCost);
+
+    public void Dispose() => admission.Close(this);
+}
+
+/// <summary>The flows of one <see cref="Engine.Security.Principal"/>, which get one share together.</summary>
+internal sealed class PrincipalFlows(string name)
+{
+    public string Name => name;
+
+    public FairTag Tag { get; } = new();
+
+    public FairQueue<WaitingWrite> Waiting { get; } = new();
+
+    /// <summary>The number of open flows.</summary>
+    public int Count { get; set; }
+}
+
+/// <summary>A flow's place in the queue. It stays there after a timeout, and is skipped.</summary>
+internal sealed class WaitingWrite(WriteFlow flow, int cost)
+    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public WriteFlow Flow => flow;
+
+    public int Cost => cost;
+
+    public bool IsWithdrawn { get; set; }
+}
+
+/// <summary>Room in the pipeline. Its holder must complete or refund all of it. The default is no room.</summary>
+/// <param name="IsExpress">Whether it was granted beyond the window, to a flow that has sent little.</param>
+internal readonly record struct WriteGrant(WriteFlow? Flow, int Cost, bool IsExpress = false)
+{
+    /// <summary>Releases the room of a write. The caller holds the replica's lock, as for <see cref="WriteRequest.Complete"/>.
+    /// </summary>
+    public void Complete(in WriteOutcome outcome) => Flow?.Admission.Complete(this, outcome);
+
+    /// <summary>Releases the room of a write whose outcome shows no further cost.</summary>
+    public void Release() => Flow?.Admission.Release(this, hiddenCost: 0);
+
+    public void Refund() => Flow?.Admission.Refund(this);
+}

@@ -1,0 +1,46 @@
+using System.Net;
+using Coordination.Engine.Requests;
+using Coordination.Protocol;
+
+namespace Coordination.Server;
+
+/// <summary>Answers requests of operators. The gateway finds all that are registered as services.</summary>
+internal interface IControlHandler
+{
+    IEnumerable<ControlOperation> Operations { get; }
+}
+
+/// <summary>An operation with its access rule. The handler receives the result of the rule, because it audits a rejection, and
+/// may have parts that every client can use.</summary>
+internal sealed record ControlOperation(
+    OperationCode Code, ControlAccess Access,
+    Func<byte[], ControlCaller, CancellationToken, Task<(ErrorCode Error, byte[] Response)>> AnswerAsync);
+
+internal enum ControlAccess
+{
+    /// <summary>The superuser, and clients that may write /zookeeper/config.</summary>
+    ConfigWriter,
+
+    /// <summary>Those, and the clients on this machine if the silo has no superuser.</summary>
+    Administrator,
+
+    /// <summary>The superuser, and the clients on this machine in any case.</summary>
+    SuperuserOrThisMachine,
+}
+
+/// <summary>Why an access rule permits a request.</summary>
+internal enum ControlGrant
+{
+    None,
+    ByAddress,
+    ByIdentity,
+}
+
+/// <summary>The session and the address from which an operator's request came.</summary>
+internal readonly record struct ControlCaller(Caller Session, EndPoint? Remote, ControlGrant Grant)
+{
+    public bool IsPermitted => Grant != ControlGrant.None;
+
+    /// <param name="isForwarded">Whether the caller acts for a client elsewhere, so that its address grants nothing.</param>
+    public bool IsPermittedIf(bool isForwarded) => isForwarded ? Grant == ControlGrant.ByIdentity : IsPermitted;
+}

@@ -1,0 +1,92 @@
+namespace Coordination.Cluster.Tests.Sharing;
+
+/// <summary>The loads of bench/neighbours.py in a short form, without timing.</summary>
+[Trait("Length", "long")]
+public sealed class NeighbourTests
+{
+    private static readonly string s_longPath = $"/noisy/{new string('p', 2000)}";
+
+    [Theory]
+    [AllModes]
+    public async Task Quiet_client_is_served_beside_each_kind_of_noise(ClusterMode mode)
+    {
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
+        {
+            Silos = mode switch { ClusterMode.Standalone => 1, ClusterMode.Postgres => 2, _ => 3 },
+            NeedsNewProcesses = true,
+            Arguments = static _ => ["--connection-memory-limit", "8"],
+        });
+        var silo = cluster.Silos[0];
+        await using var quiet = await cluster.ConnectAsync(0);
+        quiet.KeepAlive(TimeSpan.FromSeconds(2));
+        foreach (string path in (string[])["/quiet", "/noisy", "/noisy/small", "/noisy/list", s_longPath])
+            await quiet.CreateAsync(path, null);
+        await quiet.CreateAsync("/noisy/large", new byte[500_000]);
+        await quiet.MultiAsync([.. Enumerable.Range(0, 5000).Select(static i => MultiOperation.Create($"/noisy/list/{i}", null))]);
+        await quiet.AddWatchAsync("/quiet", AddWatchMode.Persistent);
+        int leaders = silo.Output.AsSpan().Count("leads the ensemble");
+
+        foreach (byte[] requests in (byte[][])
+        [
+            Flood.Repeat(Flood.Get("/noisy/small"), 1000), Flood.Repeat(Flood.Set("/noisy/small", 100), 500),
+            Flood.Repeat(Flood.Get("/noisy/large"), 100), Flood.Set("/noisy/large", 500_000),
+            Flood.Repeat(Flood.List("/noisy/list"), 100),
+        ])
+        {
+            await BesideAsync(flood => flood.StartAsync(4, _ => requests));
+        }
+
+        byte[] events = Flood.Repeat(Flood.Set(s_longPath, 1), 50);
+        await BesideAsync(
+            async flood =>
+            {
+                await flood.StartAsync(20, static number => number == 0 ? Flood.WatchTree("/noisy") : null, reads: false);
+                await flood.StartAsync(1, _ => events);
+            },
+            "has disconnected ip:127.0.0.1: its connections held the most memory");
+        byte[] unread = Flood.Repeat([.. Flood.Set("/noisy/small", 1), .. Flood.Get("/noisy/large")], 50);
+        await BesideAsync(flood => flood.StartAsync(50, _ => unread, reads: false));
+        await BesideAsync(
+            static flood => flood.StartAsync(1, static number => Flood.WatchMissing($"{s_longPath}/{number}")),
+            "delays ip:127.0.0.1: its connections hold the most memory");
+
+        Assert.All(cluster.Silos, static each => Assert.False(each.HasExited));
+        Assert.Equal(leaders, silo.Output.AsSpan().Count("leads the ensemble"));
+
+        async Task BesideAsync(Func<Flood, Task> start, string finding = "")
+        {
+            await using var flood = new Flood(silo.ClientEndPoint);
+            await start(flood);
+            await Wait.UntilAsync(
+                async () => (await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout)).Contains(finding),
+                () => $"no finding '{finding}'{cluster.Output}");
+            for (int i = 0; i < 10; i++)
+            {
+                Assert.True((await Wait.ForAsync(quiet.SetDataAsync("/quiet", [1]))).IsOk);
+                Assert.Equal("/quiet", (await quiet.NextNotificationAsync(Wait.Timeout)).Path);
+            }
+            await using var added = await cluster.ConnectAsync(0);
+            Assert.True((await added.CreateAsync("/lock-", [1], CreateMode.EphemeralSequential)).IsOk);
+            await added.CloseSessionAsync();
+            Assert.True(flood.SentBytes > 0);
+        }
+    }
+
+    [SiloFact]
+    public async Task Delayed_writes_keep_their_order_and_their_session()
+    {
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { NeedsNewProcess = true });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        await client.CreateAsync("/noisy", null);
+        await client.CreateAsync("/counter", null);
+        await using var flood = new Flood(silo.ClientEndPoint);
+        byte[] noise = Flood.Set("/noisy", 100_000);
+        await flood.StartAsync(10, _ => noise);
+
+        var sets = Enumerable.Range(0, 3000).Select(version => client.SetDataAsync("/counter", new byte[1000], version)).ToList();
+        var close = client.CloseSessionAsync();
+
+        Assert.All(await Wait.ForAsync(Task.WhenAll(sets)), static set => Assert.Equal(ErrorCode.Ok, set.Error));
+        Assert.True((await close).IsOk);
+    }
+}
