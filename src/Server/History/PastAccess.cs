@@ -85,6 +85,23 @@ internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, lon
         return knowsName && now.Allows ? PastVisibility.WithoutData : PastVisibility.Gap;
     }
 
+    // A binary search, because a lookup hashes the whole path. One for each ancestor would be quadratic in the depth.
+    private static ReadOnlySpan<byte> FindNearestAncestor(ZnodeTree tree, ReadOnlySpan<byte> missing)
+    {
+        // The length of an ancestor that exists; 0 is the root.
+        int existing = 0;
+        while (missing.LastIndexOf((byte)'/') is var parent && parent > existing)
+        {
+            int middle = (existing + 1 + parent) / 2;
+            var ancestor = missing[..(middle + missing[middle..].IndexOf((byte)'/'))];
+            if (tree.Find(ancestor) is null)
+                missing = ancestor;
+            else
+                existing = ancestor.Length;
+        }
+        return missing[..existing];
+    }
+
     // Whether the znode, or an ancestor that was deleted as well, has lost the reader's permission since. Null if unknown.
     private bool? WasClosedBeforeDeletion(ReadOnlySpan<byte> path, int survivorLength, long zxid)
     {
@@ -99,9 +116,7 @@ internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, lon
         using (replica.Lock.EnterRead())
         {
             var tree = replica.State.Tree;
-            Znode? node;
-            while ((node = tree.Find(path)) is null)
-                path = ZnodePath.ParentOf(path);
+            var node = tree.Find(path) ?? tree.Find(path = FindNearestAncestor(tree, path))!;
             var survivor = path;
             for (var newer = node; newer.Czxid >= zxid && newer.Parent is { } parent; newer = parent)
                 survivor = ZnodePath.ParentOf(survivor);
