@@ -24,6 +24,7 @@ internal sealed class ClientChannel(
 
     private Watcher? _watcher;
     private long _inputBytes;
+    private long _bufferedUpdates;
     private TaskCompletionSource? _writesAnswered;
     private int _writesInFlight;
     private int _addedFrames;
@@ -112,10 +113,16 @@ internal sealed class ClientChannel(
         if (IsAnswering)
             return;
         outbox.EndFrame();
-        if (_isFlushScheduled)
-            return;
-        _isFlushScheduled = true;
-        replica.CallAfterApply(this);
+        CallAfterApply();
+    }
+
+    /// <summary>Counts updates that wait outside the outbox. They grow only while an entry is applied. The caller holds the
+    /// outbox's gate.</summary>
+    public void CountBufferedUpdates(int change)
+    {
+        _bufferedUpdates += change;
+        if (change > 0)
+            CallAfterApply();
     }
 
     /// <summary>Waits until all writes in flight are answered.</summary>
@@ -182,7 +189,15 @@ internal sealed class ClientChannel(
         ThreadPool.UnsafeQueueUserWorkItem(static callback => callback(), abort, preferLocal: false);
     }
 
-    private void UpdateMemory() => Memory.Update(outbox.HeldBytes + _inputBytes + _watcher!.WatchedBytes);
+    private void CallAfterApply()
+    {
+        if (_isFlushScheduled)
+            return;
+        _isFlushScheduled = true;
+        replica.CallAfterApply(this);
+    }
+
+    private void UpdateMemory() => Memory.Update(outbox.HeldBytes + _inputBytes + _bufferedUpdates + _watcher!.WatchedBytes);
 
     // No event may be dropped on an open connection. After a lost one, the client renews its watches.
     private void DisconnectForMemory(long bytes)

@@ -127,7 +127,13 @@ internal sealed class ConnectionWrites(
     }
 
     /// <summary>Answers no more queued reads, which could set watches. The caller holds the replica's lock.</summary>
-    public void ConnectionLost() => reads.RejectAll(ErrorCode.ConnectionLoss);
+    public void ConnectionLost()
+    {
+        reads.RejectAll(ErrorCode.ConnectionLoss);
+        // After an unexpected exception. Their room would otherwise be lost to all clients.
+        _received.ForEach(static write => ((ConnectionWrite)write).Grant.Refund());
+        _received.Clear();
+    }
 
     /// <remarks>There is no audit if the audit log is disabled.</remarks>
     public sealed class Factory(

@@ -110,9 +110,11 @@ internal sealed class UpdateWatch(
             }
             else if (_stage == Stage.Joining)
             {
-                Write(_buffer!, updates);
+                int before = _buffer!.Length;
+                Write(_buffer, updates);
+                channel.CountBufferedUpdates(_buffer.Length - before);
                 _bufferedThrough = updates[0].Zxid;
-                if (_buffer!.Length <= MaxBufferedBytes)
+                if (_buffer.Length <= MaxBufferedBytes)
                     return;
                 ReleaseBuffer();
                 _stage = Stage.Behind;
@@ -315,6 +317,7 @@ internal sealed class UpdateWatch(
 
     private void ReleaseBuffer()
     {
+        channel.CountBufferedUpdates(-_buffer?.Length ?? 0);
         _buffer?.Dispose();
         _buffer = null;
     }
