@@ -27,7 +27,9 @@ public sealed class ClusterTests(ITestOutputHelper output)
     [Fact(Timeout = 600_000)]
     public async Task Reads_continue_without_the_database()
     {
-        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
+        // The outage lasts a little longer than the sync limit. A lease that ends just after it would disconnect the clients again.
+        await using var cluster =
+            await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1, Lease = TimeSpan.FromSeconds(90) });
         await RunAsync("ReadsGoOn", cluster, line => line switch
         {
             "take the database away" => cluster.Database.KillAsync(),
