@@ -19,18 +19,19 @@ from comparison.servers import SILO, Servers, Silos, ZooKeepers, status_of
 
 INTERVAL_SECONDS = 0.01
 QUIET_TIMEOUT_MS = 6000
+SHARES = ("shares", "silo-shares")
 
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"default: all of {', '.join(noise.CASES)}, shares")
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=f"default: all of {', '.join([*noise.CASES, *SHARES])}")
     parser.add_argument("--mode", choices=("standalone", "postgres", "ensemble"), default="ensemble")
     parser.add_argument("--at-leader", action="store_true", help="all clients use the leader instead of a follower")
     parser.add_argument("--zookeeper", action="store_true", help="measure ZooKeeper instead of silos")
     parser.add_argument("--seconds", type=float, default=8, help="default: 8")
     parser.add_argument("--heap", type=int, default=2048, metavar="MB", help="the heap of each silo; default: 2048")
     options = parser.parse_args()
-    known = [case for case in [*noise.CASES, "shares"] if not (options.zookeeper and case.startswith("orleans-"))]
+    known = [case for case in [*noise.CASES, *SHARES] if not (options.zookeeper and case.startswith("orleans-"))]
     if unknown := set(options.cases) - set(known):
         parser.error(f"unknown cases: {', '.join(unknown)}")
     options.cases = options.cases or known
@@ -44,7 +45,7 @@ def running(load: Callable[[noise.Target], None], servers: Servers, port: int, i
 
     def run() -> None:
         os.setpgrp()
-        load(noise.Target(port, gateway, started.set))
+        load(noise.Target(port, gateway, servers.ports[servers.ports.index(port) - 1], started.set))
     process = multiprocessing.get_context("fork").Process(target=run)
     process.start()
     try:
@@ -106,17 +107,19 @@ def measure_case(options: argparse.Namespace, servers: Servers, port: int, case:
     return not harm
 
 
-def measure_shares(options: argparse.Namespace, servers: Servers, port: int) -> bool:
-    """Two equally greedy applications with 2 and 200 sessions."""
+def measure_shares(options: argparse.Namespace, servers: Servers, port: int, case: str) -> bool:
+    """Two equally greedy applications with 2 and 200 sessions, on one server or on two."""
     def greedy(sessions: int, path: str, address: str) -> contextlib.AbstractContextManager[None]:
         chunks = itertools.repeat(wire.put(path, bytes(100)) * 500)
-        return running(lambda target: noise.flood(target, sessions, chunks, address=address), servers, port, lambda: None)
+        is_far = case == "silo-shares" and sessions > 2
+        return running(
+            lambda target: noise.flood(target, sessions, chunks, address=address, sends_elsewhere=is_far), servers, port, lambda: None)
     paths, observer = ("/noisy/small", "/noisy/other"), wire.Session(port)
     with greedy(200, paths[1], "127.0.0.3"), greedy(2, paths[0], "127.0.0.2"):
         before = [*map(observer.version_of, paths)]
         time.sleep(options.seconds)
         few, many = ((observer.version_of(path) - first) / options.seconds for path, first in zip(paths, before))
-    print(f"{'shares':<20}2 sessions: {few:,.0f} writes/s; 200 sessions: {many:,.0f} writes/s", flush=True)
+    print(f"{case:<20}2 sessions: {few:,.0f} writes/s; 200 sessions: {many:,.0f} writes/s", flush=True)
     return True
 
 
@@ -129,7 +132,7 @@ def run_case(options: argparse.Namespace, tools: pathlib.Path, case: str) -> boo
             if wire.Session(port).call(*noise.SETUP, *[wire.get("/quiet")] * 20_000):
                 raise Failure("the znodes cannot be created")
             servers.wait_until_idle()
-            return measure_shares(options, servers, port) if case == "shares" else measure_case(options, servers, port, case)
+            return (measure_shares if case in SHARES else measure_case)(options, servers, port, case)
         except (Failure, OSError) as failure:
             print(f"{case:<20}failed: {failure}", flush=True)
             return False

@@ -22,14 +22,16 @@ SETUP = [*map(wire.create, ["/quiet", "/noisy", "/noisy/small", "/noisy/other", 
 class Target(NamedTuple):
     port: int
     gateway_port: int
+    other_port: int
     report_start: Callable[[], None]
 
 
 def flood(target: Target, count: int, chunks: Iterator[bytes], watchers: int = 0, reads: bool = True,
-          address: str = "127.0.0.1") -> None:
+          address: str = "127.0.0.1", sends_elsewhere: bool = False) -> None:
     """Each session sends as fast as the server takes it. Without reads, the watchers do not read, or else the senders."""
     selector, scratch = selectors.DefaultSelector(), bytearray(1 << 20)
-    sessions = [wire.Session(target.port, address=address) for _ in range(watchers + count)]
+    ports = [target.port] * watchers + [target.other_port if sends_elsewhere else target.port] * count
+    sessions = [wire.Session(port, address=address) for port in ports]
     for number, session in enumerate(sessions):
         sends = number >= watchers
         if not sends:
@@ -88,6 +90,7 @@ CASES: dict[str, Callable[[Target], None]] = {
     "long-lists": lambda target: flood(target, 50, repeat(wire.children("/noisy/list") * 100)),
     "large-multis": lambda target: flood(target, 4, repeat(wire.multi([wire.put(path, b"1") for path in ITEMS[:5000]]))),
     "many-watchers": lambda target: flood(target, 2, repeat(wire.put("/noisy/small", b"1") * 500), watchers=500),
+    "far-watchers": lambda target: flood(target, 2, repeat(wire.put("/noisy/small", b"1") * 500), 500, sends_elsewhere=True),
     "stuck-watchers": lambda target: flood(target, 2, repeat(wire.put(LONG_PATH, b"1") * 500), watchers=200, reads=False),
     "stuck-readers": lambda target: flood(
         target, 500, repeat((wire.put("/noisy/small", b"1") + wire.get("/noisy/large")) * 50), reads=False),

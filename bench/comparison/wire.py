@@ -14,8 +14,8 @@ def frame(operation: int, record: bytes = b"") -> bytes:
     return blob(struct.pack(">ii", 1, operation) + record)
 
 
-def hello(timeout_ms: int) -> bytes:
-    return blob(struct.pack(">iqiq", 0, 0, timeout_ms, 0) + blob(bytes(16)) + b"\0")
+def hello(timeout_ms: int, session_id: int = 0, password: bytes = bytes(16)) -> bytes:
+    return blob(struct.pack(">iqiq", 0, 0, timeout_ms, session_id) + blob(password) + b"\0")
 
 
 def create(path: str, data: bytes = b"", mode: int = 0) -> bytes:
@@ -48,6 +48,10 @@ def count_descendants(path: str) -> bytes:
 
 def watch_tree(path: str) -> bytes:
     return frame(106, blob(path.encode()) + struct.pack(">i", 1))
+
+
+def renew_watches(paths: list[str]) -> bytes:
+    return frame(101, struct.pack(">qi", 1 << 62, len(paths)) + b"".join(blob(path.encode()) for path in paths) + bytes(8))
 
 
 def multi(frames: list[bytes]) -> bytes:

@@ -30,6 +30,6 @@ internal sealed class ClientCallFilter : IIncomingGrainCallFilter
         type == typeof(IManagementGrain) ? _managementMethods.Contains(method) : _clientInterfaces.Contains(type.FullName!);
 
     // Code in a silo but outside of grains also calls as a client. ClientNameCheck rejects other clients with its name.
-    private static bool IsClient(GrainId? source) =>
+    public static bool IsClient(GrainId? source) =>
         source is { } id && id.IsClient() && !id.Key.AsSpan().StartsWith(ClientNameCheck.SiloPrefix);
 }

@@ -1,6 +1,8 @@
+using Coordination.Engine.Security;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;
 using Orleans;
@@ -14,11 +16,12 @@ namespace Coordination.Grains;
 [PreferLocalPlacement]
 internal sealed partial class SessionGrain(
     SessionWriter writer, SessionTracker tracker, ServingPermission permission, SessionBackstop backstop,
-    GrainOptions options, TicketVerifier verifier, ILogger<SessionGrain> logger)
+    GrainOptions options, TicketVerifier verifier, SessionAdmission admission, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
     private const string Backstop = "backstop";
 
+    private static readonly TimeSpan _admissionTimeout = TimeSpan.FromSeconds(10);
     private static readonly AsyncLocal<GrainId?> _caller = new();
 
     // The client that received the last ticket. Released clients prove a session only by its attachment, which others can guess.
@@ -37,7 +40,10 @@ internal sealed partial class SessionGrain(
 
     public async Task<SessionTicket> OpenAsync(SessionOpening opening)
     {
-        var ticket = await writer.OpenAsync(Id, opening);
+        // The gateway has admitted the sessions of its clients.
+        var ticket = await (ClientCallFilter.IsClient(_caller.Value)
+            ? admission.OpenAsync(Principal.Orleans, () => writer.OpenAsync(Id, opening), _admissionTimeout, CancellationToken.None)
+            : writer.OpenAsync(Id, opening));
         _owner = (_caller.Value, ticket.AttachZxid);
         RegisterBackstopLater();
         return ticket;

@@ -146,7 +146,8 @@ internal sealed class ConnectRequestHandler(
             return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
         string principal = Principal.Of(client.GetIdentities(options.Authentication));
         // The end of the input does not cancel: a client may close its side after its last request, and still read the responses.
-        return await capacity.OpenSessionAsync(principal, () => sessions.OpenAsync(sessionIds.Next, opening), stopping);
+        return await capacity.NewSessions.OpenAsync(
+            principal, () => sessions.OpenAsync(sessionIds.Next, opening), options.ConnectTimeout, stopping);
     }
 
     private bool IsOpen(long sessionId)

@@ -1,5 +1,6 @@
 using Coordination.Engine.Security;
 using Coordination.Protocol;
+using Coordination.Server.Fairness;
 
 namespace Coordination.Gateway.Sharing;
 

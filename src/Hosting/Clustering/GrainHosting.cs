@@ -10,6 +10,7 @@ using Coordination.Server;
 using Coordination.Server.Activity;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
+using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Silo.Clustering;
@@ -34,7 +35,7 @@ internal static class GrainHosting
         typeof(ILoggerFactory), typeof(BackgroundTasks), typeof(DescriptorLimit), typeof(ILog), typeof(ISiloTable), typeof(Replica),
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
-        typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder),
+        typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>

@@ -1,6 +1,5 @@
 using Coordination.Gateway;
-using Coordination.Hosting.Ensembles;
-using Coordination.Server.Cluster;
+using Coordination.Hosting.Monitoring;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 
@@ -10,7 +9,7 @@ namespace Coordination.Hosting.Diagnosing;
 /// for it.</summary>
 internal sealed class Sampler(
     ServerStatistics statistics, CommitMetrics commits, WritePipeline pipeline, ConnectionTable connections, SessionTracker tracker,
-    SessionExpiry expiry, SlowLinks links, TimeProvider time, SiloTableTimes? table = null, EnsembleHealth? ensemble = null)
+    SessionExpiry expiry, TimeProvider time, ModeHealth mode)
 {
     private readonly SummaryInterval _reads = new(statistics.ReadTimes);
     private readonly SummaryInterval _writes = new(statistics.WriteTimes);
@@ -19,21 +18,15 @@ internal sealed class Sampler(
     private long _last = time.GetTimestamp();
     private long _received;
     private long _expired;
-    // The member of an ensemble counts from before the start of its silo.
-    private Ensemble.Health.MemberStatus? _member = ensemble?.Status;
-    private double _databaseRoundTrip;
+    private long _elections = mode.Elections ?? 0;
 
     public Sample Take(long unixTime)
     {
         double seconds = time.GetElapsedTime(_last, _last = time.GetTimestamp()).TotalSeconds;
         foreach (var interval in (SummaryInterval[])[_reads, _writes, _queue, _commits])
             interval.Advance();
-        var member = _member;
-        _member = ensemble?.Status;
         double commit = _commits.Average / 1000;
-        var (flushes, flushTime) = (_member, member) is ({ } now, { } before) ? MeasureMember(now.Flushes, before.Flushes)
-            : table is not null ? MeasureDatabase(table, commit)
-            : (_commits.Count, commit);
+        var (flushes, flushTime) = mode.TakeFlushes(_commits.Count, commit);
         // A member that has flushed nothing in this interval has committed the rows of the others.
         double flush = Math.Min(commit, flushes == 0 ? 0 : flushTime);
         return new Sample
@@ -55,7 +48,7 @@ internal sealed class Sampler(
             MemoryBytes = Environment.WorkingSet,
             Sessions = tracker.Count,
             ExpiredSessions = (int)Growth(ref _expired, expiry.Expired),
-            Elections = (int)Math.Max(0, _member?.Elections.Count - member?.Elections.Count ?? 0),
+            Elections = (int)Growth(ref _elections, mode.Elections ?? 0),
         };
     }
 
@@ -65,23 +58,5 @@ internal sealed class Sampler(
         long growth = current < previous ? current : current - previous;
         previous = current;
         return growth;
-    }
-
-    private (long Count, double Time) MeasureMember(Ensemble.Health.Durations now, Ensemble.Health.Durations before)
-    {
-        links.Add(ensemble!.TakeRoundTrips().ToDictionary(static pair => $"server {pair.Key}", static pair => pair.Value));
-        long count = now.Count - before.Count;
-        return count <= 0 ? (0, double.NaN) : (count, (now.Sum - before.Sum).TotalMilliseconds / count);
-    }
-
-    // Without writes, the heartbeats show how long a commit takes.
-    private (long Count, double Time) MeasureDatabase(SiloTableTimes times, double commit)
-    {
-        var (heartbeats, heartbeatTime, roundTrip) = times.Take();
-        links.Add(roundTrip is null ? [] : new Dictionary<string, TimeSpan> { ["the database"] = roundTrip.Value });
-        _databaseRoundTrip = roundTrip?.TotalMilliseconds ?? _databaseRoundTrip;
-        return _commits.Count > 0 ? (_commits.Count, Math.Max(0, commit - _databaseRoundTrip))
-            : heartbeats > 0 ? (heartbeats, Math.Max(0, (heartbeatTime.TotalMilliseconds / heartbeats) - _databaseRoundTrip))
-            : (0, double.NaN);
     }
 }

@@ -1,21 +1,16 @@
-using Coordination.Ensemble.Health;
-using Coordination.Hosting.Ensembles;
+using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
-using Coordination.Server.Writing;
-using Coordination.Storage;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>Finds out why writes are slow: the disk, the database or a link.</summary>
-internal sealed class SpeedChecks(
-    SampleHistory history, SlowLinks links, DiagnosisLimits limits, CommitMetrics commits, ILog log,
-    EnsembleHealth? ensemble = null) : IChecks
+internal sealed class SpeedChecks(SampleHistory history, SlowLinks links, DiagnosisLimits limits, ModeHealth mode) : IChecks
 {
     // A flush that hangs appears in no sample.
     private static readonly TimeSpan _hangsAfter = TimeSpan.FromSeconds(5);
 
-    private bool HasDatabase => log.IsShared && ensemble is null;
+    private bool HasDatabase => mode.FlushesInDatabase;
 
     public IEnumerable<Finding> Find(string address)
     {
@@ -43,11 +38,10 @@ internal sealed class SpeedChecks(
 
     private string? FindSlowFlushes(string address)
     {
-        // An ensemble has a finding of its own for a flush that hangs.
-        if (limits.SlowDisk == TimeSpan.Zero || ensemble?.Status.Disk == DiskState.Stalled)
+        if (limits.SlowDisk == TimeSpan.Zero || mode.ReportsStall)
             return null;
         var (one, many) = HasDatabase ? ("commit", "commits") : ("flush", "flushes");
-        if (ensemble is null && commits.RunningAppend is var running && running >= _hangsAfter && running >= limits.SlowDisk)
+        if (mode.RunningFlush is var running && running >= _hangsAfter && running >= limits.SlowDisk)
             return $"A {one} of {address} has not ended after {Duration(running)}.";
         return Trends.FindSlowFlushes(history, limits.SlowDisk) is var (flushes, average)
             ? $"The last {Count(flushes)} {many} of {address} took {Milliseconds(average)} on average"

@@ -1,4 +1,3 @@
-using Coordination.Hosting.Ensembles;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
@@ -34,24 +33,15 @@ internal sealed class TaskChecks(
                 "Check the space, the permissions and the speed of --backup-dir. The silo retries by itself.");
         }
         foreach (var task in stuck.Values)
-            yield return Describe(task, address);
+        {
+            yield return Describe(task, address, static (text, evidence) => Finding.Warning(
+                Causes.FailingTask, text, evidence, "Remove the cause; the silo retries by itself. Its log has the details."));
+        }
     }
 
-    private static Finding Describe(BackgroundTask task, string address)
-    {
-        string text = $"On {address}, the {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Cause}";
-        string evidence = $"Failed attempts since the start: {Count(task.Failures)}.";
-        return task.Name switch
-        {
-            RepairMonitor.Verification => Finding.Critical(
-                Causes.Damaged, text, evidence, "Check that disk. Until the repair ends, stop no other server."),
-            RepairMonitor.Comparison => Finding.Critical(
-                Causes.DifferentTree, text, evidence,
-                "Run coordination ensemble status, and restart the server that differs from all others."),
-            _ => Finding.Warning(
-                Causes.FailingTask, text, evidence, "Remove the cause; the silo retries by itself. Its log has the details."),
-        };
-    }
+    public static Finding Describe(BackgroundTask task, string address, Func<string, string, Finding> create) => create(
+        $"On {address}, the {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Cause}",
+        $"Failed attempts since the start: {Count(task.Failures)}.");
 
     private static string Failure(BackgroundTask task) =>
         $"The {task.Name} has been failing for {Duration(task.FailingFor)}: {task.Cause}";

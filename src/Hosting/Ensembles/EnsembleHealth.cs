@@ -4,20 +4,41 @@ using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Background;
+using Coordination.Server.Cluster;
+using Coordination.Server.Writing;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Connects the health of the silo and that of its member.</summary>
-internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime)
-    : IChecks, IModeHealth
+internal sealed class EnsembleHealth(
+    EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime, CommitMetrics commits, RepairMonitor repairs,
+    ClusterView cluster, VanishedSilos vanished, SampleHistory history, SlowLinks links) : ModeHealth(commits), IChecks
 {
     private static readonly TimeSpan _roundTripInterval = TimeSpan.FromSeconds(1);
 
+    // The member counts from before the start of its silo.
+    private Durations _flushes = store.Status.Flushes;
+
     /// <summary>Why the other servers cannot rely on this one for their majority; null if they can.</summary>
     /// <remarks>Such a server may still serve clients. But while it is not ready, a rolling update stops no other one.</remarks>
-    public string? Obstacle => ObstacleOf(store.Status);
+    public override string? Obstacle => ObstacleOf(store.Status);
 
-    public MemberStatus Status => store.Status;
+    public override IEnumerable<BackgroundTask> Conditions => repairs.Conditions;
+
+    public override bool ReportsStall => store.Status.Disk == DiskState.Stalled;
+
+    /// <summary>A commit also waits for the other servers.</summary>
+    public override TimeSpan RunningFlush => TimeSpan.Zero;
+
+    public override TimeSpan? MemberFlushTime => store.Status.FlushTime;
+
+    public override long? Elections => store.Status.Elections.Count;
+
+    public override string HowToStart => "Start it. If its data folder is lost, run coordination ensemble replace.";
+
+    /// <summary>A server that was removed from its ensemble is no longer expected.</summary>
+    public override bool IsExpected(int silo) => FindAbsent().Any(member => member.Id == silo);
 
     /// <summary>Lets the member tell the others whether this silo serves, and measure its links, until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -33,8 +54,14 @@ internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, 
         store.ReportServing(null);
     }
 
-    /// <inheritdoc cref="RoundTrips.Take"/>
-    public Dictionary<int, TimeSpan> TakeRoundTrips() => store.TakeRoundTrips();
+    public override (long Count, double Time) TakeFlushes(long count, double average)
+    {
+        links.Add(store.TakeRoundTrips().ToDictionary(static pair => $"server {pair.Key}", static pair => pair.Value));
+        var before = _flushes;
+        _flushes = store.Status.Flushes;
+        long flushes = _flushes.Count - before.Count;
+        return flushes <= 0 ? (0, double.NaN) : (flushes, (_flushes.Sum - before.Sum).TotalMilliseconds / flushes);
+    }
 
     public IEnumerable<Finding> Find(string address)
     {
@@ -53,9 +80,26 @@ internal sealed class EnsembleHealth(EnsembleStore store, ServingState serving, 
                 $"It does not vote, does not respond to {address}, or is more than --disk-timeout behind.",
                 "Run coordination ensemble status for the cause. Until then, stop no other server.");
         }
+        // The server of an ensemble is still needed when its silo has left.
+        foreach (var member in FindAbsent().Where(member => vanished.All.All(silo => silo.Number != member.Id)))
+        {
+            yield return Finding.Warning(
+                Causes.MissingServer, $"Server {member.Id} at {member.PeerAddress} does not serve clients.",
+                "It is a member of the ensemble, but its silo is not registered.", HowToStart);
+        }
+        if (Trends.FindFrequentElections(history) is var (count, within))
+        {
+            yield return Finding.Warning(
+                Causes.FrequentElections, "The ensemble elects leaders frequently, and writes wait during each election.",
+                $"{address} has seen {count} elections in the last {Amounts.Duration(within)}.",
+                "Check the servers for restarts, pauses, CPU load, slow disks and lost packets, or raise --election-timeout.");
+        }
     }
 
     private static string Text(TimeSpan time) => $"{(long)time.TotalMilliseconds} ms";
+
+    private IEnumerable<ClusterMember> FindAbsent() =>
+        cluster.Members.Where(member => cluster.Silos.All(silo => silo.Number != member.Id));
 
     private string? ObstacleOf(MemberStatus status) =>
         status.Disk == DiskState.Stalled

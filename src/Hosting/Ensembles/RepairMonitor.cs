@@ -1,17 +1,22 @@
 using Coordination.Ensemble.Repairing;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
+using Coordination.Inspection.Diagnosing;
 using Coordination.Server;
 using Coordination.Server.Background;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Shows damage, and trees that differ, in the health check, the metrics and the console.</summary>
-internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks tasks, ILogger<RepairMonitor> logger)
+internal sealed partial class RepairMonitor(FolderHealth health, TimeProvider time, ILogger<RepairMonitor> logger) : IChecks
 {
-    public const string Verification = "verification of the data folder";
-    public const string Comparison = "comparison of the trees";
-
     private static readonly TimeSpan _poll = TimeSpan.FromSeconds(2);
+
+    private readonly BackgroundTask _verification = new("verification of the data folder", time);
+    private readonly BackgroundTask _comparison = new("comparison of the trees", time);
+
+    /// <inheritdoc cref="ModeHealth.Conditions"/>
+    public IEnumerable<BackgroundTask> Conditions => [_verification, _comparison];
 
     /// <summary>Records the digest of a tree that is loaded, and then after each row.</summary>
     public static void RecordDigests(Replica replica, TreeDigests digests)
@@ -32,17 +37,31 @@ internal sealed partial class RepairMonitor(FolderHealth health, BackgroundTasks
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var (verification, comparison) = (tasks.Get(Verification), tasks.Get(Comparison));
         using var timer = new PeriodicTimer(_poll);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
-            Show(verification, health.Cause);
+            Show(_verification, health.Cause);
             string? difference = health.Digests.Differing is [_, ..] servers
                 ? $"the tree of this server differs from that of server {string.Join(" and ", servers)}"
                 : null;
-            if (difference is not null && difference != comparison.Cause)
+            if (difference is not null && difference != _comparison.Cause)
                 LogDifference(difference);
-            Show(comparison, difference);
+            Show(_comparison, difference);
+        }
+    }
+
+    public IEnumerable<Finding> Find(string address)
+    {
+        if (_comparison.IsStuck)
+        {
+            yield return TaskChecks.Describe(_comparison, address, static (text, evidence) => Finding.Critical(
+                Causes.DifferentTree, text, evidence,
+                "Run coordination ensemble status, and restart the server that differs from all others."));
+        }
+        if (_verification.IsStuck)
+        {
+            yield return TaskChecks.Describe(_verification, address, static (text, evidence) => Finding.Critical(
+                Causes.Damaged, text, evidence, "Check that disk. Until the repair ends, stop no other server."));
         }
     }
 

@@ -92,10 +92,10 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         ZnodeMembershipTable.TakeGenerationAsync(services, cancellationToken);
 
     public override void AddServices(IServiceCollection services) => services.AddSharedLog(_store.Silos, SyncLimit!.Value)
-        .AddChecks<EnsembleHealth>().AddSingleton<IModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
+        .AddChecks<EnsembleHealth>().AddSingleton<ModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
         .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
         .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
-        .AddSingleton(_health).AddSingleton<RepairMonitor>()
+        .AddSingleton(_health).AddChecks<RepairMonitor>()
         .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
 
     public override IPeerReports GetPeerReports(IServiceProvider services) => services.GetRequiredService<EnsemblePeerReports>();

@@ -1,6 +1,7 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
 using Coordination.Server.Cluster;
@@ -49,7 +50,8 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         silo.UseCluster<AdoNetClusteringTable>(options);
     }
 
-    public override void AddServices(IServiceCollection services) => services.AddSharedLog(_database.Silos, SyncLimit!.Value);
+    public override void AddServices(IServiceCollection services) =>
+        services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
 
     public override async Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) => new(
         state.Replica.Identity, Options.PeerType,

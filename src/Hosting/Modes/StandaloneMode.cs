@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
 using Coordination.Server.Cluster;
@@ -39,7 +40,7 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
         silo.AddReminders().Services.AddSingleton<IReminderTable, MemoryReminderTable>();
     }
 
-    public override void AddServices(IServiceCollection services) => services.AddSessionsOnFullDisk();
+    public override void AddServices(IServiceCollection services) => services.AddSessionsOnFullDisk().AddSingleton<ModeHealth>();
 
     public override Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) =>
         Task.FromResult<ClusterView>(new StandaloneView(state.Replica.Identity));

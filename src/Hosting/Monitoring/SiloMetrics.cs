@@ -1,7 +1,6 @@
 using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Serving;
-using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Fairness;
 using Coordination.Server.Memory;
@@ -13,7 +12,7 @@ namespace Coordination.Hosting.Monitoring;
 /// <summary>The metrics that a silo has in every mode. Those that ZooKeeper has too have its names.</summary>
 internal sealed class SiloMetrics(
     ServerMonitor monitor, SiloHealth health, Checkpointer checkpointer, WritePipeline pipeline, ServerStatistics statistics,
-    BackgroundTasks tasks, WriteAdmission admission, MemoryBudget memory) : IMetricSource
+    WriteAdmission admission, MemoryBudget memory) : IMetricSource
 {
     public IEnumerable<Metric> ReadMetrics() => [.. ReadMntr(), .. ReadState(), .. ReadTasks(), .. ReadProcess()];
 
@@ -71,7 +70,8 @@ internal sealed class SiloMetrics(
 
     private IEnumerable<Metric> ReadTasks()
     {
-        var all = tasks.All.Select(static task => (Label: $"task=\"{task.Name}\"", task.Cause, Task: task)).ToList();
+        var all = health.ReadConditions()
+            .Select(static task => (Label: $"task=\"{task.Name}\"", task.Cause, Task: task)).ToList();
         return
         [
             Labelled(

@@ -11,8 +11,7 @@ internal sealed class BackgroundTasks(TimeProvider time)
     /// <summary>All tasks, by name.</summary>
     public IEnumerable<BackgroundTask> All => _all.Values.OrderBy(static task => task.Name, StringComparer.Ordinal);
 
-    /// <summary>The tasks that have been failing for so long that they are not expected to recover soon.</summary>
-    public IEnumerable<BackgroundTask> Stuck => All.Where(static task => task.FailingFor >= BackgroundTask.StuckAfter);
+    public IEnumerable<BackgroundTask> Stuck => All.Where(static task => task.IsStuck);
 
     /// <summary>Gets the task with a name, or adds it.</summary>
     public BackgroundTask Get(string name) => _all.GetOrAdd(name, name => new BackgroundTask(name, time));
@@ -40,6 +39,9 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     /// <summary>The time since the first failure after the last success; zero if the last attempt succeeded.</summary>
     public TimeSpan FailingFor =>
         Volatile.Read(ref _failure) is { } failure ? _time.GetElapsedTime(failure.Since) : TimeSpan.Zero;
+
+    /// <summary>Whether it has been failing for so long that it is not expected to recover soon.</summary>
+    public bool IsStuck => FailingFor >= StuckAfter;
 
     public void Succeeded()
     {

@@ -56,6 +56,20 @@ public sealed class PackageTests(PackedLibraries packages)
         Assert.Empty(references.Except(dependencies).Except(["Microsoft.Extensions.Logging.Abstractions"]));
     }
 
+    [Fact]
+    public void Packages_require_exactly_their_own_version_of_each_other()
+    {
+        var versions = Directory.GetFiles(packages.Folder).SelectMany(static file =>
+        {
+            using var package = ZipFile.OpenRead(file);
+            return Specification(package).Where(static element => element.Name.LocalName == "dependency"
+                && element.Attribute("id")!.Value.StartsWith("Coordination.", StringComparison.Ordinal));
+        });
+        Assert.Equal(
+            [$"[{typeof(TestSilo).Assembly.GetName().Version!.ToString(3)}]"],
+            versions.Select(static element => element.Attribute("version")!.Value).Distinct());
+    }
+
     private static ILookup<string, string> PropertiesOf(ZipArchive package) =>
         Specification(package).ToLookup(static element => element.Name.LocalName, static element => element.Value);
 

@@ -5,6 +5,7 @@ using Coordination.Server;
 using Coordination.Server.Activity;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
+using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Storage;
@@ -149,6 +150,7 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>();
         ClientNameCheck.Install(services);
         services.AddSingleton<SessionWriter>();
+        services.AddSingleton<SlowedClients>().AddSingleton<WriteAdmission>().AddSingleton<SessionAdmission>();
         services.AddSingleton(static provider => new GrainReadiness { Grains = provider.GetRequiredService<IGrainFactory>() });
         services.AddSingleton<SessionCalls>();
         services.AddSingleton<SessionBackstop>();

@@ -3,7 +3,7 @@ using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
-using Coordination.Hosting.Ensembles;
+using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Protocol;
@@ -22,7 +22,7 @@ internal sealed record SiloStatus(Guid Identity, long Zxid, ServerReport Report,
 internal sealed class SiloReporter(
     SiloOptions options, Replica replica, ServingState serving, ServingPermission permission, ServerMonitor monitor,
     ServerStatistics statistics, CommitMetrics commits, ConnectionTable connections, SessionTracker tracker,
-    SiloDiagnosis diagnosis, SampleHistory history, EnsembleHealth? ensemble = null)
+    SiloDiagnosis diagnosis, SampleHistory history, ModeHealth mode)
 {
     private string Address => options.AdvertisedClientAddress;
 
@@ -40,7 +40,6 @@ internal sealed class SiloReporter(
     public SiloStatus ReadStatus()
     {
         var sizes = monitor.MeasureSizes();
-        var member = ensemble?.Status;
         var report = new ServerReport(Address)
         {
             Role = serving.Name,
@@ -55,8 +54,8 @@ internal sealed class SiloReporter(
             QueueLength = monitor.Outstanding,
             MemoryBytes = Environment.WorkingSet,
             Commits = commits.FlushTimes.Count,
-            FlushMilliseconds = member?.FlushTime.TotalMilliseconds,
-            Elections = member?.Elections.Count,
+            FlushMilliseconds = mode.MemberFlushTime?.TotalMilliseconds,
+            Elections = mode.Elections,
         };
         return new SiloStatus(replica.Identity, sizes.Zxid, report, diagnosis.Find());
     }

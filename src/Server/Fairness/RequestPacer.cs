@@ -1,4 +1,4 @@
-namespace Coordination.Gateway.Sharing;
+namespace Coordination.Server.Fairness;
 
 /// <summary>Spreads the requests of several connections over time. A second's worth can pass at once.</summary>
 internal sealed class RequestPacer(int perSecond, TimeProvider time)
