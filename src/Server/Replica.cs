@@ -54,7 +54,7 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     /// <summary>Raised after a row was applied, on the thread that applies the log, which must not be blocked.</summary>
     public event Action<LogRow>? RowApplied;
 
-    /// <summary>Requests a call after the current row is applied. Only valid while an entry is being applied.</summary>
+    /// <summary>Requests a call after the current row is applied. Only valid on the thread that applies it.</summary>
     public void CallAfterApply(IAfterApply listener) => _afterApply.Add(listener);
 
     /// <summary>Waits until no entry is partially applied.</summary>
@@ -97,8 +97,9 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
 
     internal void RunCallbacks()
     {
-        foreach (var listener in _afterApply)
-            listener.AfterApply();
+        // A listener can add another.
+        for (int i = 0; i < _afterApply.Count; i++)
+            _afterApply[i].AfterApply();
         _afterApply.Clear();
     }
 }

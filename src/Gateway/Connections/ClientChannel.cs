@@ -28,7 +28,7 @@ internal sealed class ClientChannel(
     private TaskCompletionSource? _writesAnswered;
     private int _writesInFlight;
     private int _addedFrames;
-    private bool _hasWriteResponses;
+    private int _addedResponses;
     private bool _isFlushScheduled;
     private volatile bool _isEnding;
 
@@ -102,7 +102,7 @@ internal sealed class ClientChannel(
     public void WriteAnswered()
     {
         Interlocked.Decrement(ref _writesInFlight);
-        _hasWriteResponses = true;
+        _addedResponses++;
         FrameAdded();
     }
 
@@ -141,13 +141,12 @@ internal sealed class ClientChannel(
     public void AfterApply()
     {
         TaskCompletionSource? writesAnswered = null;
-        int added;
+        int added, responses;
         long? exceededLimit;
-        bool hasWriteResponses;
         lock (outbox.Gate)
         {
             _isFlushScheduled = false;
-            (hasWriteResponses, _hasWriteResponses) = (_hasWriteResponses, false);
+            (responses, _addedResponses) = (_addedResponses, 0);
             (added, _addedFrames) = (_addedFrames, 0);
             exceededLimit = outbox.Unsent > options.MaxUnsentBytes ? options.MaxUnsentBytes
                 : outbox.Retained > options.MaxRetainedBytes ? options.MaxRetainedBytes
@@ -157,13 +156,15 @@ internal sealed class ClientChannel(
         }
         Count(0, added);
         // The client's timeout does not run while it waits for a response. An event is no sign of life of the client.
-        if (hasWriteResponses)
+        if (responses > 0)
             session.Tracked.Touch(tracker.Now);
         // A connection that waits for its writes continues with requests whose responses are sent together with these.
         if (writesAnswered is null || _isEnding)
             outbox.Flush();
         writesAnswered?.SetResult();
         UpdateMemory();
+        if (added > responses && !_isEnding)
+            capacity.Events.Add(this, added - responses);
         if (exceededLimit is { } limit)
         {
             log.ClientNotReading(session.Tracked.Id, limit);
@@ -187,6 +188,14 @@ internal sealed class ClientChannel(
         _isEnding = true;
         outbox.Close();
         ThreadPool.UnsafeQueueUserWorkItem(static callback => callback(), abort, preferLocal: false);
+    }
+
+    public void DisconnectForEvents()
+    {
+        Abort();
+        outbox.Flush();
+        capacity.Slowed.Note(Memory.Principal, session.Tracked.Id, SlowReason.Events, TimeSpan.Zero);
+        LogClosing("it receives the most events, and they keep this silo from following the log");
     }
 
     private void CallAfterApply()

@@ -15,6 +15,7 @@ internal sealed class SharingChecks(SlowedClients slowed, MemoryBudget memory) :
         SlowReason.Writes => $"{address} delays {Name(client)}: it writes more than its share.",
         SlowReason.Memory => $"{address} delays {Name(client)}: its connections hold the most memory.",
         SlowReason.Disconnected => $"{address} has disconnected {Name(client)}: its connections held the most memory.",
+        SlowReason.Events => $"{address} has disconnected {Name(client)}: it received more events than the silo could send.",
         SlowReason.Limit => $"{address} delays {Name(client)}: an operator has limited it.",
         _ => $"{address} rejects {Name(client)}: an operator has blocked it.",
     };
@@ -26,6 +27,7 @@ internal sealed class SharingChecks(SlowedClients slowed, MemoryBudget memory) :
                 + "application, or use coordination restrict.",
             SlowReason.Memory or SlowReason.Disconnected => "Check whether the application reads its responses and events, and "
                 + "whether it leaks watches. If it needs this memory, raise --connection-memory-limit.",
+            SlowReason.Events => "Find the writer with coordination top, and spread the watchers with coordination rebalance.",
             _ => "When the application is fixed, run coordination restrict --lift.",
         }));
 

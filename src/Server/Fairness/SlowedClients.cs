@@ -11,6 +11,9 @@ internal enum SlowReason
     /// <summary>It was disconnected for that.</summary>
     Disconnected,
 
+    /// <summary>It was disconnected because its events kept the silo from following the log.</summary>
+    Events,
+
     /// <summary>An operator has limited it.</summary>
     Limit,
 

@@ -72,6 +72,31 @@ public sealed class NeighbourTests
         }
     }
 
+    [Theory]
+    [ClusteredModes]
+    public async Task Watchers_of_a_distant_writer_do_not_keep_their_silo_behind(ClusterMode mode)
+    {
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { NeedsNewProcesses = true });
+        int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0, watched = (leader + 1) % 3;
+        var address = cluster.EndPoints[watched];
+        await using var quiet = await cluster.ConnectAsync(watched);
+        quiet.KeepAlive(TimeSpan.FromSeconds(2));
+        await quiet.CreateAsync("/noisy", null);
+        await quiet.CreateAsync("/quiet", null);
+        await quiet.AddWatchAsync("/quiet", AddWatchMode.Persistent);
+        await using Flood watchers = new(address), writer = new(cluster.EndPoints[leader]);
+        await watchers.StartAsync(300, static number => number == 0 ? Flood.WatchTree("/noisy") : null);
+        byte[] sets = Flood.Repeat(Flood.Set("/noisy", 1), 500);
+        await writer.StartAsync(2, _ => sets);
+
+        await Wait.UntilAsync(
+            async () => (await FourLetterWord.AskAsync(address, "diag", Wait.Timeout)).Contains("more events than the silo could"),
+            () => $"no watcher is disconnected{cluster.Output}");
+
+        Assert.True((await Wait.ForAsync(quiet.SetDataAsync("/quiet", [1]))).IsOk);
+        Assert.Equal("/quiet", (await quiet.NextNotificationAsync(Wait.Timeout)).Path);
+    }
+
     [SiloFact]
     public async Task Delayed_writes_keep_their_order_and_their_session()
     {

@@ -117,7 +117,7 @@ public sealed class OutboxTests : IAsyncLifetime
         var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
             null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!,
-            new SharedCapacity(_turns, null!, new MemoryBudget(1 << 30, time), null!, null!, null!, time));
+            new SharedCapacity(_turns, null!, new MemoryBudget(1 << 30, time), null!, null!, null!, null!, time));
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);
