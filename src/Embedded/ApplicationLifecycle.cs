@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Client;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -27,10 +28,14 @@ internal sealed partial class ApplicationLifecycle(
             LogOnlyClient();
         else
             await server.StartAsync(cancellationToken).ConfigureAwait(false);
-        application.ApplicationStopping.Register(() => Task.Run(CloseUnlessRespondingAsync));
+        application.ApplicationStopping.Register(() =>
+        {
+            _ = StoppingCopies.AnnounceAsync(client);
+            _ = Task.Run(CloseUnlessRespondingAsync, CancellationToken.None);
+        });
     }
 
-    // The host's token is ignored: both steps have limits of their own, and the data folder must be free afterwards.
+    // The host's token limits only the wait for others: the two stops have limits of their own, and must free the data folder.
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await _stopped.CancelAsync().ConfigureAwait(false);
@@ -38,6 +43,7 @@ internal sealed partial class ApplicationLifecycle(
         await client.DisposeAsync().ConfigureAwait(false);
         if (server is null)
             return;
+        await server.WaitForStoppingCopiesAsync(_maxSilence, cancellationToken).ConfigureAwait(false);
         await server.StopAsync().ConfigureAwait(false);
         // A supervisor restarts only a process whose exit code shows a failure.
         if (server.FatalError is { } failure)
@@ -54,31 +60,27 @@ internal sealed partial class ApplicationLifecycle(
 
     private async Task CloseUnlessRespondingAsync()
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
-        silence.CancelAfter(_maxSilence);
-        while (!silence.IsCancellationRequested)
+        // On a busy machine, the sync can wait behind thousands of writes. Their responses show that the servers work.
+        var (sync, zxid, responded) = (Task.CompletedTask, client.LastZxidSeen, Stopwatch.GetTimestamp());
+        while (!_stopped.IsCancellationRequested && Stopwatch.GetElapsedTime(responded) < _maxSilence)
         {
-            try
-            {
-                await client.SyncAsync(cancellationToken: silence.Token).ConfigureAwait(false);
-                silence.CancelAfter(_maxSilence);
-            }
-            catch (Exception failure) when (failure is CoordinationException or OperationCanceledException)
-            {
-                // The silence continues.
-            }
-            catch (ObjectDisposedException)
-            {
+            if (sync.Exception?.InnerException is ObjectDisposedException)
                 return;
-            }
-            await Task.Delay(_probeInterval, silence.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (sync.IsCompleted)
+                sync = SyncAsync();
+            await Task.Delay(_probeInterval, _stopped.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (sync.IsCompletedSuccessfully || client.LastZxidSeen != zxid)
+                (zxid, responded) = (client.LastZxidSeen, Stopwatch.GetTimestamp());
         }
+        _ = sync.ContinueWith(static late => late.Exception, TaskScheduler.Default);
         if (_stopped.IsCancellationRequested)
             return;
         var closing = Task.WhenAll(client.DisposeAsync().AsTask(), server?.StopAsync() ?? Task.CompletedTask);
         LogClosing(_maxSilence.TotalSeconds);
         await closing.ConfigureAwait(false);
     }
+
+    private async Task SyncAsync() => await client.SyncAsync(cancellationToken: _stopped.Token).ConfigureAwait(false);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Running no server: there is a connection string, but no ServerId")]
     private partial void LogOnlyClient();

@@ -4,6 +4,7 @@ using Coordination.Hosting;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Ports;
+using Coordination.Server;
 using Coordination.Server.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -30,6 +31,7 @@ internal sealed partial class EmbeddedServer : IClientTransport, IAsyncDisposabl
     private volatile TaskCompletionSource<LocalListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile SiloMode? _mode;
     private volatile Exception? _failure;
+    private volatile Func<TimeSpan, CancellationToken, Task>? _waitForCopies;
 
     public EmbeddedServer(
         (SiloSetup Setup, IReadOnlyList<string> Warnings) options, ILoggerFactory loggers, IHostApplicationLifetime application)
@@ -83,6 +85,11 @@ internal sealed partial class EmbeddedServer : IClientTransport, IAsyncDisposabl
         return await pipes.ConnectAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="StoppingCopies.WaitAsync"/>
+    public Task WaitForStoppingCopiesAsync(TimeSpan maxSilence, CancellationToken cancellationToken) =>
+        (_stop.IsCancellationRequested || _failure is not null ? null : _waitForCopies?.Invoke(maxSilence, cancellationToken))
+        ?? Task.CompletedTask;
+
     /// <summary>Stops the server within a time limit. All calls share one stop.</summary>
     public Task StopAsync() => _stopping.Value;
 
@@ -130,6 +137,8 @@ internal sealed partial class EmbeddedServer : IClientTransport, IAsyncDisposabl
         Waiting = () => _launched.TrySetResult(null),
         Started = services =>
         {
+            var (replica, tail) = (services.GetRequiredService<Replica>(), services.GetRequiredService<LogTailReader>());
+            _waitForCopies = (maxSilence, token) => StoppingCopies.WaitAsync(replica, tail, maxSilence, token);
             LogStarted(log.CreateLogger(typeof(EmbeddedServer).FullName!), services.GetRequiredService<StoreMonitor>().Place);
             _launched.TrySetResult(null);
         },

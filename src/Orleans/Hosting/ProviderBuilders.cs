@@ -12,6 +12,8 @@ using Orleans.Storage;
 [assembly: RegisterProvider("Coordination", "Clustering", "Client", typeof(ClusteringBuilder))]
 [assembly: RegisterProvider("Coordination", "Reminders", "Silo", typeof(RemindersBuilder))]
 [assembly: RegisterProvider("Coordination", "GrainStorage", "Silo", typeof(GrainStorageBuilder))]
+[assembly: RegisterProvider("Coordination", "Reminders", "Client", typeof(UnusedByClients))]
+[assembly: RegisterProvider("Coordination", "GrainStorage", "Client", typeof(UnusedByClients))]
 
 namespace Coordination.Providers.Hosting;
 
@@ -45,12 +47,28 @@ internal sealed class GrainStorageBuilder : IProviderBuilder<ISiloBuilder>
     }
 }
 
+/// <summary>Lets an Orleans client share the configuration of its silos. Orleans requires a builder for each section.</summary>
+internal sealed class UnusedByClients : IProviderBuilder<IClientBuilder>
+{
+    public void Configure(IClientBuilder builder, string? name, IConfigurationSection section)
+    {
+    }
+}
+
 /// <summary>Reads the section of a provider, with the keys that Orleans' own providers have.</summary>
 internal static class ProviderSection
 {
+    private static readonly string[] _orleansKeys = ["ProviderType", "ConnectionName", "SerializerKey"];
+
     public static void Bind(IConfigurationSection section, IConfiguration configuration, CoordinationProviderOptions options)
     {
         section.Bind(options);
+        string[] known = [.. _orleansKeys, .. options.GetType().GetProperties().Select(static property => property.Name)];
+        options.Warnings =
+        [
+            .. section.GetChildren().Where(child => !known.Contains(child.Key, StringComparer.OrdinalIgnoreCase))
+                .Select(child => $"Ignoring the unknown key {child.Path}; the keys are {string.Join(", ", known.Order())}"),
+        ];
         if (options.ConnectionString is null && section["ConnectionName"] is { Length: > 0 } name)
         {
             options.ConnectionString = configuration.GetConnectionString(name) ?? throw new OrleansConfigurationException(

@@ -2,13 +2,15 @@ using Coordination.Client;
 using Coordination.Providers.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Serialization;
 
 namespace Coordination.Providers.Hosting;
 
-internal static class ProviderServices
+internal static partial class ProviderServices
 {
     /// <summary>Adds the options of a provider, and checks them and their client when Orleans starts.</summary>
     public static IServiceCollection AddProvider<TOptions>(
@@ -21,12 +23,20 @@ internal static class ProviderServices
         services.Configure<ExceptionSerializationOptions>(
             static options => options.SupportedNamespacePrefixes.Add(typeof(CoordinationException).Namespace!));
         return services.AddTransient<IConfigurationValidator>(
-            provider => new Validator<TOptions>(provider.GetRequiredService<RecordStores>(), name));
+            provider => new Validator<TOptions>(provider, name));
     }
 
-    private sealed class Validator<TOptions>(RecordStores stores, string name) : IConfigurationValidator
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
+    private static partial void LogWarning(ILogger logger, string warning);
+
+    private sealed class Validator<TOptions>(IServiceProvider services, string name) : IConfigurationValidator
         where TOptions : CoordinationProviderOptions
     {
-        public void ValidateConfiguration() => stores.Open<TOptions>(name);
+        public void ValidateConfiguration()
+        {
+            services.GetRequiredService<RecordStores>().Open<TOptions>(name);
+            foreach (string warning in services.GetRequiredService<IOptionsMonitor<TOptions>>().Get(name).Warnings)
+                LogWarning(services.GetRequiredService<ILogger<TOptions>>(), warning);
+        }
     }
 }

@@ -29,6 +29,9 @@ public abstract class CoordinationProviderOptions
     /// a call.</summary>
     public TimeSpan OperationTimeout { get; set; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>About the configuration. They do not fail the start, because other tools may add keys to the section.</summary>
+    internal IReadOnlyList<string> Warnings { get; set; } = [];
+
     /// <returns>Null if the options are valid.</returns>
     internal virtual string? FindError()
     {

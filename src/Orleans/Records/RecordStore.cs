@@ -43,8 +43,8 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
         async token =>
         {
             await _sync.WaitAsync(token).ConfigureAwait(false);
-            var znode = await client.GetDataAsync(path, token).ConfigureAwait(false);
-            return new Record(path, znode.Data, Record.ETagOf(znode.Stat));
+            // In a batch, because a missing znode would fail a single read, and show as an error in traces.
+            return (await ReadChunkAsync([path], token).ConfigureAwait(false)).SingleOrDefault();
         },
         cancellationToken);
 
@@ -60,7 +60,8 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
         var records = new List<Record>();
         foreach (string[] chunk in names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Chunk(ReadsPerRequest))
         {
-            records.AddRange(await ReadOrDefaultAsync(path, [], token => ReadChunkAsync(path, chunk, token), cancellationToken)
+            var paths = chunk.Select(name => $"{path}/{name}");
+            records.AddRange(await ReadOrDefaultAsync(path, [], token => ReadChunkAsync(paths, token), cancellationToken)
                 .ConfigureAwait(false));
         }
         return records;
@@ -80,11 +81,11 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
     public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
         ChangeAsync(path, null, RecordChange.AnyETag, cancellationToken);
 
-    private async Task<List<Record>> ReadChunkAsync(string parent, string[] names, CancellationToken cancellationToken)
+    private async Task<List<Record>> ReadChunkAsync(IEnumerable<string> paths, CancellationToken cancellationToken)
     {
         var batch = client.BeginRead();
-        foreach (string name in names)
-            batch.GetData($"{parent}/{name}");
+        foreach (string path in paths)
+            batch.GetData(path);
         var results = await batch.ReadAsync(cancellationToken).ConfigureAwait(false);
         if (results.OfType<ReadFailed>().FirstOrDefault(static read => read.Reason is not NoNodeException) is { } failed)
             throw failed.Reason;

@@ -46,7 +46,10 @@ public sealed class EmbeddedApplication : IAsyncDisposable
 
     public Task StartAsync() => Wait.ForAsync(_host.StartAsync());
 
-    public Task StopAsync() => _stop ??= Wait.ForAsync(_host.StopAsync());
+    public Task StopAsync() => StopAsync(waitsForOthers: true);
+
+    /// <param name="waitsForOthers">False for a shutdown timeout that has passed.</param>
+    public Task StopAsync(bool waitsForOthers) => _stop ??= Wait.ForAsync(_host.StopAsync(new CancellationToken(!waitsForOthers)));
 
     public async ValueTask DisposeAsync()
     {

@@ -71,8 +71,8 @@ public sealed class EmbeddedClusterTests : EmbeddingTest
         last.Services.GetRequiredService<ISiloLifecycle>().Subscribe(
             "loss", ServiceLifecycleStage.RuntimeInitialize + 3, static _ => Task.CompletedTask, async _ =>
             {
-                await others[0].StopAsync();
-                var stopping = others[1].StopAsync();
+                await others[0].StopAsync(waitsForOthers: false);
+                var stopping = others[1].StopAsync(waitsForOthers: false);
                 await Task.WhenAny(stopping, Task.Delay(1000, CancellationToken.None));
                 sinceLoss.Start();
             });
@@ -81,6 +81,27 @@ public sealed class EmbeddedClusterTests : EmbeddingTest
         Assert.Contains(last.Log.Warnings, static line => line.StartsWith("Closing the client during the stop"));
         Timing.ExpectAtMost(sinceLoss.Elapsed, s_maxStop);
     });
+
+    [Fact]
+    public async Task Servers_stay_until_all_stopping_copies_have_written()
+    {
+        _ensemble = NewEnsemble();
+        var copies = Enumerable.Range(1, 3).Select(id => Create(Member(id))).ToList();
+        await Task.WhenAll(copies.Select(static copy => copy.StartAsync()));
+        await Task.WhenAll(copies.Select(static copy => Wait.ForAsync(copy.Client.ConnectedAsync())));
+        var slow = copies[0];
+        slow.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await Wait.UntilAsync(async () => (await slow.Client.GetChildrenAsync("/zookeeper")).Names.Any(IsMarker));
+
+        var stops = Task.WhenAll(copies[1..].Select(static copy => copy.StopAsync()));
+        await Task.WhenAny(stops, Task.Delay(TimeSpan.FromSeconds(4)));
+
+        Assert.False(stops.IsCompleted);
+        await Wait.ForAsync(slow.Client.CreateAsync("/last-state").AsTask());
+        await Task.WhenAll(slow.StopAsync(), stops);
+
+        static bool IsMarker(string name) => name.StartsWith("stopping-", StringComparison.Ordinal);
+    }
 
     [Fact]
     public Task Stop_ends_a_start_that_waits_for_a_majority() => Timing.RepeatOnceAsync(async () =>

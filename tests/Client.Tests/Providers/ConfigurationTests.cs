@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Reflection;
 using System.Text;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime;
@@ -32,6 +36,57 @@ public sealed class ConfigurationTests(Servers servers) : ProviderTest(servers)
         Assert.Equal(
             ["/orleans/clusters/shop-1/members", "/orleans/services/shop/reminders", "/orleans/services/shop/state"],
             (await LeavesAsync(Client(ServerKind.Silo), "/orleans")).Select(static path => string.Join('/', path.Split('/')[..5])));
+    }
+
+    [Fact]
+    public async Task Orleans_client_accepts_the_documented_configuration()
+    {
+        string json = (await DocumentationPage.ReadCodeAsync(GrainLockTests.Page))["json"].Single()
+            .Replace("zoo1:2181,zoo2:2181,zoo3:2181", HostAndPort(ServerKind.Silo) + Root);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)));
+
+        using var host = builder.UseOrleansClient().Build();
+
+        Assert.Empty(await host.Services.GetRequiredService<Orleans.Messaging.IGatewayListProvider>().GetGateways());
+    }
+
+    [Fact]
+    public void Unknown_key_is_reported()
+    {
+        var application = Own(new Application(
+            silo => silo.UseCoordinationClustering().Services.AddSingleton<ICoordinationClient>(Client(ServerKind.Silo)),
+            Storage + "ProviderType=Coordination", Storage + "maxstatesize=100", Storage + "RootPath=/staging"));
+
+        foreach (var validator in application.Services.GetServices<IConfigurationValidator>()
+            .Where(static validator => validator.GetType().Assembly == typeof(CoordinationProviderOptions).Assembly))
+        {
+            validator.ValidateConfiguration();
+        }
+
+        Assert.StartsWith(
+            "Ignoring the unknown key Orleans:GrainStorage:Default:RootPath;", Assert.Single(application.Log.Warnings));
+    }
+
+    [Fact]
+    public async Task First_read_and_write_of_a_state_trace_no_error()
+    {
+        using var test = new Activity("test").Start();
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == CoordinationClient.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        var note = new StoredNote(Own(Application.On(Client(ServerKind.Silo))).Storage);
+
+        await note.ReadAsync();
+        await note.WriteAsync("text");
+
+        var own = spans.Where(span => span.TraceId == test.TraceId);
+        Assert.Equal([ActivityStatusCode.Unset], own.Select(static span => span.Status).Distinct());
     }
 
     [Fact]
