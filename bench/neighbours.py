@@ -113,7 +113,8 @@ def measure_shares(options: argparse.Namespace, servers: Servers, port: int, cas
         chunks = itertools.repeat(wire.put(path, bytes(100)) * 500)
         is_far = case == "silo-shares" and sessions > 2
         return running(
-            lambda target: noise.flood(target, sessions, chunks, address=address, sends_elsewhere=is_far), servers, port, lambda: None)
+            lambda target: noise.flood(target, sessions, chunks, address=address, sends_elsewhere=is_far),
+            servers, port, lambda: None)
     paths, observer = ("/noisy/small", "/noisy/other"), wire.Session(port)
     with greedy(200, paths[1], "127.0.0.3"), greedy(2, paths[0], "127.0.0.2"):
         before = [*map(observer.version_of, paths)]

@@ -20,10 +20,9 @@ await using var remote = args[0].StartsWith(orleansPrefix, StringComparison.Ordi
 var grains = silo?.Grains ?? remote?.Grains;
 string[] servers = args[0].Split(',');
 await using var load = await ClientLoad.ConnectAsync(
-    Enumerable.Range(0, shape.Length > 1 ? shape[0] : 1).Select(session => grains is null
-        ? new CoordinationClientOptions { ConnectionString = servers[session % servers.Length] }
-        : new CoordinationClientOptions { ConnectionString = "/" }.UseOrleans(grains)),
-    operation, inFlight: shape[^1], recordsLatency: printsJson);
+    Enumerable.Range(0, shape.Length > 1 ? shape[0] : 1)
+        .Select(session => new CoordinationClientOptions { ConnectionString = servers[session % servers.Length] }),
+    grains, operation, inFlight: shape[^1], recordsLatency: printsJson);
 
 // Excludes JIT compilation from the measurement.
 await load.RunAsync(duration > TimeSpan.FromSeconds(2) ? duration : TimeSpan.FromSeconds(2));

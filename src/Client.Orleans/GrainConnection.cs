@@ -179,6 +179,15 @@ internal sealed class GrainTransport(Func<Guid, IConnectionGrain> grains) : ICli
     /// <summary>The Orleans client or silo that the connections depend on.</summary>
     public IGrainFactory? Factory { get; init; }
 
-    public Task<ITransportConnection> ConnectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult<ITransportConnection>(new GrainConnection(grains(Guid.NewGuid())));
+    // An attachment that is sent to a frozen silo would use up the rest of the session's timeout. Only one is sent, because a late
+    // one would take the session away again.
+    public async Task<ITransportConnection> ConnectAsync(CancellationToken cancellationToken) =>
+        new GrainConnection(await Hedging.FirstAsync(ProbeAsync, cancellationToken).ConfigureAwait(false));
+
+    private async Task<IConnectionGrain> ProbeAsync()
+    {
+        var grain = grains(Guid.NewGuid());
+        await grain.ReceiveAsync(0).ConfigureAwait(false);
+        return grain;
+    }
 }

@@ -83,6 +83,10 @@ public sealed class CoordinationClient : ICoordinationClient
     /// failure.</summary>
     public string? ConnectFailure => _context.Failures.Description;
 
+    internal string Chroot => _chroot;
+
+    internal ChangeWatcher Changes => _changes;
+
     /// <summary>Creates a client, and waits until it has a session.</summary>
     /// <param name="connectionString">The servers: <c>host:port,host:port/chroot</c>.</param>
     /// <param name="cancellationToken">Cancels the wait, and disposes the client.</param>
@@ -334,7 +338,7 @@ public sealed class CoordinationClient : ICoordinationClient
         return BackupDownload.RunAsync(_sessions, _requests, destination, cancellationToken);
     }
 
-    /// <summary>Sends a request that only the command-line tool needs.</summary>
+    /// <summary>Sends a request that another assembly defines.</summary>
     internal ValueTask<TResult> SendAsync<TResult>(PendingRequest<TResult> request, CancellationToken cancellationToken) =>
         _requests.SendAsync(request, cancellationToken);
 

@@ -30,8 +30,8 @@ internal static class GatewayServices
         services.AddSingleton<ServingState>().AddSingleton<ServingMonitor>().AddSingleton<ReadOnlySessions>();
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<ControlTable>().AddSingleton<IControlHandler, BalanceControl>();
-        services.AddSingleton<SharedCapacity>()
-            .AddSingleton<EventLoad>().AddSingleton<TurnScheduler>().AddSingleton<ClientRestrictions>();
+        services.AddSingleton<SharedCapacity>().AddSingleton<TurnScheduler>().AddSingleton<ClientRestrictions>();
+        services.AddSingleton<EventLoad>().AddSingleton<IControlHandler, TicketControl>();
         return services.AddSingleton<ServerVersion>().AddSingleton<ServerStatistics>();
     }
 

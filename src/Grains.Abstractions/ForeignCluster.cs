@@ -34,7 +34,7 @@ internal static class ForeignCluster
         }
     }
 
-    private static bool IsKnown<TGrain>(IGrainFactory grains)
+    public static bool IsKnown<TGrain>(IGrainFactory grains)
         where TGrain : IGrainWithIntegerKey
     {
         try

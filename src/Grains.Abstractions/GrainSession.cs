@@ -10,10 +10,15 @@ namespace Coordination.Grains;
 /// <remarks>Thread-safe. All threads share the highest zxid.</remarks>
 public sealed class GrainSession
 {
+    private const int MaxAttachAttempts = 3;
+
     private readonly IGrainFactory _grains;
     private readonly SessionOpening _opening;
     private readonly ConditionalWeakTable<IZnodeObserver, SeeingObserver> _observers = [];
     private SessionTicket _ticket;
+    // Null as long as the session's grain has responded in time.
+    private volatile ISessionRouteGrain? _route;
+    private volatile Task _attaching = Task.CompletedTask;
 
     /// <summary>Continues an open session.</summary>
     /// <param name="grains">The grain factory.</param>
@@ -32,9 +37,12 @@ public sealed class GrainSession
     public SessionTicket Ticket => Volatile.Read(ref _ticket);
 
     /// <summary>The ticket for a write. Reads have no use for the name, and do not send it.</summary>
-    internal SessionTicket NamedTicket => Ticket with { ClientName = _opening.ClientName };
+    private SessionTicket NamedTicket => Ticket with { ClientName = _opening.ClientName };
 
     private ISessionGrain Grain => _grains.GetGrain<ISessionGrain>(Ticket.SessionId);
+
+    // A healthy silo responds much sooner, and the rest of the timeout is enough to find another.
+    private TimeSpan Patience => TimeSpan.FromMilliseconds(Math.Clamp(Ticket.TimeoutMilliseconds / 10, 100, 2000));
 
     private ISequencerGrain Sequencer => _grains.GetGrain<ISequencerGrain>(0);
 
@@ -80,31 +88,31 @@ public sealed class GrainSession
         return block;
     }
 
-    /// <summary>Keeps the session alive. Call it several times per session timeout. If the silo that owned the session is gone, it
-    /// attaches the session again.</summary>
+    /// <summary>Applies all operations with one zxid, or none, like <see cref="IMultiGrain.CommitAsync"/>.</summary>
+    /// <exception cref="ZnodeException">None was applied.</exception>
+    public Task<CommittedMulti> CommitAsync(params ZnodeOperation[] operations) => WriteAsync(
+        ticket => _grains.GetGrain<IMultiGrain>(0).CommitAsync(operations, ticket), static multi => multi.Zxid);
+
+    /// <summary>Keeps the session alive. Call it several times per session timeout. If the silo that owns the session is gone or
+    /// does not respond, it attaches the session to another.</summary>
     /// <returns>Whether the session is still open. If not, its ephemeral znodes are deleted.</returns>
     /// <exception cref="ZnodeException">The write failed. CONNECTIONLOSS: the state of the session is unknown; try again, because
     /// the session timeout continues.</exception>
     public async Task<bool> KeepAliveAsync()
     {
-        var ticket = Ticket;
-        SessionProof.Send(ticket.Password);
         HeartbeatName.Send(_opening.ClientName!);
-        return await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) || await AttachAsync().ConfigureAwait(false);
+        var usual = Hedging.Observe(_route is { } route ? KeepAliveAsync(route) : KeepAliveByGrainAsync());
+        await ((Task)usual).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return usual.IsCompletedSuccessfully || usual.Exception?.InnerException is ZnodeException { Code: ErrorCode.AuthFailed }
+            || !HasRoutes()
+            ? await usual.ConfigureAwait(false)
+            : await KeepAliveElsewhereAsync().ConfigureAwait(false);
     }
 
     /// <summary>Attaches the session to this client again, and detaches it from any other.</summary>
     /// <returns>Whether the session is still open.</returns>
     /// <exception cref="ZnodeException">The write failed.</exception>
-    public async Task<bool> AttachAsync()
-    {
-        var attached = await Grain.AttachAsync(Ticket.Password, _opening).ConfigureAwait(false);
-        if (attached is null)
-            return false;
-        for (var ticket = Ticket; attached.AttachZxid > ticket.AttachZxid; ticket = Ticket)
-            Interlocked.CompareExchange(ref _ticket, attached with { Seen = Math.Max(attached.Seen, ticket.Seen) }, ticket);
-        return true;
-    }
+    public Task<bool> AttachAsync() => AttachAsync(_route, _opening);
 
     /// <summary>Closes the session and deletes its ephemeral znodes in one zxid.</summary>
     /// <exception cref="ZnodeException">The session was attached to another client, or the write failed.</exception>
@@ -112,13 +120,111 @@ public sealed class GrainSession
     {
         var ticket = Ticket;
         SessionProof.Send(ticket.Password);
-        await Grain.CloseAsync(ticket.AttachZxid).ConfigureAwait(false);
+        await (_route?.CloseAsync(ticket) ?? Grain.CloseAsync(ticket.AttachZxid)).ConfigureAwait(false);
     }
 
     /// <summary>Gets the reference by which grains call an observer of this client. It is valid while the observer and the session
     /// are referenced.</summary>
     internal IZnodeObserver ReferenceTo(IZnodeObserver observer) =>
         _observers.GetValue(observer, key => new SeeingObserver(this, key, _grains)).Reference;
+
+    /// <summary>Writes, and writes again if only this object has moved the session meanwhile. SESSIONMOVED applies nothing.
+    /// </summary>
+    internal async Task<T> WriteAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf)
+    {
+        var ticket = NamedTicket;
+        try
+        {
+            return await CallAsync(call, zxidOf, ticket).ConfigureAwait(false);
+        }
+        catch (ZnodeException error) when (error.Code == ErrorCode.SessionMoved)
+        {
+            await _attaching.WaitAsync(2 * Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Ticket.AttachZxid == ticket.AttachZxid)
+                throw;
+        }
+        return await CallAsync(call, zxidOf, NamedTicket).ConfigureAwait(false);
+    }
+
+    internal async Task<T> CallAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf, SessionTicket? ticket = null)
+    {
+        try
+        {
+            var response = await call(ticket ?? Ticket).ConfigureAwait(false);
+            Saw(zxidOf(response));
+            return response;
+        }
+        catch (ZnodeException error)
+        {
+            // An error also reveals state: that the znode does not exist, or has another version.
+            Saw(error.Zxid);
+            throw;
+        }
+    }
+
+    private async Task<bool> KeepAliveByGrainAsync()
+    {
+        var ticket = Ticket;
+        SessionProof.Send(ticket.Password);
+        // A late response must not take the session from the route that has replaced the grain.
+        return await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) || _route is not null
+            || await AttachAsync(null, _opening).ConfigureAwait(false);
+    }
+
+    private async Task<bool> KeepAliveAsync(ISessionRouteGrain route) =>
+        await route.PingAsync(Ticket).ConfigureAwait(false) is not { } seen || _route != route
+        || await AttachAsync(route, _opening with { Seen = seen }).ConfigureAwait(false);
+
+    // Only the pings overlap. An attachment names the zxid that its silo had, so that it fails if it arrives after a later one.
+    private async Task<bool> KeepAliveElsewhereAsync()
+    {
+        using var timeout = new CancellationTokenSource(Math.Max(Ticket.TimeoutMilliseconds, 1000));
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var (route, seen) = await Hedging.FirstAsync(PingAnyAsync, timeout.Token).ConfigureAwait(false);
+                _route = route;
+                return seen is null || await Hedging.Observe(AttachAsync(route, _opening with { Seen = seen }))
+                    .WaitAsync(2 * Patience).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+            {
+                throw new TimeoutException($"no silo has responded for session 0x{Ticket.SessionId:x} within its timeout");
+            }
+            catch (Exception failure) when (attempt < MaxAttachAttempts
+                && failure is TimeoutException or ZnodeException { Code: ErrorCode.SessionMoved })
+            {
+                // The silo has frozen too, or an earlier attachment was applied after its ping.
+            }
+        }
+
+        async Task<(ISessionRouteGrain, long?)> PingAnyAsync()
+        {
+            var route = _grains.GetGrain<ISessionRouteGrain>(Random.Shared.NextInt64());
+            return (route, await route.PingAsync(Ticket).ConfigureAwait(false));
+        }
+    }
+
+    private Task<bool> AttachAsync(ISessionRouteGrain? route, SessionOpening opening)
+    {
+        var attaching = AdoptAsync(
+            route?.AttachAsync(Ticket.SessionId, Ticket.Password, opening) ?? Grain.AttachAsync(Ticket.Password, opening));
+        _attaching = attaching;
+        return attaching;
+    }
+
+    private async Task<bool> AdoptAsync(Task<SessionTicket?> attaching)
+    {
+        if (await attaching.ConfigureAwait(false) is not { } attached)
+            return false;
+        for (var ticket = Ticket; attached.AttachZxid > ticket.AttachZxid; ticket = Ticket)
+            Interlocked.CompareExchange(ref _ticket, attached with { Seen = Math.Max(attached.Seen, ticket.Seen) }, ticket);
+        return true;
+    }
+
+    // Silos before 0.3.0 have none.
+    private bool HasRoutes() => ForeignCluster.IsKnown<ISessionRouteGrain>(_grains);
 
     private static SessionOpening WithName(SessionOpening opening)
     {

@@ -84,11 +84,11 @@ public interface IZnodeGrain : IGrainWithStringKey
 
     /// <summary>Sends the events of the znode to an observer: creation, deletion, and changes of data and children. Like
     /// ZooKeeper's addWatch with the mode PERSISTENT.</summary>
-    /// <param name="observer">Receives the events in order. The subscription lasts for five minutes; subscribing again renews
-    /// it.</param>
+    /// <param name="observer">Receives the events in order. The subscription lasts for five minutes, and not longer than its
+    /// session; subscribing again renews it.</param>
     /// <param name="ticket">The ticket of the session. The observer receives only events of a znode that the ticket's identities
     /// may READ by the ACL at the time of the event (CVE-2024-23944).</param>
-    /// <returns>The zxid after which the subscription starts.</returns>
+    /// <returns>The zxid after which the subscription starts. If a renewal returns another, events may be missing.</returns>
     Task<long> SubscribeAsync(IZnodeObserver observer, SessionTicket? ticket = null);
 
     /// <summary>Sends the events of the znode and of all its descendants to an observer: creation, deletion, and changes of data.

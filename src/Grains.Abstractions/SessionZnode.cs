@@ -18,35 +18,36 @@ public sealed class SessionZnode
 
     /// <inheritdoc cref="IZnodeGrain.CreateAsync"/>
     public Task<CreatedZnode> CreateAsync(ZnodeCreation creation) =>
-        WriteAsync(ticket => _grain.CreateAsync(creation, ticket), static created => created.Zxid);
+        _session.WriteAsync(ticket => _grain.CreateAsync(creation, ticket), static created => created.Zxid);
 
     /// <inheritdoc cref="IZnodeGrain.GetAsync"/>
-    public Task<ZnodeData> GetAsync() => CallAsync(_grain.GetAsync, static data => data.Zxid);
+    public Task<ZnodeData> GetAsync() => _session.CallAsync(_grain.GetAsync, static data => data.Zxid);
 
     /// <summary>Reads the Stat; null if the znode does not exist. Needs READ, as from ZooKeeper 3.9.2 on.</summary>
-    public async Task<Stat?> ExistsAsync() => (await CallAsync(_grain.FindAsync, static found => found.Zxid).ConfigureAwait(false)).Stat;
+    public async Task<Stat?> ExistsAsync() =>
+        (await _session.CallAsync(_grain.FindAsync, static found => found.Zxid).ConfigureAwait(false)).Stat;
 
     /// <inheritdoc cref="IZnodeGrain.SetAsync"/>
     public Task<Stat> SetAsync(byte[]? data, int expectedVersion = -1) =>
-        WriteAsync(ticket => _grain.SetAsync(data, expectedVersion, ticket), static stat => stat.Mzxid);
+        _session.WriteAsync(ticket => _grain.SetAsync(data, expectedVersion, ticket), static stat => stat.Mzxid);
 
     /// <summary>Deletes the znode, which must have no children; needs DELETE on its parent.</summary>
     /// <param name="expectedVersion">The version that the znode must have; -1 for any.</param>
     public Task DeleteAsync(int expectedVersion = -1) =>
-        WriteAsync(ticket => _grain.DeleteAsync(expectedVersion, ticket), static zxid => zxid);
+        _session.WriteAsync(ticket => _grain.DeleteAsync(expectedVersion, ticket), static zxid => zxid);
 
     /// <inheritdoc cref="IZnodeGrain.GetChildrenAsync"/>
-    public Task<ZnodeChildren> GetChildrenAsync() => CallAsync(_grain.GetChildrenAsync, static children => children.Zxid);
+    public Task<ZnodeChildren> GetChildrenAsync() => _session.CallAsync(_grain.GetChildrenAsync, static children => children.Zxid);
 
     /// <inheritdoc cref="IZnodeGrain.GetAclAsync"/>
-    public Task<ZnodeAcl> GetAclAsync() => CallAsync(_grain.GetAclAsync, static acl => acl.Zxid);
+    public Task<ZnodeAcl> GetAclAsync() => _session.CallAsync(_grain.GetAclAsync, static acl => acl.Zxid);
 
     /// <summary>Sets the ACL; needs ADMIN.</summary>
     /// <param name="acl">The ACL.</param>
     /// <param name="expectedAversion">The aversion that the znode must have; -1 for any.</param>
     public async Task<Stat> SetAclAsync(Acl[] acl, int expectedAversion = -1)
     {
-        var replaced = await WriteAsync(
+        var replaced = await _session.WriteAsync(
             ticket => _grain.ReplaceAclAsync(acl, expectedAversion, ticket), static replaced => replaced.Zxid).ConfigureAwait(false);
         return replaced.Stat.GetValueOrDefault();
     }
@@ -56,36 +57,17 @@ public sealed class SessionZnode
     /// <param name="observer">The observer itself. It receives events while it and the session are referenced. Subscribing it again
     /// renews the subscription.</param>
     /// <returns>The zxid after which the subscription starts.</returns>
-    public Task<long> SubscribeAsync(IZnodeObserver observer) => CallAsync(
+    public Task<long> SubscribeAsync(IZnodeObserver observer) => _session.CallAsync(
         ticket => _grain.SubscribeAsync(_session.ReferenceTo(observer), ticket), static zxid => zxid);
 
     /// <summary>Sends the events of the znode and of all its descendants to an observer, like
     /// <see cref="IZnodeGrain.SubscribeRecursivelyAsync"/>.</summary>
     /// <param name="observer">As in <see cref="SubscribeAsync"/>.</param>
     /// <returns>The zxid after which the subscription starts.</returns>
-    public Task<long> SubscribeRecursivelyAsync(IZnodeObserver observer) => CallAsync(
+    public Task<long> SubscribeRecursivelyAsync(IZnodeObserver observer) => _session.CallAsync(
         ticket => _grain.SubscribeRecursivelyAsync(_session.ReferenceTo(observer), ticket), static zxid => zxid);
 
     /// <summary>Ends all subscriptions of an observer to this znode.</summary>
     /// <param name="observer">The observer itself.</param>
     public Task UnsubscribeAsync(IZnodeObserver observer) => _grain.UnsubscribeAsync(_session.ReferenceTo(observer));
-
-    private Task<T> WriteAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf) =>
-        CallAsync(call, zxidOf, _session.NamedTicket);
-
-    private async Task<T> CallAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf, SessionTicket? ticket = null)
-    {
-        try
-        {
-            var response = await call(ticket ?? _session.Ticket).ConfigureAwait(false);
-            _session.Saw(zxidOf(response));
-            return response;
-        }
-        catch (ZnodeException error)
-        {
-            // An error also reveals state: that the znode does not exist, or has another version.
-            _session.Saw(error.Zxid);
-            throw;
-        }
-    }
 }

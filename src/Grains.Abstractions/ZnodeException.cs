@@ -30,6 +30,14 @@ public sealed class ZnodeException : Exception
         Path = path;
     }
 
+    internal ZnodeException(ErrorCode code, string path, long zxid, Exception cause)
+        : base($"{code}: {cause.Message}", cause)
+    {
+        Code = code;
+        Path = path;
+        Zxid = zxid;
+    }
+
     /// <summary>ZooKeeper's error code.</summary>
     [Id(0)]
     public ErrorCode Code { get; }
@@ -42,4 +50,8 @@ public sealed class ZnodeException : Exception
     /// state.</summary>
     [Id(2)]
     public long Zxid { get; }
+
+    /// <summary>The index of the operation that has failed a multi; null if no single operation has.</summary>
+    [Id(3)]
+    public int? FailedOperation { get; init; }
 }

@@ -8,7 +8,10 @@ namespace Coordination.Grains;
 internal sealed class ClientCallFilter : IIncomingGrainCallFilter
 {
     private static readonly HashSet<Type> _grains =
-        [typeof(IZnodeGrain), typeof(ISessionGrain), typeof(ISequencerGrain), typeof(ILogGrain), typeof(IConnectionGrain)];
+    [
+        typeof(IZnodeGrain), typeof(ISessionGrain), typeof(ISequencerGrain), typeof(ILogGrain), typeof(IConnectionGrain),
+        typeof(IMultiGrain), typeof(ISessionRouteGrain),
+    ];
 
     // Called by the client library itself, to find grains and to cancel calls. These types are internal.
     private static readonly HashSet<string> _clientInterfaces =

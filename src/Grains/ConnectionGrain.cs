@@ -9,7 +9,7 @@ namespace Coordination.Grains;
 /// <inheritdoc cref="IConnectionGrain"/>
 /// <remarks>Placed on the silo that receives the first call of the client. The gateway there serves it like any other
 /// connection.</remarks>
-[PreferLocalPlacement]
+[PreferLocalPlacement, CollectionAgeLimit(Minutes = 2)]
 internal sealed class ConnectionGrain(IConnectionServer server) : Grain, IConnectionGrain
 {
     private const int MaxSilentTicks = 5;
@@ -26,7 +26,8 @@ internal sealed class ConnectionGrain(IConnectionServer server) : Grain, IConnec
         return RespondAsync(_pipe?.SendAsync(chunk));
     }
 
-    public Task<ConnectionChunk> ReceiveAsync(long number) => RespondAsync(_pipe?.ReceiveAsync(number));
+    public Task<ConnectionChunk> ReceiveAsync(long number) =>
+        number == 0 ? Task.FromResult(ConnectionChunk.Nothing) : RespondAsync(_pipe?.ReceiveAsync(number));
 
     public async Task CloseAsync()
     {

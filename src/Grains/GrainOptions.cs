@@ -6,8 +6,11 @@ internal sealed record GrainOptions
     /// <summary>The authentication schemes of which a client must have an identity; empty if none is required.</summary>
     public IReadOnlySet<string> EnforcedSchemes { get; init; } = new HashSet<string>();
 
-    /// <summary>The maximum length of a znode's data in bytes. ZooKeeper clients could not read more.</summary>
-    public int MaxDataLength { get; init; } = int.MaxValue;
+    /// <summary>The maximum length that a request would have in ZooKeeper's protocol.</summary>
+    public int MaxRequestLength { get; init; } = int.MaxValue;
+
+    /// <summary>How long a subscription lasts unless it is renewed.</summary>
+    public TimeSpan SubscriptionDuration { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether <see cref="ILogGrain"/> is enabled.</summary>
     public bool IsLogGrainEnabled { get; init; }

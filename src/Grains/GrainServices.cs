@@ -1,15 +1,23 @@
+using Coordination.Grains.Subscriptions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
+using Orleans.Storage;
 
 namespace Coordination.Grains;
 
 internal static class GrainServices
 {
-    /// <summary>Adds what the grains use. The host adds the <see cref="GrainOptions"/>.</summary>
+    /// <summary>Adds what the grains use, after Orleans. The host adds the <see cref="GrainOptions"/>.</summary>
     public static IServiceCollection AddGrains(this IServiceCollection services)
     {
         ClientNameCheck.Install(services);
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
-            .AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>();
+            .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
+            .AddSingleton<IdleZnodes>().AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
+
+    /// <summary>Keeps subscribers in the default grain storage, which the caller adds.</summary>
+    public static IServiceCollection AddStoredSubscribers(this IServiceCollection services) =>
+        services.AddSingleton<IGrainStorageSerializer, SealedStateSerializer>().AddSingleton<SealedRecords>()
+            .AddSingleton<SubscribedPaths>().AddHostedService<SubscriptionKeeper>();
 }

@@ -8,6 +8,7 @@ using Orleans;
 namespace Coordination.Grains;
 
 /// <inheritdoc cref="ISequencerGrain"/>
+[CollectionAgeLimit(Minutes = 2)]
 internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader) : Grain, ISequencerGrain
 {
     private const int MaxNumbers = 1_000_000;

@@ -1,4 +1,5 @@
 using Coordination.Engine.Sessions;
+using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Sessions;
 using Coordination.Storage;
@@ -30,10 +31,22 @@ internal sealed class SessionBackstop(Replica replica, SessionTracker tracker, I
         return true;
     }
 
-    /// <summary>Whether no other silo owns a session that this silo owns.</summary>
+    /// <summary>Finds an attachment that this silo alone owns.</summary>
     /// <remarks>All remaining silos own the sessions of a dead one. If only one of them heard the client, the others would still
     /// close the session, so the client has to attach it again.</remarks>
-    public bool IsOnlyOwner(long id) => silos is null || Find(id)?.Silo == replica.Identity;
+    /// <exception cref="ZnodeException">CONNECTIONLOSS: the silo may not serve, and another may own the session by now.</exception>
+    public TrackedSession? FindOwned(long id, long attachZxid) =>
+        !tracker.MayServe(tracker.Now) ? throw new ZnodeException(ErrorCode.ConnectionLoss, $"session 0x{id:x}")
+        : tracker.Find(id) is { } session && session.AttachZxid == attachZxid
+            && (silos is null || Find(id)?.Silo == replica.Identity) ? session
+        : null;
+
+    /// <summary>Notes the ping of an Orleans client.</summary>
+    public void Touch(TrackedSession session)
+    {
+        session.ClientName ??= ClientNames.Clean(HeartbeatName.Received);
+        session.Touch(tracker.Now);
+    }
 
     private Session? Find(long id)
     {

@@ -1,7 +1,5 @@
 using Coordination.Engine.Security;
 using Coordination.Grains.Messages;
-using Coordination.Protocol;
-using Coordination.Server;
 using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;
@@ -15,8 +13,8 @@ namespace Coordination.Grains;
 /// <remarks>Placed on the silo that calls it first, to which the client is connected.</remarks>
 [PreferLocalPlacement]
 internal sealed partial class SessionGrain(
-    SessionWriter writer, SessionTracker tracker, ServingPermission permission, SessionBackstop backstop,
-    GrainOptions options, TicketVerifier verifier, SessionAdmission admission, ILogger<SessionGrain> logger)
+    SessionWriter writer, SessionBackstop backstop, GrainOptions options, TicketVerifier verifier, SessionAdmission admission,
+    ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
     private const string Backstop = "backstop";
@@ -61,17 +59,10 @@ internal sealed partial class SessionGrain(
 
     public async Task<bool> PingAsync(long attachZxid)
     {
-        long now = permission.Now;
-        // Not false, which would mean that the session is gone: another silo may own it by now.
-        if (!permission.MayServe(now))
-            throw new ZnodeException(ErrorCode.ConnectionLoss, $"session 0x{Id:x}");
-        if (tracker.Find(Id) is not { } session || session.AttachZxid != attachZxid || !backstop.IsOnlyOwner(Id))
-            return false;
         // False makes the client attach the session again, which proves its password.
-        if (!await IsProvedAsync(attachZxid))
+        if (backstop.FindOwned(Id, attachZxid) is not { } session || !await IsProvedAsync(attachZxid))
             return false;
-        session.ClientName ??= ClientNames.Clean(HeartbeatName.Received);
-        session.Touch(now);
+        backstop.Touch(session);
         return true;
     }
 

@@ -17,6 +17,8 @@ internal sealed class TicketVerifier(
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
     private const long NoAttachment = 0;
+    private const int RequestHeaderLength = 8;
+    private const int MaxShownPath = 1000;
 
     private static readonly Caller _anonymous = new(0, NoAttachment, []);
 
@@ -36,13 +38,16 @@ internal sealed class TicketVerifier(
         return caller;
     }
 
-    /// <exception cref="ZnodeException">The data is longer than ZooKeeper clients can read.</exception>
-    public void CheckData(string path, byte[]? data)
+    /// <param name="path">The path for error messages.</param>
+    /// <param name="length">The length that the record would have in ZooKeeper's protocol.</param>
+    /// <exception cref="ZnodeException">A ZooKeeper client could not send the request.</exception>
+    public void CheckLength(string path, long length)
     {
-        if (data?.Length > options.MaxDataLength)
+        if (length + RequestHeaderLength > options.MaxRequestLength)
         {
             throw new ZnodeException(
-                ErrorCode.BadArguments, path, $"the data has {data.Length} bytes; the maximum is {options.MaxDataLength}");
+                ErrorCode.BadArguments, path.Length > MaxShownPath ? $"{path[..MaxShownPath]}..." : path,
+                $"the request has {length + RequestHeaderLength} bytes; the maximum is {options.MaxRequestLength}");
         }
     }
 
@@ -58,7 +63,7 @@ internal sealed class TicketVerifier(
             : attachZxid <= replica.LastZxid;
     }
 
-    private bool IsAuthenticated(Identity[] identities) =>
+    public bool IsAuthenticated(Identity[] identities) =>
         options.EnforcedSchemes.Count == 0 || identities.Any(identity => options.EnforcedSchemes.Contains(identity.Scheme));
 
     private async ValueTask<Caller> VerifyTicketAsync(string path, SessionTicket ticket)

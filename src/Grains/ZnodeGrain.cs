@@ -3,67 +3,82 @@ using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
 using Coordination.Engine.Tree;
-using Coordination.Engine.Watches;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Subscriptions;
+using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
 using Coordination.Server.Writing;
-using Coordination.Protocol;
-using Microsoft.Extensions.Logging;
 using Orleans;
+using Orleans.Concurrency;
+using Orleans.Runtime;
 
 namespace Coordination.Grains;
 
 /// <inheritdoc cref="IZnodeGrain"/>
 /// <remarks>This project contains the grains that Orleans clients call. They read the silo's <see cref="Replica"/>, and write
 /// through its pipeline, as the gateway does for ZooKeeper clients.</remarks>
-internal sealed class ZnodeGrain : Grain, IZnodeGrain
+[Reentrant]
+internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, SubscriptionHost host, IdleZnodes idle)
+    : Grain, IZnodeGrain, IIncomingGrainCallFilter
 {
-    private readonly SiloWriter _writer;
-    private readonly ReplicaReader _reader;
-    private readonly TicketVerifier _verifier;
-    private readonly ActivityRecorder _activity;
-    private readonly ZnodeSubscriptions _subscriptions;
-    private readonly ZnodeSubscriptions _recursiveSubscriptions;
+    // The length of a read's record without its path.
+    private const int ReadLength = 5;
+
+    private static readonly TimeSpan _sweepPeriod = TimeSpan.FromSeconds(5);
+
     private byte[] _path = [];
+    private string? _pathText;
+    private ZnodeSubscriptions? _subscriptions;
+    private IGrainTimer? _sweeps;
+    private int _calls;
+    private bool _isCountedAsIdle;
 
-    public ZnodeGrain(
-        SiloWriter writer, Replica replica, ReplicaReader reader, TicketVerifier verifier, ActivityRecorder activity,
-        ILogger<ZnodeGrain> logger)
-    {
-        _activity = activity;
-        _writer = writer;
-        _reader = reader;
-        _verifier = verifier;
-        _subscriptions = new ZnodeSubscriptions(WatchKind.Persistent, replica, logger);
-        _recursiveSubscriptions = new ZnodeSubscriptions(WatchKind.Recursive, replica, logger);
-    }
+    /// <summary>How many activations with a short path take as much memory.</summary>
+    public int Weight => 1 + (_path.Length >> 10);
 
-    private string Path => this.GetPrimaryKeyString();
+    public bool IsBusy => Volatile.Read(ref _calls) > 0;
+
+    /// <summary>Counted by <see cref="IdleZnodes"/>, and reset by each call.</summary>
+    public int IdleSeconds { get; set; }
+
+    private string Path => _pathText ??= this.GetPrimaryKeyString();
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _path = Encoding.UTF8.GetBytes(Path);
+        CountAsIdle();
+        if (host.Index?.Contains(Path) == true)
+            _ = OpenSubscriptions().SaveAsync();
         return Task.CompletedTask;
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        _subscriptions.StopWatching();
-        _recursiveSubscriptions.StopWatching();
+        _subscriptions?.Close();
         return Task.CompletedTask;
     }
 
+    // The ticks of a timer pass through here, too.
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        context.InterfaceMethod.DeclaringType == typeof(IZnodeGrain) ? ServeAsync(context) : context.Invoke();
+
+    /// <summary>Deactivates the grain unless it has subscribers or calls. May be called on any thread.</summary>
+    /// <remarks>New calls of a grain that is leaving would wait for all calls in progress.</remarks>
+    public void LeaveIfIdle() => GrainContext.Scheduler.QueueAction(() =>
+    {
+        _isCountedAsIdle = false;
+        if (_sweeps is not null)
+            return;
+        if (IsBusy)
+            CountAsIdle();
+        else
+            GrainContext.Deactivate(new DeactivationReason(DeactivationReasonCode.ActivationIdle, "no subscribers"));
+    });
+
     public async Task<CreatedZnode> CreateAsync(ZnodeCreation creation, SessionTicket? ticket = null)
     {
-        _verifier.CheckData(Path, creation.Data);
-        var reply = await WriteAsync(
-            new CreateOperation(_path, creation.Data, creation.Acl ?? [Acl.Open], (int)creation.Mode, returnsStat: true)
-            {
-                IsContainer = creation.Mode == CreateMode.Container,
-                TimeToLive = creation.TimeToLiveMilliseconds,
-            },
-            ticket);
+        var reply = await WriteAsync(GrainWriter.OperationOf(_path, creation), ticket);
         return new CreatedZnode(reply.Path, reply.Stat);
     }
 
@@ -78,11 +93,8 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
 
     public async Task<Stat?> ExistsAsync(SessionTicket? ticket = null) => (await FindAsync(ticket)).Stat;
 
-    public async Task<Stat> SetAsync(byte[]? data, int expectedVersion = -1, SessionTicket? ticket = null)
-    {
-        _verifier.CheckData(Path, data);
-        return (await WriteAsync(new SetDataOperation(_path, data, expectedVersion), ticket)).Stat;
-    }
+    public async Task<Stat> SetAsync(byte[]? data, int expectedVersion = -1, SessionTicket? ticket = null) =>
+        (await WriteAsync(new SetDataOperation(_path, data, expectedVersion), ticket)).Stat;
 
     public async Task<long> DeleteAsync(int expectedVersion = -1, SessionTicket? ticket = null) =>
         (await WriteAsync(new DeleteOperation(_path, expectedVersion), ticket)).Zxid;
@@ -114,33 +126,70 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
         (await WriteAsync(new SetAclOperation(_path, acl, expectedAversion), ticket)).Stat;
 
     public Task<long> SubscribeAsync(IZnodeObserver observer, SessionTicket? ticket = null) =>
-        SubscribeAsync(_subscriptions, observer, ticket);
+        SubscribeAsync(observer, isRecursive: false, ticket);
 
     public Task<long> SubscribeRecursivelyAsync(IZnodeObserver observer, SessionTicket? ticket = null) =>
-        SubscribeAsync(_recursiveSubscriptions, observer, ticket);
+        SubscribeAsync(observer, isRecursive: true, ticket);
 
-    public Task UnsubscribeAsync(IZnodeObserver observer)
+    public Task UnsubscribeAsync(IZnodeObserver observer) =>
+        ZnodePath.IsValid(_path) ? OpenSubscriptions().UnsubscribeAsync(observer.GetGrainId()) : Task.CompletedTask;
+
+    private async Task ServeAsync(IIncomingGrainCallContext context)
     {
-        _subscriptions.Unsubscribe(observer);
-        _recursiveSubscriptions.Unsubscribe(observer);
+        (_calls, IdleSeconds) = (_calls + 1, 0);
+        try
+        {
+            host.Verifier.CheckLength(Path, _path.Length + ReadLength);
+            await context.Invoke();
+        }
+        finally
+        {
+            _calls--;
+        }
+    }
+
+    private async Task<long> SubscribeAsync(IZnodeObserver observer, bool isRecursive, SessionTicket? ticket)
+    {
+        if (observer is null || !ZnodePath.IsValid(_path))
+            throw new ZnodeException(ErrorCode.BadArguments, Path, observer is null ? "no observer" : "invalid path");
+        var caller = await host.Verifier.VerifyAsync(Path, ticket);
+        var subscriber = new Subscriber(
+            observer.GetGrainId(), isRecursive, caller.SessionId, ticket?.Password ?? [], caller.Identities);
+        Count(caller, new Usage(1, _path.Length, 1, 0));
+        return await OpenSubscriptions().SubscribeAsync(observer, subscriber, ticket?.Seen ?? 0);
+    }
+
+    private ZnodeSubscriptions OpenSubscriptions()
+    {
+        _sweeps ??= this.RegisterGrainTimer(
+            Sweep, new GrainTimerCreationOptions(_sweepPeriod, _sweepPeriod) { Interleave = true, KeepAlive = true });
+        return _subscriptions ??= new ZnodeSubscriptions(host, Path);
+    }
+
+    private Task Sweep()
+    {
+        _subscriptions!.Sweep();
+        if (!_subscriptions.IsEmpty || IsBusy)
+            return Task.CompletedTask;
+        _sweeps!.Dispose();
+        (_sweeps, _subscriptions) = (null, null);
+        CountAsIdle();
         return Task.CompletedTask;
     }
 
-    private Task<long> SubscribeAsync(ZnodeSubscriptions subscriptions, IZnodeObserver observer, SessionTicket? ticket)
+    private void CountAsIdle()
     {
-        var scheduler = TaskScheduler.Current;
-        return LookAsync(ticket, (_, identities) =>
-        {
-            DelayDeactivation(ZnodeSubscriptions.Duration);
-            return subscriptions.Subscribe(_path, observer, identities, scheduler);
-        }, watches: 1);
+        if (_isCountedAsIdle)
+            return;
+        _isCountedAsIdle = true;
+        idle.Add(this);
     }
 
     // A missing znode may have been created on another silo, by a client that has notified this one. So it is looked up again after
     // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
     private Task<T> ReadAsync<T>(SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, Identity[], T> read)
     {
-        return LookAsync(ticket, Look, confirmsMissing: _reader.IsShared);
+        return LookAsync(ticket, Look, confirmsMissing: host.Reader.IsShared);
 
         T Look(CoordinationState state, Identity[] identities)
         {
@@ -150,17 +199,17 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
     }
 
     private async Task<T> LookAsync<T>(
-        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look, bool confirmsMissing = false, int watches = 0)
+        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look, bool confirmsMissing = false)
     {
-        var caller = await _verifier.VerifyAsync(Path, ticket);
+        var caller = await host.Verifier.VerifyAsync(Path, ticket);
         T result;
         try
         {
-            result = await _reader.LookAsync(Path, ticket?.Seen ?? 0, state => look(state, caller.Identities));
+            result = await host.Reader.LookAsync(Path, ticket?.Seen ?? 0, state => look(state, caller.Identities));
         }
         catch (ZnodeException error) when (error.Code == ErrorCode.NoNode && confirmsMissing)
         {
-            await _reader.TryCatchUpAsync(Path);
+            await host.Reader.TryCatchUpAsync(Path);
             return await LookAsync(ticket, look);
         }
         catch (ZnodeException)
@@ -174,15 +223,15 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
             Messages.ZnodeChildren children => children.Names.Sum(static name => name.Length),
             _ => 0,
         };
-        Count(caller, new Usage(1, _path.Length + bytes, watches, 0));
+        Count(caller, new Usage(1, _path.Length + bytes, 0, 0));
         return result;
     }
 
     // Orleans does not reveal the sizes of messages, so the bytes are those of paths, names and data.
-    private void Count(Caller caller, in Usage usage, WriteOperation? write = null)
+    private void Count(Caller caller, in Usage usage)
     {
-        if (_activity.IsSample(usage, out double gap))
-            _activity.Add(caller, null, write is null ? SampledPath.Of(_path) : SampledPath.Of(write), usage, gap);
+        if (activity.IsSample(usage, out double gap))
+            activity.Add(caller, null, SampledPath.Of(_path), usage, gap);
     }
 
     private Znode Checked(CoordinationState state, Znode node, Identity[] identities, Permissions needed) =>
@@ -192,12 +241,7 @@ internal sealed class ZnodeGrain : Grain, IZnodeGrain
 
     private async Task<WriteReply> WriteAsync(WriteOperation operation, SessionTicket? ticket)
     {
-        var caller = await _verifier.VerifyAsync(Path, ticket);
-        int length = _path.Length + (((operation as CreateOperation)?.Data ?? (operation as SetDataOperation)?.Data)?.Length ?? 0);
-        var reply = await _writer.WriteInTurnAsync(caller, operation, Path, length);
-        Count(caller, new Usage(1, length, 0, reply.Error == ErrorCode.Ok ? 0 : 1), operation);
-        if (reply.IsUnknown)
-            throw new TimeoutException($"the ensemble has not decided the write of {Path} in time; it may still be applied");
+        var reply = await writer.WriteAsync(Path, operation, ticket);
         return reply.Error == ErrorCode.Ok ? reply : throw new ZnodeException(reply.Error, Path, reply.Zxid);
     }
 }

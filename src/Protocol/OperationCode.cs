@@ -136,4 +136,7 @@ public enum OperationCode
 
     /// <summary>Lists, sets or lifts the limits and blocks of clients.</summary>
     Restrict = 7022,
+
+    /// <summary>Returns a ticket for calls of the grains, on a connection through a grain.</summary>
+    Ticket = 7023,
 }

@@ -26,6 +26,9 @@ internal enum ControlAccess
 
     /// <summary>The superuser, and the clients on this machine in any case.</summary>
     SuperuserOrThisMachine,
+
+    /// <summary>The clients whose connection is a grain.</summary>
+    OrleansClient,
 }
 
 /// <summary>Why an access rule permits a request.</summary>

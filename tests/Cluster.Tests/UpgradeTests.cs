@@ -12,10 +12,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(10);
 
-    [Fact]
-    public async Task Rolling_upgrade_and_downgrade_keep_sessions_and_writes()
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
+    public async Task Rolling_upgrade_and_downgrade_keep_sessions_and_writes(string version)
     {
-        var released = await ReleasedVersion.FirstAsync();
+        var released = await (version == "0.1.0" ? ReleasedVersion.FirstAsync() : ReleasedVersion.ThirdAsync());
         await using var cluster = await PostgresCluster.StartAsync(released.Cluster);
         await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 1 });
         await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
@@ -35,12 +37,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             (1, released.Silo), (0, released.Silo),
             (0, SiloVersion.Current), (1, SiloVersion.Current), (2, SiloVersion.Current),
         ];
-        foreach (var (number, version) in steps)
+        foreach (var (number, next) in steps)
         {
             await WaitUntilAllWriteAsync();
             var silo = cluster.Silos[number];
             Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
-            silo.Version = version;
+            silo.Version = next;
             await silo.StartAgainAsync();
         }
 

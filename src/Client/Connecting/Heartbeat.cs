@@ -29,6 +29,13 @@ internal sealed class Heartbeat(ServerConnection connection, ClientSession sessi
     internal ITimer Start(TimeProvider timers) =>
         timers.CreateTimer(static heartbeat => ((Heartbeat)heartbeat!).Check(), this, Period, Period);
 
+    /// <summary>Sends a ping, unless one is in flight. Responses do not say which ping they answer.</summary>
+    internal void Ping()
+    {
+        if (Interlocked.CompareExchange(ref _pingSent, time.GetTimestamp(), 0) == 0)
+            connection.Ping();
+    }
+
     private void Check()
     {
         var silence = time.GetElapsedTime(Volatile.Read(ref _lastReceived));
@@ -37,8 +44,8 @@ internal sealed class Heartbeat(ServerConnection connection, ClientSession sessi
         // Late responses keep the connection busy, but do not keep the session alive.
         else if (!connection.IsReadOnly && session.Remaining < Period)
             connection.Abort(new TimeoutException($"no response within the session timeout of {session.Timeout}"));
-        else if (IsPingDue() && Interlocked.CompareExchange(ref _pingSent, time.GetTimestamp(), 0) == 0)
-            connection.Ping();
+        else if (IsPingDue())
+            Ping();
     }
 
     private bool IsPingDue()

@@ -142,6 +142,7 @@ internal sealed class ResponseReader(
         if (!connection.IsReadOnly)
             connection.Session.Renew(request.Timestamp);
         context.LastZxid.Advance(header.Zxid);
+        request.Zxid = header.Zxid;
         ClientDiagnostics.Answered(request, header.Error, _time);
         request.Answer(header.Error, ref reader);
         // The server closes the connection now. The next connection shows whether the session has ended.

@@ -55,6 +55,8 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
 
     internal ServerAddress Server { get; }
 
+    internal Heartbeat Heartbeat => _heartbeat;
+
     /// <summary>The attached session. On a read-only server it may be a temporary one, which is not the client's.</summary>
     internal ClientSession Session { get; }
 

@@ -12,10 +12,9 @@ internal readonly record struct ChangeBatch(List<ZnodeChange> Changes, long Zxid
 
 /// <summary>Buffers the changes that one watch on one connection receives, until their reader takes them.</summary>
 /// <remarks>If the reader falls too far behind, the feed ends, and the reader requests the changes again.</remarks>
-internal sealed class ChangeFeed(int number, string chroot, string path)
+internal sealed class ChangeFeed(int number, string chroot, string path, long maxBytes)
 {
     private const int Progress = 0;
-    private const long MaxBytes = 8 << 20;
     private const int OverheadPerChange = 256;
 
     private readonly Channel<ChangeBatch> _batches =
@@ -73,7 +72,7 @@ internal sealed class ChangeFeed(int number, string chroot, string path)
         _batchBytes = 0;
         // A batch above the limit is accepted if the feed is empty.
         long queuedBytes = Interlocked.Add(ref _bytes, batch.Bytes) - batch.Bytes;
-        if (queuedBytes > MaxBytes)
+        if (queuedBytes > maxBytes)
             End();
         else
             _batches.Writer.TryWrite(batch);
@@ -110,9 +109,9 @@ internal sealed class ChangeFeeds
     private readonly ConcurrentDictionary<int, ChangeFeed> _feeds = new();
     private int _last;
 
-    internal ChangeFeed Open(string chroot, string path)
+    internal ChangeFeed Open(string chroot, string path, long maxBytes)
     {
-        var feed = new ChangeFeed(Interlocked.Increment(ref _last), chroot, path);
+        var feed = new ChangeFeed(Interlocked.Increment(ref _last), chroot, path, maxBytes);
         _feeds[feed.Number] = feed;
         return feed;
     }

@@ -11,6 +11,8 @@ namespace Coordination.Client.Following;
 internal sealed class ChangeWatcher(
     CoordinationClient client, SessionManager sessions, RequestQueue requests, ChangeFeeds feeds, string chroot)
 {
+    private const long MaxBufferedBytes = 8 << 20;
+
     internal async IAsyncEnumerable<ZnodeChange> WatchAsync(
         string path, long fromZxid, ChangeScope scope, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -20,11 +22,26 @@ internal sealed class ChangeWatcher(
                 yield return change;
             yield break;
         }
+        var batches = ReadBatchesAsync(path, fromZxid, scope, MaxBufferedBytes, cancellationToken);
+        await foreach (var batch in batches.ConfigureAwait(false))
+        {
+            foreach (var change in batch.Changes)
+                yield return change;
+        }
+    }
+
+    /// <summary>Makes the server report how far each watch has come.</summary>
+    internal void RequestProgress() => requests.Connection?.Heartbeat.Ping();
+
+    /// <summary>Returns the changes and the progress of a watch, across connections. The servers must have the extension.</summary>
+    internal async IAsyncEnumerable<ChangeBatch> ReadBatchesAsync(
+        string path, long fromZxid, ChangeScope scope, long maxBytes, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         int failures = 0;
         while (true)
         {
             await Retry.DelayAsync(client, failures, cancellationToken).ConfigureAwait(false);
-            var feed = feeds.Open(chroot, path);
+            var feed = feeds.Open(chroot, path, maxBytes);
             try
             {
                 if (!await TryStartAsync(feed, path, scope, fromZxid, cancellationToken).ConfigureAwait(false))
@@ -35,8 +52,7 @@ internal sealed class ChangeWatcher(
                 failures = 0;
                 await foreach (var batch in feed.ReadAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    foreach (var change in batch.Changes)
-                        yield return change;
+                    yield return batch;
                     fromZxid = batch.Zxid;
                 }
             }

@@ -63,6 +63,9 @@ internal abstract class PendingRequest
 
     internal int Xid { get; private set; }
 
+    /// <summary>The zxid of the response.</summary>
+    internal long Zxid { get; set; }
+
     /// <summary>Whether the caller has a result, or has cancelled the request.</summary>
     internal abstract bool IsCompleted { get; }
 

@@ -17,6 +17,8 @@ internal sealed class Administrators(Replica replica, bool hasSuperuser)
     // accepts it nevertheless, because its command reads ZooKeeper's files on this machine.
     public ControlGrant Check(ControlAccess access, Caller caller, EndPoint? remote)
     {
+        if (access == ControlAccess.OrleansClient)
+            return remote is IPEndPoint or null ? ControlGrant.None : ControlGrant.ByAddress;
         if (access == ControlAccess.SuperuserOrThisMachine ? AccessRules.IsSuperuser(caller.Identities) : MayWriteConfig(caller))
             return ControlGrant.ByIdentity;
         bool trustsAddress =

@@ -15,7 +15,7 @@ internal sealed class ControlTable(IEnumerable<IControlHandler> handlers, Admini
     /// <summary>Whether any mode has a handler for an operation. An unknown operation would close the connection.</summary>
     public static bool Contains(OperationCode code) => code is OperationCode.Migrate or OperationCode.Reconfig
         or OperationCode.Ensemble or OperationCode.Balance or OperationCode.Top or OperationCode.EndSession
-        or OperationCode.Restrict;
+        or OperationCode.Restrict or OperationCode.Ticket;
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         OperationCode code, byte[] request, Caller session, EndPoint? remote, CancellationToken cancellationToken)

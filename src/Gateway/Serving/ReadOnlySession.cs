@@ -20,7 +20,7 @@ internal sealed record ReadOnlySession(byte[] Password, bool IsLocal, bool IsOnF
 
     /// <summary>Whether an operation needs the log. ZooKeeper's read-only server rejects the same ones.</summary>
     public bool Rejects(OperationCode operation) => WriteDecoder.IsWrite(operation)
-        || operation is OperationCode.EndSession or OperationCode.Restrict
+        || operation is OperationCode.EndSession or OperationCode.Restrict or OperationCode.Ticket
         || (operation is OperationCode.Sync or OperationCode.Reconfig or OperationCode.Check or OperationCode.WatchFrom or OperationCode.Backup
             && !IsOnFullDisk)
         || (operation == OperationCode.CloseSession && !IsLocal);

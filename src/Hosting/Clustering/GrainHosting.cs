@@ -11,6 +11,7 @@ using Coordination.Server.Activity;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Fairness;
+using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Silo.Clustering;
@@ -35,7 +36,8 @@ internal static class GrainHosting
         typeof(ILoggerFactory), typeof(BackgroundTasks), typeof(DescriptorLimit), typeof(ILog), typeof(ISiloTable), typeof(Replica),
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
-        typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission),
+        typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission), typeof(MemoryBudget),
+        typeof(MemoryMonitor),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>
@@ -60,7 +62,7 @@ internal static class GrainHosting
             if (incarnation.Silo.GetService(type) is { } service)
                 builder.Services.AddSingleton(type, service);
         }
-        builder.Services.AddSingleton(TimeProvider.System).AddSingleton(incarnation).AddGrains().AddSingleton<GrainConnections>()
+        builder.Services.AddSingleton(TimeProvider.System).AddSingleton(incarnation).AddSingleton<GrainConnections>()
             .AddSingleton<IConnectionServer>(static provider => provider.GetRequiredService<GrainConnections>());
         builder.UseOrleans(silo =>
         {
@@ -81,11 +83,12 @@ internal static class GrainHosting
             if (options.Console.HasOrleansDashboard)
                 OrleansDashboard.Install(silo);
         });
+        builder.Services.AddGrains();
         mode.Setup.ConfigureOrleans?.Invoke(builder.Services);
         return builder.Build();
     }
 
-    /// <summary>Forms an Orleans cluster with the other silos. The caller has added the table of reminders.</summary>
+    /// <summary>Forms an Orleans cluster with the other silos. The caller has added the reminders and the grain storage.</summary>
     public static void UseCluster<TMembershipTable>(this ISiloBuilder silo, SiloOptions options)
         where TMembershipTable : class, Orleans.IMembershipTable
     {
@@ -96,7 +99,7 @@ internal static class GrainHosting
             endpoint.GatewayPort = options.GatewayPort;
         });
         silo.Configure<ClusterMembershipOptions>(membership => Tune(membership, options[KnownOptions.SiloLease]));
-        silo.Services.AddSingleton<StartRetry>();
+        silo.Services.AddSingleton<StartRetry>().AddStoredSubscribers();
         ShutdownMembershipTable.Install<TMembershipTable>(silo.Services);
         SharedReminderTable.Install(silo.Services);
         silo.Services.AddGrainService<IServingService, ServingService>();

@@ -47,6 +47,8 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     {
         silo.UseAdoNetClustering(table => (table.Invariant, table.DataSource) = (Invariant, _database.OrleansSource));
         silo.UseAdoNetReminderService(table => (table.Invariant, table.DataSource) = (Invariant, _database.OrleansSource));
+        silo.AddAdoNetGrainStorageAsDefault(
+            table => (table.Invariant, table.DataSource, table.DeleteStateOnClear) = (Invariant, _database.OrleansSource, true));
         silo.UseCluster<AdoNetClusteringTable>(options);
     }
 

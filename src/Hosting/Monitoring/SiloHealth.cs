@@ -37,7 +37,8 @@ internal sealed class SiloHealth(
         { IsDraining: true } => (false, "draining: clients are still served; 'coordination drain --end' makes the silo ready"),
         { IsLogWritable: false } => (true, "degraded: the log cannot be written, probably because the disk is full; writes fail"),
         { HasRoomToGrow: false } => (true, "degraded: memory use is above --memory-hard-limit; creates and growing sets fail"),
-        _ => (true, string.Join('\n', ReadConditions().Where(static task => task.IsStuck).Select(Describe).DefaultIfEmpty("ready"))),
+        _ => (true, string.Join(
+            '\n', ReadConditions().Where(static task => task.IsStuck).Select(Describe).DefaultIfEmpty("ready"))),
     };
 
     private static string Describe(BackgroundTask task) => string.Create(

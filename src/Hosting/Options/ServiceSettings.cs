@@ -28,7 +28,7 @@ internal static class ServiceSettings
         return services.AddSingleton(new GrainOptions
         {
             EnforcedSchemes = options.EnforcedAuthSchemes,
-            MaxDataLength = options.JuteMaxBuffer,
+            MaxRequestLength = options.JuteMaxBuffer,
             IsLogGrainEnabled = options[KnownOptions.LogGrain],
         });
     }

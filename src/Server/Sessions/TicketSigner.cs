@@ -49,6 +49,10 @@ internal sealed class TicketSigner(ReadOnlyMemory<byte> key)
         return [.. identities, new Identity(Scheme, Convert.ToBase64String(signature))];
     }
 
+    /// <summary>Derives a key for another purpose from the secret.</summary>
+    public byte[] DeriveKey(ReadOnlySpan<byte> purpose) =>
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, key.ToArray(), 32, info: purpose.ToArray());
+
     /// <summary>Whether a ticket has a signature of its own, valid or not. Silos that do not sign tickets never issue one.</summary>
     public static bool HasSignature(SessionTicket ticket) => ticket.Identities is [.., { Scheme: Scheme }];
 

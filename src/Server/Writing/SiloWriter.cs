@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.Fairness;
@@ -54,10 +55,17 @@ internal sealed class PendingWrite(Caller caller, WriteOperation operation, IWri
         var result = outcome.Results.IsEmpty ? default : outcome.Results[0];
         _reply.SetResult(new WriteReply(
             outcome.Error, outcome.Zxid, Encoding.UTF8.GetString(result.Path.Span), result.Stat, outcome.FirstNumber,
-            outcome.IsUnknown));
+            outcome.IsUnknown)
+        {
+            FailedOperation = outcome.FailedOperation,
+            Changes = Operation is MultiOperation ? Copy(outcome.Results) : [],
+        });
     }
 
     public override void CompleteLate(in WriteOutcome outcome) => audit?.Take(Caller, Operation, outcome);
+
+    private static (string, Stat)[] Copy(ReadOnlySpan<ChangeResult> results) =>
+        Array.ConvertAll(results.ToArray(), static result => (Encoding.UTF8.GetString(result.Path.Span), result.Stat));
 }
 
 /// <summary>The result of a write.</summary>
@@ -67,7 +75,14 @@ internal sealed class PendingWrite(Caller caller, WriteOperation operation, IWri
 /// <param name="Stat">The Stat of that znode right after the change.</param>
 /// <param name="FirstNumber">For a block of numbers: the first.</param>
 /// <param name="IsUnknown">Whether the write may be applied although it has an error.</param>
-internal sealed record WriteReply(ErrorCode Error, long Zxid, string Path, Stat Stat, long FirstNumber, bool IsUnknown = false);
+internal sealed record WriteReply(ErrorCode Error, long Zxid, string Path, Stat Stat, long FirstNumber, bool IsUnknown = false)
+{
+    /// <summary>The index of the operation that has failed a multi.</summary>
+    public int FailedOperation { get; init; }
+
+    /// <summary>The path and the Stat of each change of a multi. Checks have none.</summary>
+    public (string Path, Stat Stat)[] Changes { get; init; } = [];
+}
 
 /// <summary>Receives the result of every write of a client.</summary>
 internal interface IWriteAudit

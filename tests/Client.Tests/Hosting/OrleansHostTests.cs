@@ -47,6 +47,30 @@ public sealed class OrleansHostTests
             Assert.Equal(SessionState.Connected, janitor.StateAtEnd);
     }
 
+    [Fact]
+    public async Task Registered_session_can_be_used_before_the_start_and_is_closed_at_the_stop()
+    {
+        var gateway = new IPEndPoint(IPAddress.Loopback, FreePort.Take());
+        await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--gateway-port", $"{gateway.Port}"] });
+        await using var overTcp = await CoordinationClient.ConnectAsync(silo.ConnectionString);
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddOrleansSession().AddLeaderElectedService<Janitor>();
+        AddOrleans(builder, gateway);
+        using var host = builder.Build();
+        var session = host.Services.GetRequiredService<OrleansSession>();
+        var ended = session.Ended;
+        var creating = session.Znode("/mine").CreateAsync(new(null, Protocol.CreateMode.Ephemeral));
+
+        await host.StartAsync();
+        await Wait.ForAsync(creating);
+        await Wait.ForAsync(host.Services.GetServices<IHostedService>().OfType<Janitor>().Single().Leads.Task);
+        Assert.False(ended.IsCancellationRequested);
+        await host.StopAsync();
+
+        Assert.Null(await overTcp.ExistsAsync("/mine"));
+        await Wait.UntilAsync(() => ended.IsCancellationRequested);
+    }
+
     private static CoordinationClientOptions Through<T>(IServiceProvider services, CoordinationClientOptions options)
         where T : IGrainFactory =>
         options.UseOrleans(services.GetRequiredService<T>()) with { SessionTimeout = TimeSpan.FromSeconds(40) };

@@ -25,7 +25,8 @@ internal sealed class UnreliableCalls(SiloInProcess silo)
         public Task<ConnectionChunk> SendAsync(ConnectionChunk chunk) =>
             chunk.Number == 1 ? grain.SendAsync(chunk) : all.PassChunk(() => SendNowAsync(chunk));
 
-        public Task<ConnectionChunk> ReceiveAsync(long number) => all.PassWait(() => grain.ReceiveAsync(number));
+        public Task<ConnectionChunk> ReceiveAsync(long number) =>
+            number == 0 ? grain.ReceiveAsync(0) : all.PassWait(() => grain.ReceiveAsync(number));
 
         public Task CloseAsync() => grain.CloseAsync();
 

@@ -23,5 +23,8 @@ internal sealed record LoadOptions
     /// client. The Java client and kazoo report only zxids of responses.</summary>
     public bool ReportsEvents { get; init; }
 
+    /// <summary>The Orleans client of further clients, half of them with an OrleansSession; null for none.</summary>
+    public Orleans.IGrainFactory? Grains { get; init; }
+
     public int Seed { get; init; } = ClusterSettings.Seed;
 }

@@ -13,6 +13,7 @@ namespace Coordination.Cluster.Tests.Load;
 /// <see cref="HistoryChecker"/> compares the record and the tree of each silo with the log.</summary>
 internal sealed class WriteLoad : IAsyncDisposable
 {
+    private const int GrainClients = 12;
     private const int MaxSessionTicks = 20;
     private const int MaxViolationLength = 600;
 
@@ -120,6 +121,8 @@ internal sealed class WriteLoad : IAsyncDisposable
         foreach (string root in RequestSource.Roots)
             await first.EnsureAsync(new CreateRequest(root, "0"), timeout.Token);
         _running.AddRange(Clients.Select(client => Task.Run(() => client.RunAsync(_stopping.Token))));
+        if (_options.Grains is { } grains)
+            await StartGrainClientsAsync(grains);
         if (!_options.HasFailingClients)
             return;
         foreach (var (number, server) in _options.Servers!.Index())
@@ -127,6 +130,19 @@ internal sealed class WriteLoad : IAsyncDisposable
             var reader = new ReadingClient(server, _options.Seed - number, _history, MaxSessionTicks * _cluster.Options.TickTime);
             _running.Add(Task.Run(() => reader.RunAsync(_stopping.Token)));
         }
+    }
+
+    private async Task StartGrainClientsAsync(Orleans.IGrainFactory grains)
+    {
+        foreach (string path in (string[])[GrainHistory.Root, GrainHistory.KeyParent, GrainHistory.Fenced, .. GrainHistory.Keys])
+            await grains.GetGrain<Grains.IZnodeGrain>(path).CreateAsync(new(null));
+        for (int number = 0; number < GrainClients; number++)
+        {
+            _history.GrainClients.Add(new GrainHistory($"g{number}", IsOrdered: number % 2 == 0));
+            var client = new GrainClient(grains, _history.GrainClients[^1], _options.Seed + number);
+            _running.Add(Task.Run(() => client.RunAsync(_stopping.Token)));
+        }
+        await Wait.UntilAsync(() => _history.GrainClients.TrueForAll(static client => !client.Events.IsEmpty));
     }
 
     // A failed assertion of one client must not be hidden by a stall that another has noticed.
@@ -152,6 +168,8 @@ internal sealed class WriteLoad : IAsyncDisposable
             + $"{operations.Count(static one => one.IsRejected)} rejected, {operations.Count(static one => one.Response is null)} "
             + $"unknown, {repeated} sent again; {connections.Sum(static connection => connection.Events.Count)} events; "
             + $"{LocksHaveOneHolder.Holds(_history).DistinctBy(static hold => hold.Path).Count()} locks acquired; "
+            + (_options.Grains is null ? "" : $"{_history.GrainClients.Sum(static one => one.Writes.Count)} writes and "
+                + $"{_history.GrainClients.Sum(static one => one.Events.Count)} events of Orleans clients; ")
             + (_history.Loss is { } loss ? $"{loss.Entries.Count()} entries lost; " : "") + Faults.Summary;
     }
 }

@@ -21,7 +21,8 @@ internal sealed class ReleasedVersion
     private static readonly Lazy<Task<string>> s_first =
         new(() => Task.Run(() => BuildAsync(FirstCommit, SiloProject, ClientProject)));
     private static readonly Lazy<Task<string>> s_second = new(() => Task.Run(() => BuildAsync(SecondCommit, SiloProject)));
-    private static readonly Lazy<Task<string>> s_third = new(() => Task.Run(() => BuildAsync(ThirdCommit, SiloProject)));
+    private static readonly Lazy<Task<string>> s_third =
+        new(() => Task.Run(() => BuildAsync(ThirdCommit, SiloProject, ClientProject)));
 
     private readonly string _folder;
 
@@ -50,7 +51,7 @@ internal sealed class ReleasedVersion
     /// level 6.</summary>
     internal static async Task<ReleasedVersion> SecondAsync() => new(await s_second.Value);
 
-    /// <summary>Builds the silo of 0.2.0, unless an earlier run has done so.</summary>
+    /// <summary>Builds 0.2.0, unless an earlier run has done so.</summary>
     internal static async Task<ReleasedVersion> ThirdAsync() => new(await s_third.Value);
 
     private static string Output(string project) => Path.Combine(project, "bin", "packages", "Release", "net10.0");

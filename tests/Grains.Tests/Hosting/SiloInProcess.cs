@@ -6,6 +6,7 @@ using Coordination.Server.Activity;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Fairness;
+using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Storage;
@@ -75,6 +76,9 @@ internal sealed class SiloInProcess : IAsyncDisposable
             var builder = Host.CreateEmptyApplicationBuilder(null);
             AddState(builder.Services, settings, folder, log, replica, tracker, permission);
             GrainHosting.AddGrains(builder, settings, RemindersPath(folder));
+            builder.Services.AddGrains();
+            if (settings.Storage is { } storage)
+                builder.Services.AddStoredSubscribers().AddKeyedSingleton("Default", storage);
             var silo = new SiloInProcess(folder, builder.Build());
             await silo.StartAsync(settings);
             return silo;
@@ -140,20 +144,16 @@ internal sealed class SiloInProcess : IAsyncDisposable
             services.AddSingleton(settings.Connections);
         services.AddSingleton<SiloWriter>();
         services.AddSingleton<LogTailReader>();
-        services.AddSingleton<ReplicaReader>();
         services.AddSingleton<ActivityRecorder>();
         // The checkpoint uses the system clock, whatever the clock of the test is.
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<Checkpointer>(provider, TimeProvider.System));
         services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));
         services.AddSingleton(settings.Grains);
-        services.AddSingleton<TicketVerifier>();
-        services.AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>();
-        ClientNameCheck.Install(services);
+        services.AddSingleton(new MemoryBudget(settings.ConnectionMemory, TimeProvider.System));
         services.AddSingleton<SessionWriter>();
         services.AddSingleton<SlowedClients>().AddSingleton<WriteAdmission>().AddSingleton<SessionAdmission>();
         services.AddSingleton(static provider => new GrainReadiness { Grains = provider.GetRequiredService<IGrainFactory>() });
         services.AddSingleton<SessionCalls>();
-        services.AddSingleton<SessionBackstop>();
         services.AddSingleton<SessionExpiry>();
     }
 

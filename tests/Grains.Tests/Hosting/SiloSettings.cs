@@ -2,6 +2,7 @@ using Coordination.Grains.Connections;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Orleans.Storage;
 
 namespace Coordination.Grains.Tests.Hosting;
 
@@ -22,6 +23,11 @@ internal sealed record SiloSettings
     public IWriteAudit? Audit { get; init; }
 
     public IConnectionServer? Connections { get; init; }
+
+    public long ConnectionMemory { get; init; } = 1 << 30;
+
+    /// <summary>Where grains keep their subscribers; null for nowhere.</summary>
+    public IGrainStorage? Storage { get; init; }
 
     public GrainOptions Grains { get; init; } = new() { IsLogGrainEnabled = true };
 

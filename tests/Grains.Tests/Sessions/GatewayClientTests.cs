@@ -114,15 +114,20 @@ public sealed class GatewayClientTests : IAsyncLifetime
         using var folder = new TempFolder();
         var settings = new SiloSettings
         {
-            Grains = new GrainOptions { EnforcedSchemes = new HashSet<string> { "digest" }, MaxDataLength = 100 },
+            Grains = new GrainOptions { EnforcedSchemes = new HashSet<string> { "digest" }, MaxRequestLength = 100 },
         };
         await using var silo = await SiloInProcess.StartAsync(folder.Path, settings);
         await ZnodeAssert.FailsAsync(ErrorCode.SessionClosedRequireSaslAuth, () => silo.Znode("/").GetAsync());
         var nobody = await silo.OpenSessionAsync(1);
         await ZnodeAssert.FailsAsync(ErrorCode.SessionClosedRequireSaslAuth, () => silo.Znode("/").GetAsync(nobody));
         var alice = await silo.Session(2).OpenAsync(_opening);
-        await silo.Znode("/a").CreateAsync(new ZnodeCreation(new byte[100]), alice);
-        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Znode("/a").SetAsync(new byte[101], -1, alice));
-        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Znode("/b").CreateAsync(new ZnodeCreation(new byte[101]), alice));
+        // Without their data, the frames of this create and this set have 49 and 22 bytes.
+        await silo.Znode("/a").CreateAsync(new ZnodeCreation(new byte[51]), alice);
+        await silo.Znode("/a").SetAsync(new byte[78], -1, alice);
+        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Znode("/a").SetAsync(new byte[79], -1, alice));
+        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Znode("/b").CreateAsync(new(new byte[52]), alice));
+        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Znode($"/{new string('p', 90)}").GetAsync(alice));
+        var sets = Enumerable.Repeat(ZnodeOperation.Set("/a", null), 4).ToArray();
+        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => silo.Grains.GetGrain<IMultiGrain>(0).CommitAsync(sets, alice));
     }
 }

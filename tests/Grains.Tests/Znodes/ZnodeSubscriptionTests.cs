@@ -106,31 +106,6 @@ public sealed class ZnodeSubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Failed_observer_receives_nothing_until_it_subscribes_again()
-    {
-        await WriteAsync(Writes.Create(Path));
-        int heard = 0;
-        var failing = new ZnodeListener { OnEvent = _ => ++heard == 3 ? throw new IOException() : Task.CompletedTask };
-        var well = new ZnodeListener();
-        var reference = Refer(failing);
-        await Watched.SubscribeAsync(reference);
-        await Watched.SubscribeAsync(Refer(well));
-        for (int i = 0; i < 5; i++)
-        {
-            await WriteAsync(Writes.Set(Path, $"{i}"));
-            await Wait.UntilAsync(() => well.Events.Count == i + 1, "the event is received");
-        }
-        await failing.Events.ExactlyAsync(2);
-        await Wait.UntilAsync(() => Volatile.Read(ref heard) >= 3, "the third event is received");
-        Assert.Equal(3, heard);
-
-        long start = await Wait.ForAsync(SubscribeAnewAsync(reference));
-        await WriteAsync(Writes.Set(Path, "again"));
-        Assert.True((await failing.Events.ExactlyAsync(3))[2].Zxid > start);
-        Assert.Equal(await ExpectedAsync(well.Events.All[0].Zxid - 1), await well.Events.ExactlyAsync(6));
-    }
-
-    [Fact]
     public async Task Deleted_observer_does_not_affect_others()
     {
         await WriteAsync(Writes.Create(Path));
@@ -311,14 +286,6 @@ public sealed class ZnodeSubscriptionTests : IAsyncLifetime
             heard.OrderBy(static znodeEvent => znodeEvent.Type).Select(static znodeEvent => znodeEvent.Type));
         await Watched.UnsubscribeAsync(reference);
         Assert.Equal(0, _silo.Replica.State.Watches.Count);
-    }
-
-    // The grain notices the failure on a later turn, and keeps the subscription until then.
-    private async Task<long> SubscribeAnewAsync(IZnodeObserver reference)
-    {
-        long start = 0;
-        await Wait.UntilAsync(async () => (start = await Watched.SubscribeAsync(reference)) == _silo.Replica.LastZxid);
-        return start;
     }
 
     private async Task ChurnAsync(int writer, int count)

@@ -30,6 +30,8 @@ internal static class HistoryChecker
         new ServiceReturns(),
         new MovedSessionIsFenced(),
         new LocksHaveOneHolder(),
+        new GrainCallsMatchTheLog(),
+        new SubscribersMissNothingSilently(),
     ];
 
     /// <summary>Returns all violations, limited to the first few of each promise.</summary>

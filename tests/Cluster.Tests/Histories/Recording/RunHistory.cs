@@ -39,6 +39,8 @@ internal sealed class RunHistory
 
     public IReadOnlyList<SessionHistory> Sessions => _sessions;
 
+    public List<GrainHistory> GrainClients { get; } = [];
+
     /// <summary>The protocol violations of the servers.</summary>
     public IReadOnlyList<string> ProtocolViolations => _violations;
 

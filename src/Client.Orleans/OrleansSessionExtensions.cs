@@ -1,0 +1,38 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Orleans;
+
+namespace Coordination.Client;
+
+/// <summary>Adds an <see cref="OrleansSession"/> to an application that has an Orleans client.</summary>
+public static class OrleansSessionExtensions
+{
+    /// <summary>Adds one <see cref="OrleansSession"/>, and its client as the <see cref="ICoordinationClient"/> unless there is one.
+    /// </summary>
+    /// <param name="services">The services.</param>
+    /// <param name="configure">Changes the options. By default, the session uses the application's logging.</param>
+    /// <remarks>The session connects in the background, and requests wait for it. It is closed before the Orleans client stops.
+    /// </remarks>
+    public static IServiceCollection AddOrleansSession(
+        this IServiceCollection services, Func<CoordinationClientOptions, CoordinationClientOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        OrleansClientStop.Register(services);
+        services.TryAddSingleton(provider =>
+        {
+            var grains = provider.GetRequiredService<IGrainFactory>();
+            var options = new CoordinationClientOptions
+            {
+                ConnectionString = "/",
+                LoggerFactory = provider.GetService<ILoggerFactory>(),
+            };
+            options = (configure?.Invoke(options) ?? options).UseOrleans(grains);
+            var client = new CoordinationClient(options);
+            provider.GetRequiredService<Action<CoordinationClientOptions, ICoordinationClient>>()(options, client);
+            return new OrleansSession(grains, client, options.ClientName);
+        });
+        services.TryAddSingleton(static provider => provider.GetRequiredService<OrleansSession>().Client);
+        return services;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using Coordination.Server.Memory;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Grains;
+
+/// <summary>Bounds the activations of znode grains without subscribers.</summary>
+/// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so
+/// fill the memory with those of a queue's deleted items.</remarks>
+internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null) : BackgroundService
+{
+    public const int MaxCount = 2000;
+
+    // Not 0: the concurrent calls of a busy path would otherwise meet one leaving activation after another, and Orleans forwards a
+    // call only twice.
+    private const int MaxCountUnderPressure = 100;
+    private const int MaxIdleSeconds = 10;
+    private const int ChecksPerActivation = 4;
+
+    private readonly ConcurrentQueue<ZnodeGrain> _oldestFirst = new();
+    private int _count;
+
+    private bool IsUnderPressure => memory is { IsAboveSoftLimit: true };
+
+    /// <summary>Adds a grain that has no subscribers, and is not here.</summary>
+    public void Add(ZnodeGrain grain)
+    {
+        _oldestFirst.Enqueue(grain);
+        int excess = Interlocked.Add(ref _count, grain.Weight) - (IsUnderPressure ? MaxCountUnderPressure : MaxCount);
+        Check(Math.Min(excess, ChecksPerActivation * grain.Weight), static other => !other.IsBusy);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            int maxIdle = IsUnderPressure ? 0 : MaxIdleSeconds;
+            Check(_oldestFirst.Count, grain => !grain.IsBusy && grain.IdleSeconds++ >= maxIdle);
+        }
+    }
+
+    private void Check(int count, Func<ZnodeGrain, bool> mayLeave)
+    {
+        for (; count > 0 && _oldestFirst.TryDequeue(out var grain); count--)
+        {
+            if (!mayLeave(grain))
+            {
+                _oldestFirst.Enqueue(grain);
+                continue;
+            }
+            Interlocked.Add(ref _count, -grain.Weight);
+            grain.LeaveIfIdle();
+        }
+    }
+}

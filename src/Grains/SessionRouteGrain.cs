@@ -1,0 +1,36 @@
+using Coordination.Grains.Messages;
+using Coordination.Server;
+using Coordination.Server.Sessions;
+using Orleans;
+using Orleans.Concurrency;
+
+namespace Coordination.Grains;
+
+/// <inheritdoc cref="ISessionRouteGrain"/>
+[StatelessWorker(1), CollectionAgeLimit(Minutes = 2)]
+internal sealed class SessionRouteGrain(SessionWriter writer, SessionBackstop backstop, TicketVerifier verifier, Replica replica)
+    : Grain, ISessionRouteGrain
+{
+    public async Task<long?> PingAsync(SessionTicket ticket)
+    {
+        if (backstop.FindOwned(ticket.SessionId, ticket.AttachZxid) is not { } session || !await IsProvedAsync(ticket))
+            return Math.Max(replica.LastZxid, ticket.AttachZxid);
+        backstop.Touch(session);
+        return null;
+    }
+
+    public Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening) =>
+        writer.AttachAsync(sessionId, password, opening);
+
+    public async Task CloseAsync(SessionTicket ticket)
+    {
+        string session = $"session 0x{ticket.SessionId:x}";
+        if (!await IsProvedAsync(ticket))
+            throw new ZnodeException(ErrorCode.AuthFailed, session, "the ticket does not belong to this session");
+        if (!await writer.CloseAsync(ticket.SessionId, ticket.AttachZxid))
+            throw new ZnodeException(ErrorCode.SessionMoved, session);
+    }
+
+    private ValueTask<bool> IsProvedAsync(SessionTicket ticket) =>
+        verifier.IsProvedAsync(ticket.SessionId, ticket.AttachZxid, ticket.Password);
+}

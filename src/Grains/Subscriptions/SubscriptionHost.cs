@@ -1,0 +1,18 @@
+using Coordination.Server;
+using Coordination.Server.Memory;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans;
+using Orleans.Configuration;
+
+namespace Coordination.Grains.Subscriptions;
+
+/// <summary>What the subscriptions of all grains use of their silo.</summary>
+/// <remarks>A standalone silo has no records and no index: its subscriptions end with it.</remarks>
+internal sealed record SubscriptionHost(
+    Replica Replica, ReplicaReader Reader, TicketVerifier Verifier, MemoryBudget Memory, GrainOptions Options, TimeProvider Time,
+    IGrainFactory Grains, IOptions<SiloMessagingOptions> Messaging, ILogger<SubscriptionHost> Logger,
+    SealedRecords? Records = null, SubscribedPaths? Index = null)
+{
+    public TimeSpan ResponseTimeout => Messaging.Value.ResponseTimeout;
+}

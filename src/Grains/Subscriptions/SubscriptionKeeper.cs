@@ -1,0 +1,95 @@
+using System.Threading.Channels;
+using Coordination.Grains.Messages;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans;
+using Orleans.Runtime;
+
+namespace Coordination.Grains.Subscriptions;
+
+/// <summary>Activates the grains that have stored subscribers, after each change of the silos and every minute.</summary>
+/// <remarks>Each silo reads the whole index, and calls the grains of its share of the parts. The call ends a subscription that does
+/// not exist: that makes a grain read its record, and silos of earlier versions accept it.</remarks>
+internal sealed partial class SubscriptionKeeper(
+    SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
+    ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
+{
+    private const int MaxCalls = 32;
+
+    private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
+
+    public Task ZnodeChangedAsync(ZnodeEvent znodeEvent) => Task.CompletedTask;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var (nobody, watching) = (grains.CreateObjectReference<IZnodeObserver>(this), WatchSilosAsync(stoppingToken));
+        for (var delay = s_period; !stoppingToken.IsCancellationRequested;)
+        {
+            await WaitForChangeAsync(delay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                await ActivateAsync(nobody, stoppingToken).WaitAsync(stoppingToken);
+                delay = s_period;
+            }
+            catch (Exception failure)
+            {
+                // Calls fail while a silo dies, and storage providers throw exceptions of any type.
+                LogFailed(failure.Message);
+                delay = delay >= s_period ? s_firstRetry : TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_period.Ticks / 2));
+            }
+        }
+        await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task WaitForChangeAsync(TimeSpan delay, CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(delay, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        await _changes.Reader.ReadAsync(either.Token);
+    }
+
+    private async Task WatchSilosAsync(CancellationToken cancellationToken)
+    {
+        await foreach (var _ in membership.MembershipUpdates.WithCancellation(cancellationToken))
+            _changes.Writer.TryWrite(true);
+    }
+
+    private async Task ActivateAsync(IZnodeObserver nobody, CancellationToken cancellationToken)
+    {
+        var silos = membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active)
+            .Select(static member => member.SiloAddress).Order().ToList();
+        int rank = silos.IndexOf(self.SiloAddress);
+        var own = new List<string>();
+        for (int part = 0; part < SubscribedPaths.PartCount && rank >= 0; part++)
+        {
+            var paths = await index.ReadAsync(part).WaitAsync(cancellationToken);
+            own.AddRange(part % silos.Count == rank ? paths : []);
+        }
+        Exception? failure = null;
+        await Parallel.ForEachAsync(
+            own, new ParallelOptions { MaxDegreeOfParallelism = MaxCalls, CancellationToken = cancellationToken },
+            async (path, token) =>
+            {
+                // After a change of the silos, the next round begins at once. It does not wait for a frozen silo again.
+                if (failure is not null && _changes.Reader.Count > 0)
+                    return;
+                try
+                {
+                    await grains.GetGrain<IZnodeGrain>(path).UnsubscribeAsync(nobody).WaitAsync(s_callTimeout, time, token);
+                }
+                catch (Exception thrown)
+                {
+                    failure = thrown;
+                }
+            });
+        if (failure is not null)
+            throw failure;
+    }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Cannot activate all grains with subscribers; retrying: {Reason}")]
+    private partial void LogFailed(string reason);
+}
