@@ -9,7 +9,7 @@ import time
 
 from .machine import Failure, children_of, usage_of
 
-SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3, "observer": 4}
+SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3, "observer": 4, "five": 5}
 OBSERVER_ID = 4
 SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
@@ -40,28 +40,28 @@ def status_of(port):
         return {}
 
 
-def role_of(id):
-    return ":observer" if id == OBSERVER_ID else ""
-
-
 class Servers:
     def __init__(self, machine, mode):
         self.machine = machine
         self.ports = machine.take_ports(SERVER_COUNTS[mode])
+        self.observer_id = OBSERVER_ID if mode == "observer" else None
         self.commands = []
         self.processes = []
         self.databases = []
 
     def start(self):
-        self.processes = [self.machine.start_server(f"server{id}", command, is_observer=id == OBSERVER_ID)
+        self.processes = [self.machine.start_server(f"server{id}", command, is_observer=id == self.observer_id)
                           for id, command in enumerate(self.commands, 1)]
         self.wait_until(self.roles)
 
     def take_peer_ports(self):
         """Returns a port for each server. If there is an observer, only its links are delayed."""
-        if len(self.ports) < OBSERVER_ID:
+        if not self.observer_id:
             return self.machine.take_delayed_ports(len(self.ports))
         return self.machine.take_delayed_ports(OBSERVER_ID - 1, for_observer=True) + self.machine.take_delayed_ports(1)
+
+    def role_of(self, id):
+        return ":observer" if id == self.observer_id else ""
 
     def kill(self):
         for process in self.processes:
@@ -131,7 +131,7 @@ class ZooKeepers(Servers):
         init_limit = max(5, znodes * 150 // 10_000_000)
         settings = ["tickTime=2000", f"initLimit={init_limit}", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
         if mode != "standalone":
-            settings += [f"server.{id}=127.0.0.1:{quorum}:{election}{role_of(id)}"
+            settings += [f"server.{id}=127.0.0.1:{quorum}:{election}{self.role_of(id)}"
                          for id, (quorum, election) in enumerate(zip(self.take_peer_ports(), self.take_peer_ports()), 1)]
         for id, port in enumerate(self.ports, 1):
             folder = machine.folder / f"data{id}"
@@ -149,12 +149,12 @@ class Silos(Servers):
         super().__init__(machine, mode)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
-        is_ensemble = mode in ("ensemble", "observer")
+        is_ensemble = mode in ("ensemble", "observer", "five")
         shared = ["--http-port", 0]
         if mode == "postgres":
             shared += ["--database", self.start_database()]
         if is_ensemble:
-            lines = [f"{id}=127.0.0.1:{port}{role_of(id)}" for id, port in enumerate(self.take_peer_ports(), 1)]
+            lines = [f"{id}=127.0.0.1:{port}{self.role_of(id)}" for id, port in enumerate(self.take_peer_ports(), 1)]
             shared += ["--ensemble", ",".join(lines)]
         for id, (port, gateway_port, silo_port) in enumerate(zip(self.ports, self.gateway_ports, silo_ports), 1):
             own = ["--client-port", port, "--gateway-port", gateway_port, "--silo-port", silo_port]

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using Coordination.Grains;
@@ -14,6 +15,8 @@ internal sealed class GrainConnection : ITransportConnection
     // Several calls hide the latency. With more, each would contain fewer requests.
     private const int MaxConcurrentCalls = 4;
 
+    private static readonly TimeSpan s_maxGathering = TimeSpan.FromMilliseconds(2);
+
     private readonly IConnectionGrain _grain;
     private readonly ChunkOrder _order = new();
     private readonly SemaphoreSlim _calls = new(MaxConcurrentCalls);
@@ -21,6 +24,7 @@ internal sealed class GrainConnection : ITransportConnection
         readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.ThreadPool, useSynchronizationContext: false));
     private Exception? _failure;
     private long _lastNumber;
+    private volatile bool _isNear;
     private bool _isDelivering;
     private bool _isClosed;
     private bool _isReceiving;
@@ -35,15 +39,19 @@ internal sealed class GrainConnection : ITransportConnection
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
+        var last = Task.CompletedTask;
         while (bytes.Length > 0)
         {
             await _calls.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (Volatile.Read(ref _isClosed))
                 throw new IOException("the connection is closed", _failure);
             int length = Math.Min(bytes.Length, ConnectionChunk.MostBytes);
-            _ = SendAsync(new ConnectionChunk(++_lastNumber, bytes[..length].ToArray()));
+            last = SendAsync(new ConnectionChunk(++_lastNumber, bytes[..length].ToArray()));
             bytes = bytes[length..];
         }
+        // A call costs more than many requests. So later ones gather during it, unless that would delay them noticeably.
+        if (_isNear)
+            await last.WaitAsync(s_maxGathering, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>
@@ -66,7 +74,9 @@ internal sealed class GrainConnection : ITransportConnection
     {
         try
         {
+            long began = Stopwatch.GetTimestamp();
             var response = await _grain.SendAsync(chunk).ConfigureAwait(false);
+            _isNear = Stopwatch.GetElapsedTime(began) < s_maxGathering;
             _calls.Release();
             // The grain accepts this call only after the first chunk.
             if (!Interlocked.Exchange(ref _isReceiving, true))
