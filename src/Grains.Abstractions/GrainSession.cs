@@ -101,12 +101,12 @@ public sealed class GrainSession
     public async Task<bool> KeepAliveAsync()
     {
         HeartbeatName.Send(_opening.ClientName!);
-        var usual = Hedging.Observe(_route is { } route ? KeepAliveAsync(route) : KeepAliveByGrainAsync());
+        var usual = Hedging.Observe(KeepAliveAsUsualAsync());
         await ((Task)usual).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return usual.IsCompletedSuccessfully || usual.Exception?.InnerException is ZnodeException { Code: ErrorCode.AuthFailed }
             || !HasRoutes()
             ? await usual.ConfigureAwait(false)
-            : await KeepAliveElsewhereAsync().ConfigureAwait(false);
+            : await KeepAliveElsewhereAsync(usual).ConfigureAwait(false);
     }
 
     /// <summary>Attaches the session to this client again, and detaches it from any other.</summary>
@@ -132,18 +132,21 @@ public sealed class GrainSession
     /// </summary>
     internal async Task<T> WriteAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf)
     {
-        var ticket = NamedTicket;
-        try
+        for (int attempt = 0; ; attempt++)
         {
-            return await CallAsync(call, zxidOf, ticket).ConfigureAwait(false);
+            var ticket = NamedTicket;
+            try
+            {
+                return await CallAsync(call, zxidOf, ticket).ConfigureAwait(false);
+            }
+            catch (ZnodeException error) when (error.Code == ErrorCode.SessionMoved && attempt < MaxAttachAttempts)
+            {
+                if (Ticket.AttachZxid == ticket.AttachZxid)
+                    await _attaching.WaitAsync(3 * Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (Ticket.AttachZxid == ticket.AttachZxid)
+                    throw;
+            }
         }
-        catch (ZnodeException error) when (error.Code == ErrorCode.SessionMoved)
-        {
-            await _attaching.WaitAsync(2 * Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (Ticket.AttachZxid == ticket.AttachZxid)
-                throw;
-        }
-        return await CallAsync(call, zxidOf, NamedTicket).ConfigureAwait(false);
     }
 
     internal async Task<T> CallAsync<T>(Func<SessionTicket, Task<T>> call, Func<T, long> zxidOf, SessionTicket? ticket = null)
@@ -162,41 +165,53 @@ public sealed class GrainSession
         }
     }
 
-    private async Task<bool> KeepAliveByGrainAsync()
+    // A late response must not replace an attachment that was made meanwhile.
+    private async Task<bool> KeepAliveAsUsualAsync()
     {
-        var ticket = Ticket;
+        var (ticket, route) = (Ticket, _route);
         SessionProof.Send(ticket.Password);
-        // A late response must not take the session from the route that has replaced the grain.
-        return await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) || _route is not null
-            || await AttachAsync(null, _opening).ConfigureAwait(false);
+        long? seen = route is null ? null : await route.PingAsync(ticket).ConfigureAwait(false);
+        bool isOwned = route is null ? await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) : seen is null;
+        return isOwned || Ticket.AttachZxid != ticket.AttachZxid
+            || await AttachAsync(route, _opening with { Seen = seen ?? _opening.Seen }).ConfigureAwait(false);
     }
 
-    private async Task<bool> KeepAliveAsync(ISessionRouteGrain route) =>
-        await route.PingAsync(Ticket).ConfigureAwait(false) is not { } seen || _route != route
-        || await AttachAsync(route, _opening with { Seen = seen }).ConfigureAwait(false);
-
-    // Only the pings overlap. An attachment names the zxid that its silo had, so that it fails if it arrives after a later one.
-    private async Task<bool> KeepAliveElsewhereAsync()
+    // Only the pings overlap. An attachment names the zxid that its silo had, so that it fails if it arrives after another. With a
+    // slow log, that other one is often an earlier attempt, which has then kept the session alive.
+    private async Task<bool> KeepAliveElsewhereAsync(Task<bool> usual)
     {
         using var timeout = new CancellationTokenSource(Math.Max(Ticket.TimeoutMilliseconds, 1000));
-        for (int attempt = 1; ; attempt++)
+        List<Task<bool>> attempts = [usual];
+        while (attempts.Count <= MaxAttachAttempts && !timeout.IsCancellationRequested)
         {
-            try
+            attempts.Add(Hedging.Observe(AttemptAsync()));
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token);
+            patience.CancelAfter(attempts.Count > MaxAttachAttempts ? Timeout.InfiniteTimeSpan : 3 * Patience);
+            while (!patience.IsCancellationRequested && !attempts[^1].IsCompleted && FindResult() is null)
             {
-                var (route, seen) = await Hedging.FirstAsync(PingAnyAsync, timeout.Token).ConfigureAwait(false);
-                _route = route;
-                return seen is null || await Hedging.Observe(AttachAsync(route, _opening with { Seen = seen }))
-                    .WaitAsync(2 * Patience).ConfigureAwait(false);
+                Task any = Task.WhenAny([attempts[^1], .. attempts.Where(static attempt => !attempt.IsCompleted)]);
+                if (FindResult() is null)
+                    await any.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-            {
-                throw new TimeoutException($"no silo has responded for session 0x{Ticket.SessionId:x} within its timeout");
-            }
-            catch (Exception failure) when (attempt < MaxAttachAttempts
-                && failure is TimeoutException or ZnodeException { Code: ErrorCode.SessionMoved })
-            {
-                // The silo has frozen too, or an earlier attachment was applied after its ping.
-            }
+            if (FindResult() is { } isOpen)
+                return isOpen;
+        }
+        throw new ZnodeException(
+            ErrorCode.ConnectionLoss, $"session 0x{Ticket.SessionId:x}", 0,
+            attempts.FindLast(static attempt => attempt.IsFaulted)?.Exception!.InnerException
+                ?? new TimeoutException("no silo has responded within the session timeout"));
+
+        bool? FindResult() => attempts.Find(static attempt => attempt.IsCompletedSuccessfully)?.Result;
+
+        async Task<bool> AttemptAsync()
+        {
+            var (route, seen) = await Hedging.FirstAsync(PingAnyAsync, timeout.Token).ConfigureAwait(false);
+            if (usual.IsCompletedSuccessfully)
+                return await usual.ConfigureAwait(false);
+            if (seen is not null)
+                return await AttachAsync(route, _opening with { Seen = seen }).ConfigureAwait(false);
+            _route = route;
+            return true;
         }
 
         async Task<(ISessionRouteGrain, long?)> PingAnyAsync()
@@ -208,19 +223,23 @@ public sealed class GrainSession
 
     private Task<bool> AttachAsync(ISessionRouteGrain? route, SessionOpening opening)
     {
-        var attaching = AdoptAsync(
-            route?.AttachAsync(Ticket.SessionId, Ticket.Password, opening) ?? Grain.AttachAsync(Ticket.Password, opening));
+        var attaching = AdoptAsync();
         _attaching = attaching;
         return attaching;
-    }
 
-    private async Task<bool> AdoptAsync(Task<SessionTicket?> attaching)
-    {
-        if (await attaching.ConfigureAwait(false) is not { } attached)
-            return false;
-        for (var ticket = Ticket; attached.AttachZxid > ticket.AttachZxid; ticket = Ticket)
-            Interlocked.CompareExchange(ref _ticket, attached with { Seen = Math.Max(attached.Seen, ticket.Seen) }, ticket);
-        return true;
+        async Task<bool> AdoptAsync()
+        {
+            byte[] password = Ticket.Password;
+            var call = route?.AttachAsync(Ticket.SessionId, password, opening) ?? Grain.AttachAsync(password, opening);
+            if (await call.ConfigureAwait(false) is not { } attached)
+                return false;
+            for (var ticket = Ticket; attached.AttachZxid > ticket.AttachZxid; ticket = Ticket)
+            {
+                _route = route;
+                Interlocked.CompareExchange(ref _ticket, attached with { Seen = Math.Max(attached.Seen, ticket.Seen) }, ticket);
+            }
+            return true;
+        }
     }
 
     // Silos before 0.3.0 have none.

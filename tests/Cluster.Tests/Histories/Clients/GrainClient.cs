@@ -101,9 +101,17 @@ internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, in
         for (; !stopping.IsCancellationRequested && !alive.IsCompleted; await PauseAsync())
         {
             var write = NextWrite();
-            write.Zxid = write.Paths is [var only]
-                ? await TryAsync(SetAsync(only, write.Mark))
-                : (await TryAsync(session.CommitAsync(SetsOf(write))))?.Zxid;
+            try
+            {
+                write.Zxid = write.Paths is [var only]
+                    ? await TryAsync(SetAsync(only, write.Mark))
+                    : (await TryAsync(session.CommitAsync(SetsOf(write))))?.Zxid;
+            }
+            catch (ZnodeException failure) when (failure.Code == ErrorCode.SessionMoved)
+            {
+                // A silo has died between an attachment and its response.
+                write.IsRejected = true;
+            }
             var (path, seen) = (NextKey(), session.Ticket.Seen);
             if (await TryAsync(session.Znode(path).GetAsync()) is { } read)
                 Record(path, read, Math.Max(seen, write.Zxid ?? 0));
@@ -151,5 +159,5 @@ internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, in
     private void Record(string path, Grains.Messages.ZnodeData read, long seen) =>
         history.Reads.Add(new GrainRead(path, Encoding.UTF8.GetString(read.Data ?? []), read.Zxid, seen));
 
-    private Task PauseAsync() => Task.Delay(_random.Next(200));
+    private Task PauseAsync() => Task.Delay(_random.Next(600));
 }
