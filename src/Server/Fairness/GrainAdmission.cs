@@ -1,22 +1,26 @@
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
+using Coordination.Server.Memory;
 
 namespace Coordination.Server.Fairness;
 
 /// <summary>Admits the writes of grain calls. They have no connection, so a flow exists while it has calls.</summary>
-internal sealed class GrainAdmission(WriteAdmission admission)
+internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memory)
 {
+    private const int BytesPerCall = 2 << 10;
+
     // A little less than Orleans' timeout for responses, after which no caller waits.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(25);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(long Session, string Key), (WriteFlow Flow, int Calls)> _flows = [];
+    private long _waitingBytes;
 
     /// <summary>Waits for the caller's turn, and then writes.</summary>
     /// <param name="key">The path or the counter, which tells callers without a session apart.</param>
     /// <param name="length">The length of the path and the data.</param>
     /// <param name="write">Submits the write, which completes the grant.</param>
-    /// <exception cref="TimeoutException">The write was not admitted in time, and is never applied.</exception>
+    /// <exception cref="TimeoutException">The write was not admitted, and is never applied.</exception>
     public async Task<T> RunAsync<T>(Caller caller, string key, int length, Func<WriteGrant, Task<T>> write)
     {
         var id = (caller.SessionId, caller.SessionId == 0 ? key : "");
@@ -24,13 +28,30 @@ internal sealed class GrainAdmission(WriteAdmission admission)
         try
         {
             int cost = flow.CostOf(length);
-            var grant = admission.TryAdmit(flow, cost) ?? await admission.AdmitAsync(flow, cost, _timeout, CancellationToken.None)
-                ?? throw new TimeoutException($"the write of {key} was not applied: too many earlier writes of its caller wait");
+            var grant = admission.TryAdmit(flow, cost) ?? await WaitAsync(flow, cost, length + BytesPerCall)
+                ?? throw new TimeoutException($"the write of {key} was not applied: too many earlier writes wait");
             return await write(grant);
         }
         finally
         {
             Leave(id);
+        }
+    }
+
+    // Orleans has read a call before it waits here, so no socket holds its sender back. A quiet caller does not wait, and one whose
+    // first call waits has twice the room of the others.
+    private async Task<WriteGrant?> WaitAsync(WriteFlow flow, int cost, int bytes)
+    {
+        try
+        {
+            long others = Interlocked.Add(ref _waitingBytes, bytes) - bytes;
+            return others > memory.Limit / (flow.Waiting == 0 ? 2 : 4)
+                ? null
+                : await admission.AdmitAsync(flow, cost, _timeout, CancellationToken.None);
+        }
+        finally
+        {
+            Interlocked.Add(ref _waitingBytes, -bytes);
         }
     }
 

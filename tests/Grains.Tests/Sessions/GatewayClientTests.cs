@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Tests.Hosting;
 using Coordination.Protocol;
@@ -106,6 +107,18 @@ public sealed class GatewayClientTests : IAsyncLifetime
             Assert.Contains("Clients may not call", (await Assert.ThrowsAsync<UnauthorizedAccessException>(call)).Message);
         Assert.Single(await management.GetHosts());
         Assert.NotNull(await management.GetActivationAddress(_client.Session(1)));
+    }
+
+    [Fact]
+    public async Task Full_tree_paces_the_sessions_of_clients()
+    {
+        _silo.Pipeline.HasRoomToGrow = false;
+        long began = Stopwatch.GetTimestamp();
+
+        await Task.WhenAll(Enumerable.Range(100, 400).Select(id => _client.Session(id).OpenAsync(_opening)));
+
+        // 200 pass at once, and 200 each second.
+        Assert.True(Stopwatch.GetElapsedTime(began) > TimeSpan.FromMilliseconds(950));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Coordination.Engine;
 using Coordination.Server;
 using Coordination.Server.Fairness;
+using Coordination.Server.Memory;
 
 namespace Coordination.Grains.Tests.Replicas.Fairness;
 
@@ -123,6 +124,24 @@ public sealed class WriteAdmissionTests
         }
         Assert.InRange((double)completed / Milliseconds / bytesPerMillisecond, 0.9, 1);
         Assert.InRange(longestQueue, 0, 3 * AdmissionWindow.Queued);
+    }
+
+    [Fact]
+    public async Task Waiting_grain_calls_have_a_limit_that_spares_other_callers()
+    {
+        var grains = new GrainAdmission(_admission, new MemoryBudget(4 << 20, _time));
+
+        var flood = Enumerable.Range(0, 30).Select(_ => WriteAsync(session: 1)).ToList();
+        var other = WriteAsync(session: 2);
+
+        Assert.Equal(4, flood.Count(static write => write.IsCompletedSuccessfully));
+        Assert.Equal(11, flood.Count(static write => !write.IsCompleted));
+        await Assert.ThrowsAsync<TimeoutException>(() => flood[^1]);
+        Assert.False(other.IsCompleted);
+        (await flood[0]).Release();
+        await Wait.ForAsync(other);
+
+        Task<WriteGrant> WriteAsync(long session) => grains.RunAsync(new(session, 1, []), "/a", 100_000, Task.FromResult);
     }
 
     private void Flood(string principal, int sessions, int cost)
