@@ -97,6 +97,8 @@ CASES: dict[str, Callable[[Target], None]] = {
     "leaked-watches": lambda target: flood(target, 2, leaked_watches()),
     "leaked-znodes": lambda target: flood(
         target, 2, repeat(wire.create("/noisy/leak-", LARGE[:20_000], wire.PERSISTENT_SEQUENTIAL) * 10)),
+    "leaked-acls": lambda target: flood(target, 2, (
+        wire.set_acl(path, [b"%s%d" % (path.encode() * 30, number) for number in range(500)]) for path in itertools.cycle(ITEMS))),
     "syncs": lambda target: flood(target, 200, repeat(wire.sync("/") * 100)),
     "counts": lambda target: flood(target, 50, repeat(wire.count_descendants("/noisy") * 100)),
     "failing-writes": lambda target: flood(target, 20, repeat(wire.create("/noisy/large", LARGE[:10_000]) * 10)),

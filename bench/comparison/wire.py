@@ -26,6 +26,11 @@ def put(path: str, data: bytes) -> bytes:
     return frame(5, blob(path.encode()) + blob(data) + struct.pack(">i", -1))
 
 
+def set_acl(path: str, names: list[bytes]) -> bytes:
+    entries = b"".join(struct.pack(">i", 1) + blob(b"digest") + blob(name + b":hash") for name in names)
+    return frame(7, blob(path.encode()) + struct.pack(">i", len(names) + 1) + OPEN_ACL[4:] + entries + struct.pack(">i", -1))
+
+
 def get(path: str) -> bytes:
     return frame(4, blob(path.encode()) + b"\0")
 

@@ -87,7 +87,7 @@ public sealed class OrleansSession : IAsyncDisposable
 
     /// <summary>Returns each change of some znodes once, in the order of the zxids, also across the loss of silos.</summary>
     /// <remarks>If the log no longer has some, the stream contains <see cref="ZnodeChangeKind.HistoryLost"/> for their path. A slow
-    /// reader costs up to 1.25 MB for each path, and receives the rest from the log. A session can watch 256 paths.</remarks>
+    /// reader costs 1 to 8 MB for each path, and receives the rest from the log. A session can watch 256 paths.</remarks>
     /// <param name="paths">The znodes. They need not exist.</param>
     /// <param name="fromZxid">The zxid after which the stream starts, such as that of a read; by default when it is first
     /// read.</param>
@@ -123,8 +123,12 @@ public sealed class OrleansSession : IAsyncDisposable
 
     /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync"/>.</summary>
     /// <remarks>This is a direct call, which has no order with the others. After a failure, the block may be unused.</remarks>
-    public Task<NumberBlock> TakeNumbersAsync(string counter, int count, CancellationToken cancellationToken = default) =>
-        _grains.GetGrain<ISequencerGrain>(0).TakeAsync(counter, count).WaitAsync(cancellationToken);
+    public Task<NumberBlock> TakeNumbersAsync(string counter, int count, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(counter);
+        ObjectDisposedException.ThrowIf(_client.State == SessionState.Closed, this);
+        return _grains.GetGrain<ISequencerGrain>(0).TakeAsync(counter, count).WaitAsync(cancellationToken);
+    }
 
     /// <summary>Gets a ticket for direct calls of the grains, after all earlier requests. Their paths have no root.</summary>
     /// <remarks>When the session has moved to another silo, writes with the ticket fail with SESSIONMOVED: get another. Do not keep

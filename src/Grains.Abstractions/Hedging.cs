@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Coordination.Grains;
 
 /// <summary>Finds a silo that responds. A frozen one accepts calls, and Orleans waits 30 seconds for their responses.</summary>
@@ -6,29 +8,40 @@ internal static class Hedging
     // With one of three silos frozen, up to five of nine attempts hang: at the gateway or in the directory.
     private const int MaxAttempts = 25;
     private const int MaxFailures = 8;
+    private const double MaxBudget = 50;
+    private const double BudgetPerSecond = 10;
+    private const double BudgetPerResponse = 2;
 
     private static readonly TimeSpan s_headStart = TimeSpan.FromMilliseconds(150);
+    private static readonly Lock s_gate = new();
+
+    // Further attempts of all sessions of the process share a budget, which prompt responses refill. If all silos are slow, the
+    // attempts would only add to their load.
+    private static double s_budget = MaxBudget;
+    private static long s_refilled = Stopwatch.GetTimestamp();
 
     /// <summary>Begins further attempts while the earlier ones continue, and returns the first result.</summary>
     /// <param name="attempt">Calls another grain each time, without an effect that a late call must not have.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async Task<T> FirstAsync<T>(Func<Task<T>> attempt, CancellationToken cancellationToken)
     {
-        var running = new List<Task>();
-        for (int attempts = 0, failures = 0; ; attempts++)
+        List<Task<T>> running = [Observe(MeasureAsync(attempt))];
+        for (int attempts = 1, failures = 0; ;)
         {
-            if (attempts < MaxAttempts)
-                running.Add(Observe(attempt()));
             var first = Task.WhenAny(running);
-            await ((Task)first).WaitAsync(attempts < MaxAttempts ? s_headStart : Timeout.InfiniteTimeSpan, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)first).WaitAsync(s_headStart, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            if (!first.IsCompleted)
-                continue;
-            var ended = (Task<T>)await first.ConfigureAwait(false);
-            if (ended.IsCompletedSuccessfully || ++failures == MaxFailures)
+            var ended = first.IsCompleted ? await first.ConfigureAwait(false) : null;
+            if (ended is not null && (ended.IsCompletedSuccessfully || ++failures == MaxFailures))
                 return await ended.ConfigureAwait(false);
-            running.Remove(ended);
+            running.Remove(ended!);
+            if (attempts < MaxAttempts && TryChangeBudget(-1))
+            {
+                attempts++;
+                running.Add(Observe(MeasureAsync(attempt)));
+            }
+            if (running.Count == 0)
+                return await ended!.ConfigureAwait(false);
         }
     }
 
@@ -40,5 +53,27 @@ internal static class Hedging
             static late => late.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
         return call;
+    }
+
+    private static async Task<T> MeasureAsync<T>(Func<Task<T>> attempt)
+    {
+        long began = Stopwatch.GetTimestamp();
+        var result = await attempt().ConfigureAwait(false);
+        if (Stopwatch.GetElapsedTime(began) < 2 * s_headStart)
+            TryChangeBudget(BudgetPerResponse);
+        return result;
+    }
+
+    private static bool TryChangeBudget(double change)
+    {
+        lock (s_gate)
+        {
+            double seconds = Stopwatch.GetElapsedTime(s_refilled, s_refilled = Stopwatch.GetTimestamp()).TotalSeconds;
+            s_budget = Math.Min(MaxBudget, s_budget + (seconds * BudgetPerSecond));
+            if (s_budget + change < 0)
+                return false;
+            s_budget += change;
+            return true;
+        }
     }
 }

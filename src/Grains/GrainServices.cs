@@ -13,7 +13,8 @@ internal static class GrainServices
         ClientNameCheck.Install(services);
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
-            .AddSingleton<IdleZnodes>().AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
+            .AddSingleton<SiloChanges>().AddSingleton<IdleZnodes>()
+            .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 
     /// <summary>Keeps subscribers in the default grain storage, which the caller adds.</summary>

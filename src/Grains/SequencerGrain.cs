@@ -17,13 +17,15 @@ internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader) : 
 
     public async Task<NumberBlock> TakeAsync(string counter, int count)
     {
-        if (counter.Length is 0 or > MaxNameLength)
+        if (counter?.Length is null or 0 or > MaxNameLength)
             throw new ArgumentException($"a counter's name must have 1 to {MaxNameLength} characters", nameof(counter));
         // An unpaired surrogate would be stored as a different name.
         if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(counter)) != counter)
             throw new ArgumentException("a counter's name must be well-formed Unicode", nameof(counter));
         if (count is < 1 or > MaxNumbers)
             throw new ArgumentException($"a block must have 1 to {MaxNumbers} numbers", nameof(count));
+        if (!writer.HasRoomToGrow && await reader.LookAsync(counter, 0, state => state.NextOfCounter(counter) == 0))
+            throw new ZnodeException(ErrorCode.SystemError, counter, "the silo is above its memory limit, and adds no counter");
         var take = new TakeNumbersOperation(counter, count);
         var reply = await writer.WriteInTurnAsync(Caller.Service, take, counter, counter.Length);
         if (reply.Error != ErrorCode.Ok)

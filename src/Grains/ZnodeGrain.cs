@@ -78,6 +78,7 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
 
     public async Task<CreatedZnode> CreateAsync(ZnodeCreation creation, SessionTicket? ticket = null)
     {
+        ArgumentNullException.ThrowIfNull(creation);
         var reply = await WriteAsync(GrainWriter.OperationOf(_path, creation), ticket);
         return new CreatedZnode(reply.Path, reply.Stat);
     }

@@ -24,7 +24,7 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         AuthenticationFailedException { InnerException: { } cause } when cause is CoordinationException => Of(cause),
         ReadOnlyServerException => new(Tool.ExitCode.NoConnection, "the server is read-only at the moment"),
         SessionExpiredException => new(Tool.ExitCode.NoConnection, "the session has expired"),
-        ConnectionLossException { Outcome: RequestOutcome.Unknown } e =>
+        ConnectionLossException { Outcome: RequestOutcome.Unknown } e when !e.Operation.StartsWith("get") =>
             new(Tool.ExitCode.NoConnection, $"the connection was lost, and the write may have been applied: {e.Message}"),
         ConnectionLossException e => new(Tool.ExitCode.NoConnection, e.Found ?? e.Message),
         CoordinationException e => Of(e),

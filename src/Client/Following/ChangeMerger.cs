@@ -9,7 +9,8 @@ namespace Coordination.Client.Following;
 internal sealed class ChangeMerger(ChangeWatcher watcher, TimeProvider time) : IDisposable
 {
     // Beyond these, a watch ends, and reads the log when its reader has caught up.
-    private const long MaxBytesInFeed = 1 << 20;
+    private const long MaxBytesInFirstFeed = 8 << 20;
+    private const int MaxDivisorOfFeeds = 8;
     private const long MaxBytesHere = 256 << 10;
 
     // For a ping that was in flight already, or lost with its connection.
@@ -48,12 +49,14 @@ internal sealed class ChangeMerger(ChangeWatcher watcher, TimeProvider time) : I
     internal Source Add(string path, long fromZxid, ChangeScope scope, bool isAwaited = false, object? tag = null)
     {
         var source = new Source(path, scope, isAwaited) { Through = fromZxid, Tag = tag };
+        long maxBytes = MaxBytesInFirstFeed;
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             _sources.Add(source);
+            maxBytes /= Math.Min(_sources.Count, MaxDivisorOfFeeds);
         }
-        _ = FillAsync(source, fromZxid);
+        _ = FillAsync(source, fromZxid, maxBytes);
         return source;
     }
 
@@ -133,12 +136,12 @@ internal sealed class ChangeMerger(ChangeWatcher watcher, TimeProvider time) : I
         return changes;
     }
 
-    private async Task FillAsync(Source source, long fromZxid)
+    private async Task FillAsync(Source source, long fromZxid, long maxBytes)
     {
         var ended = source.End.Token;
         try
         {
-            var batches = watcher.ReadBatchesAsync(source.Path, fromZxid, source.Scope, MaxBytesInFeed, ended);
+            var batches = watcher.ReadBatchesAsync(source.Path, fromZxid, source.Scope, maxBytes, ended);
             await foreach (var batch in batches.ConfigureAwait(false))
             {
                 source.Start.TrySetResult(batch.Zxid);

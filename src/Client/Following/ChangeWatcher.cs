@@ -80,6 +80,11 @@ internal sealed class ChangeWatcher(
         {
             return false;
         }
+        catch (CoordinationException exception) when (exception.Code == ErrorCode.LimitExceeded)
+        {
+            throw new CoordinationException(
+                exception.Code, exception.Operation, path, "at most 256 watches of changes", "more: watch a tree", exception);
+        }
     }
 
     private async IAsyncEnumerable<ZnodeChange> WatchByReadingAsync(

@@ -21,6 +21,9 @@ internal sealed class AclTable
         _idsBySpan = _ids.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
+    /// <summary>The approximate memory of all ACLs.</summary>
+    public long Bytes { get; private set; }
+
     public ReadOnlySpan<Acl> this[int id] => _slots[id].Acls;
 
     /// <summary>Encodes an ACL for log entries and checkpoints: a jute vector, or empty for OPEN_ACL_UNSAFE.</summary>
@@ -68,6 +71,7 @@ internal sealed class AclTable
             _slots.Add(slot);
         }
         _ids.Add(key, id);
+        Bytes += slot.Bytes;
         return id;
     }
 
@@ -80,9 +84,14 @@ internal sealed class AclTable
         if (slot.Uses > 0)
             return;
         _ids.Remove(slot.Encoded);
+        Bytes -= slot.Bytes;
         _slots[id] = default;
         _free.Push(id);
     }
 
-    private readonly record struct Slot(byte[] Encoded, Acl[] Acls, int Uses);
+    private readonly record struct Slot(byte[] Encoded, Acl[] Acls, int Uses)
+    {
+        // The encoding, its text in UTF-16, and the objects of each entry.
+        public long Bytes => (3L * Encoded.Length) + (64L * Acls.Length);
+    }
 }

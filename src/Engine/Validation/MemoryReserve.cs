@@ -14,7 +14,8 @@ internal sealed class MemoryReserve(InFlightChanges changes)
     private const int BytesPerZnode = 256;
     private const int SharesPerReserve = 8;
     private const int ChecksPerWrite = 2;
-    private const int ChecksPerShortage = 256;
+    private const int ChecksPerShortage = 64;
+    private const int MaxFruitlessSweeps = 8;
     private const long KeptMilliseconds = 60_000;
 
     private readonly Dictionary<string, Account> _accounts = [];
@@ -55,9 +56,12 @@ internal sealed class MemoryReserve(InFlightChanges changes)
         byte[] key = path.ToArray();
         bytes += BytesPerZnode;
         Sweep(account, ChecksPerWrite);
-        if (account.Bytes + bytes > size / SharesPerReserve)
-            Sweep(account, ChecksPerShortage);
-        SweepNext(account, _used + bytes > size ? ChecksPerShortage : ChecksPerWrite);
+        SweepNext(account, ChecksPerWrite);
+        // A sweep that frees something has been paid for by the write that took it, so only the others are limited.
+        for (int fruitless = 0; account.Bytes + bytes > size / SharesPerReserve && fruitless < MaxFruitlessSweeps / 2;)
+            fruitless += Sweep(account, ChecksPerShortage) ? 0 : 1;
+        for (int fruitless = 0; _used + bytes > size && fruitless < MaxFruitlessSweeps;)
+            fruitless += SweepNext(account, ChecksPerShortage) ? 0 : 1;
         bool isKnown = account.Znodes.TryGetValue(key, out int before);
         int added = bytes - before;
         if (account.Bytes + added > size / SharesPerReserve || _used + added > size)
@@ -88,19 +92,21 @@ internal sealed class MemoryReserve(InFlightChanges changes)
     }
 
     // Also the accounts of clients that write no more must give back their room.
-    private void SweepNext(Account current, int checks)
+    private bool SweepNext(Account current, int checks)
     {
         var account = _rotation.Dequeue();
-        Sweep(account, checks);
+        bool hasFreed = Sweep(account, checks);
         if (account.Bytes > 0 || account == current)
             _rotation.Enqueue(account);
         else
             _accounts.Remove(account.Principal);
+        return hasFreed;
     }
 
-    // Stops counting znodes that were deleted, or whose write was never committed.
-    private void Sweep(Account account, int checks)
+    // Stops counting znodes that were deleted, or whose write was never committed. Returns whether there were any.
+    private bool Sweep(Account account, int checks)
     {
+        long before = _used;
         for (int left = Math.Min(checks, account.Order.Count); left > 0; left--)
         {
             byte[] path = account.Order.Dequeue();
@@ -113,6 +119,7 @@ internal sealed class MemoryReserve(InFlightChanges changes)
             account.Bytes -= bytes;
             _used -= bytes;
         }
+        return _used < before;
     }
 
     private sealed class Account(string principal)

@@ -54,8 +54,12 @@ internal sealed class SetValidator(ValidationContext context)
         if (!ValidationContext.IsExpected(set.Version, znode.Aversion))
             return ErrorCode.BadVersion;
         byte[] encodedAcl = AclTable.Encode(acls);
-        if (!context.HasRoomFor((long)set.Path.Length + encodedAcl.Length))
+        // Even a shorter ACL takes memory, because other znodes may share the old one.
+        if ((encodedAcl.Length > 0 && !context.MayGrow(caller, set.Path, 0, encodedAcl.Length, znode.EphemeralOwner != 0))
+            || !context.HasRoomFor((long)set.Path.Length + encodedAcl.Length))
+        {
             return ErrorCode.SystemError;
+        }
 
         znode.Aversion = unchecked(znode.Aversion + 1);
         znode.Acls = acls;

@@ -144,7 +144,11 @@ internal sealed class ConnectRequestHandler(
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
             return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
-        string principal = Principal.Of(client.GetIdentities(options.Authentication));
+        var identities = client.GetIdentities(options.Authentication);
+        string principal = Principal.Of(identities);
+        // It may be the superuser, who has not logged in yet. Otherwise it reconnects in a loop, and leaves a session each time.
+        if (capacity.Restrictions.Find(identities) is { Pacer: null })
+            await Task.Delay(TimeSpan.FromMilliseconds(500), capacity.Time, stopping);
         // The end of the input does not cancel: a client may close its side after its last request, and still read the responses.
         return await capacity.NewSessions.OpenAsync(
             principal, () => sessions.OpenAsync(sessionIds.Next, opening), options.ConnectTimeout, stopping);

@@ -15,6 +15,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private const int BytesPerEvent = 96;
 
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_graceAfterChange = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(30);
 
     private readonly TaskScheduler _scheduler = TaskScheduler.Current;
@@ -107,7 +108,13 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
         long began = host.Time.GetTimestamp();
         try
         {
-            await observer.ZnodeChangedAsync(znodeEvent);
+            var call = Hedging.Observe(observer.ZnodeChangedAsync(znodeEvent));
+            await call.WaitAsync(host.Changes.Next)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            // The call may have been lost with the client's gateway. Orleans would notice that only after its timeout.
+            if (!call.IsCompleted && await Task.WhenAny(call, Task.Delay(s_graceAfterChange, host.Time)) != call)
+                return false;
+            await call;
             return true;
         }
         catch (Exception failure)

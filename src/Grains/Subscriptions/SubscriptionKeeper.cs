@@ -12,7 +12,7 @@ namespace Coordination.Grains.Subscriptions;
 /// not exist: that makes a grain read its record, and silos of earlier versions accept it.</remarks>
 internal sealed partial class SubscriptionKeeper(
     SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
-    ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
+    SiloChanges signal, ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
 {
     private const int MaxCalls = 32;
 
@@ -55,7 +55,10 @@ internal sealed partial class SubscriptionKeeper(
     private async Task WatchSilosAsync(CancellationToken cancellationToken)
     {
         await foreach (var _ in membership.MembershipUpdates.WithCancellation(cancellationToken))
+        {
             _changes.Writer.TryWrite(true);
+            signal.Signal();
+        }
     }
 
     private async Task ActivateAsync(IZnodeObserver nobody, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ internal sealed class SharingChecks(SlowedClients slowed, MemoryBudget memory) :
             SlowReason.Memory or SlowReason.Disconnected => "Check whether the application reads its responses and events, and "
                 + "whether it leaks watches. If it needs this memory, raise --connection-memory-limit.",
             SlowReason.Events => "Find the writer with coordination top, and spread the watchers with coordination rebalance.",
-            _ => "When the application is fixed, run coordination restrict --lift.",
+            _ => "When the application is fixed, run coordination restrict CLIENT --lift. This finding stays for a minute longer.",
         }));
 
     // A login is text of a client.
@@ -39,7 +39,7 @@ internal sealed class SharingChecks(SlowedClients slowed, MemoryBudget memory) :
         client.SessionId == 0 ? "" : $"Its latest such session is 0x{client.SessionId:x}.",
         client.Delay == TimeSpan.Zero ? "" : $"Its sessions have waited for {Duration(client.Delay)} together.",
         client.Reason is SlowReason.Memory or SlowReason.Disconnected
-            ? $"All connections hold {Megabytes(memory.Used)}; the limit is {Megabytes(memory.Limit)}."
+            ? $"All connections now hold {Megabytes(memory.Used)}; the limit is {Megabytes(memory.Limit)}."
             : "",
     ]).Where(static sentence => sentence is not ""));
 }

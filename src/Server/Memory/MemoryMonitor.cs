@@ -69,7 +69,7 @@ internal sealed partial class MemoryMonitor(
     // A limit that was exceeded remains in force until memory use is well below it, so that a varying load does not alternate
     // between accepted and rejected writes. A background collection also counts what became garbage while it ran, a tenth of the
     // heap with large writes.
-    private static long ThresholdAfter(long limit) => limit - limit / 8;
+    public static long ThresholdAfter(long limit) => limit - limit / 8;
 
     private void CheckLimits(long live)
     {
@@ -106,7 +106,8 @@ internal sealed partial class MemoryMonitor(
         {
             var state = replica.State;
             return new StateSize(
-                state.Tree.Count, state.Tree.ApproximateDataSize, state.Sessions.Count, state.Watches.Count);
+                state.Tree.Count, state.Tree.ApproximateDataSize + state.Tree.Acls.Bytes,
+                state.Sessions.Count, state.Watches.Count);
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class TreeMemory(Replica replica) : IProcessMemory
         using (replica.Lock.EnterRead())
         {
             var tree = replica.State.Tree;
-            long bytes = tree.ApproximateDataSize + (long)tree.Count * BytesPerZnode;
+            long bytes = tree.ApproximateDataSize + tree.Acls.Bytes + (long)tree.Count * BytesPerZnode;
             return new MemoryUsage(bytes, bytes, ++_measurements);
         }
     }

@@ -9,6 +9,9 @@ namespace Coordination.Server.Writing;
 /// <summary>Writes through the pipeline, for callers that await the result: grains and background tasks.</summary>
 internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = null, GrainAdmission? admission = null)
 {
+    /// <inheritdoc cref="WritePipeline.HasRoomToGrow"/>
+    public bool HasRoomToGrow => pipeline.HasRoomToGrow;
+
     /// <param name="caller">The session and identities to write with.</param>
     /// <param name="cancellationToken">Cancels the wait, not the write.</param>
     public Task<WriteReply> WriteAsync(Caller caller, WriteOperation operation, CancellationToken cancellationToken = default) =>

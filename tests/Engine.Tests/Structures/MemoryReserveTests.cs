@@ -64,6 +64,32 @@ public sealed class MemoryReserveTests : IDisposable
         Assert.Equal(ErrorCode.Ok, Create(caller, "/lock", 100, CreateMode.Ephemeral));
     }
 
+    [Fact]
+    public void Closed_sessions_give_back_the_whole_reserve_at_once()
+    {
+        var callers = Enumerable.Range(0, 10).Select(address => Connect($"10.0.0.{address}")).ToList();
+        callers.ForEach(caller => Fill(caller, $"/{caller.SessionId}-", 100));
+        callers.ForEach(caller => Execute(Caller.Service, new CloseSessionOperation(caller.SessionId, caller.AttachZxid)));
+
+        Assert.Equal(ErrorCode.Ok, Create(Connect("10.0.1.1"), "/parent", 0, CreateMode.Persistent));
+    }
+
+    [Theory]
+    [InlineData(10, ErrorCode.Ok)]
+    [InlineData(5000, ErrorCode.SystemError)]
+    public void Only_small_acls_can_be_set(int length, ErrorCode expected)
+    {
+        Acl[] acl = [Acl.Open, new(Permissions.Read, new Identity("digest", $"user:{new string('h', length)}"))];
+        var caller = Connect("10.0.0.1");
+
+        Assert.Equal(expected, Execute(caller, new SetAclOperation(Utf8("/"), acl, -1)));
+        Assert.Equal(expected == ErrorCode.Ok, _server.State.Tree.Acls.Bytes > WithoutAcls());
+        Assert.Equal(ErrorCode.Ok, Execute(caller, new SetAclOperation(Utf8("/"), [Acl.Open], -1)));
+        Assert.Equal(WithoutAcls(), _server.State.Tree.Acls.Bytes);
+
+        static long WithoutAcls() => CoordinationState.Genesis().Tree.Acls.Bytes;
+    }
+
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 
     private Caller Connect(string address)

@@ -122,6 +122,17 @@ public sealed class GatewayClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Full_tree_adds_no_counter()
+    {
+        var sequencer = _client.Grains.GetGrain<ISequencerGrain>(0);
+        await sequencer.TakeAsync("known", 1);
+        _silo.Pipeline.HasRoomToGrow = false;
+
+        Assert.Equal(1, (await sequencer.TakeAsync("known", 1)).First);
+        await ZnodeAssert.FailsAsync(ErrorCode.SystemError, () => sequencer.TakeAsync("new", 1));
+    }
+
+    [Fact]
     public async Task Client_is_held_to_the_rules_of_the_client_port()
     {
         using var folder = new TempFolder();

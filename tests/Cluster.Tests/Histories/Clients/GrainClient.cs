@@ -143,7 +143,8 @@ internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, in
         var last = history.Writes.FindLast(static write => write is { Zxid: not null, FencingToken: 0 })!;
         history.End = last.Zxid!.Value;
         await Wait.UntilAsync(
-            () => history.Events.Any(one => one.Zxid > history.End || (one.Zxid == history.End && one.Path == last.Paths[^1])),
+            () => history.Events.Any(one => one.Zxid > history.End
+                || (one.Zxid == history.End && (one.Path == last.Paths[^1] || one.Type == WatchEventType.None))),
             () => $"{history.Name} does not receive 0x{history.End:x} after {history.Events.LastOrDefault()}");
     }
 
