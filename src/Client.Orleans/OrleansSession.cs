@@ -82,7 +82,8 @@ public sealed class OrleansSession : IAsyncDisposable
                 .. results.Select((result, i) =>
                     new OperationResult((result as CreateResult)?.Path ?? all[i].Path, (result as SetDataResult)?.Stat)),
             ],
-            request.Zxid));
+            // The response to a repeated write has the zxid of that moment.
+            results.OfType<SetDataResult>().FirstOrDefault()?.Stat.Mzxid ?? request.Zxid));
     }
 
     /// <summary>Returns each change of some znodes once, in the order of the zxids, also across the loss of silos.</summary>

@@ -174,12 +174,18 @@ internal sealed class ClientConnection(
         if (error == ErrorCode.SessionMoved)
             return;
         var outbox = channel.Outbox;
-        lock (outbox.Gate)
+        // An entry sends its events before it counts as applied. The response must not have a lower zxid than they.
+        using (replica.Lock.EnterRead())
         {
-            ResponseFrame.Write(outbox.Buffer, xid, replica.LastZxid, error);
-            watcher.SessionClosed();
-            updateWatches.SessionClosed();
+            lock (outbox.Gate)
+            {
+                watcher.SessionClosed();
+                updateWatches.SessionClosed();
+            }
         }
+        await replica.WhenSettledAsync(CancellationToken.None);
+        lock (outbox.Gate)
+            ResponseFrame.Write(outbox.Buffer, xid, replica.LastZxid, error);
         channel.Count(0, 1);
     }
 }

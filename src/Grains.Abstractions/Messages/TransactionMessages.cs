@@ -76,7 +76,7 @@ public sealed record OperationResult(
 
 /// <summary>The result of a multi.</summary>
 /// <param name="Results">One for each operation, in their order.</param>
-/// <param name="Zxid">The zxid of the multi.</param>
+/// <param name="Zxid">The zxid of the multi. If it has no set, and an OrleansSession had to send it again: a later one.</param>
 [GenerateSerializer, Immutable]
 [Alias("Coordination.CommittedMulti")]
 public sealed record CommittedMulti(

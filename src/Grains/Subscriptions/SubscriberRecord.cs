@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Orleans.Storage;
 
 namespace Coordination.Grains.Subscriptions;
 
@@ -50,6 +51,8 @@ internal sealed partial class SubscriberRecord(SubscriptionHost host, string pat
         {
             // Storage providers throw exceptions of any type. The write may have been applied, so the ETag is read again.
             (_stored, _hasChanged) = (null, true);
+            // Another activation has written. This one may be on a silo that was declared dead, and must not drop its subscribers.
+            _isRestored &= failure is not InconsistentStateException;
             if (!_hasWarned && !_isClosed)
                 LogFailed(host.Logger, failure.Message);
             _hasWarned = true;

@@ -163,6 +163,24 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Subscribers_that_another_activation_has_stored_are_kept()
+    {
+        var other = new ZnodeListener();
+        var (own, foreign) = (Refer(_listener), Refer(other));
+        await Watched.SubscribeAsync(own);
+        await Watched.SubscribeAsync(foreign);
+        var (id, both) = _storage.Rows.MaxBy(static row => row.Value.Bytes.Length);
+        await Watched.UnsubscribeAsync(foreign);
+        _storage.Rows[id] = both;
+
+        await Watched.UnsubscribeAsync(own);
+        await Watched.UnsubscribeAsync(own);
+
+        Assert.Equal(WatchEventType.None, (await other.Events.ExactlyAsync(1))[0].Type);
+        await _listener.Events.ExactlyAsync(0);
+    }
+
+    [Fact]
     public async Task Changed_record_is_ignored()
     {
         await Watched.SubscribeAsync(Refer(_listener));
