@@ -142,7 +142,7 @@ internal sealed class WriteLoad : IAsyncDisposable
             var client = new GrainClient(grains, _history.GrainClients[^1], _options.Seed + number);
             _running.Add(Task.Run(() => client.RunAsync(_stopping.Token)));
         }
-        await Wait.UntilAsync(() => _history.GrainClients.TrueForAll(static client => !client.Events.IsEmpty));
+        await Wait.UntilAsync(() => _history.GrainClients.TrueForAll(static client => client.Start > 0 && !client.Events.IsEmpty));
     }
 
     // A failed assertion of one client must not be hidden by a stall that another has noticed.
