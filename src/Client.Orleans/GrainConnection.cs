@@ -182,7 +182,7 @@ internal sealed class GrainConnection : ITransportConnection
 }
 
 /// <summary>Connects through grains. Each connection has a grain of its own, on any silo.</summary>
-internal sealed class GrainTransport(Func<Guid, IConnectionGrain> grains) : IClientTransport
+internal sealed class GrainTransport(Func<Guid, IConnectionGrain> grains) : IClusterTransport
 {
     public string Name => "grains";
 

@@ -29,3 +29,8 @@ public interface ITransportConnection : IAsyncDisposable
     /// <summary>Closes the connection immediately, which ends pending reads and writes. May be called on any thread.</summary>
     void Close();
 }
+
+/// <summary>A transport whose next connection probably reaches another server.</summary>
+/// <remarks>It has no list of servers by which the client could skip the silent one, and needs longer to find one that responds. So
+/// the client leaves a silent server sooner, and divides the rest of the session's timeout among several attempts.</remarks>
+internal interface IClusterTransport : IClientTransport;

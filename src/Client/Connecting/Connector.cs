@@ -71,7 +71,9 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
     // divides the timeout by the number of servers, too.
     private TimeSpan AttemptLimit()
     {
-        int shares = Math.Min(context.Target.Servers.Count, MaxSharesOfTimeout);
+        int shares = _options.Transport is IClusterTransport
+            ? MaxSharesOfTimeout
+            : Math.Min(context.Target.Servers.Count, MaxSharesOfTimeout);
         var share = shares > 1 ? requests.Session?.Timeout / shares : null;
         return share < _options.ConnectTimeout ? share.Value : _options.ConnectTimeout;
     }

@@ -2,14 +2,16 @@ namespace Coordination.Client.Connecting;
 
 /// <summary>Keeps the session alive with pings, and closes the connection when the server no longer responds.</summary>
 /// <remarks>As in ZooKeeper's clients, a ping is sent after a third of the session timeout without a request, and after 10 seconds
-/// at the latest. The connection is closed after two thirds of the timeout without a response.</remarks>
-internal sealed class Heartbeat(ServerConnection connection, ClientSession session, TimeProvider time)
+/// at the latest. The connection is closed after two thirds of the timeout without a response. With an
+/// <see cref="IClusterTransport"/>, these times are a sixth and two fifths.</remarks>
+internal sealed class Heartbeat(ServerConnection connection, ClientSession session, TimeProvider time, bool isImpatient)
 {
     private long _lastSent = time.GetTimestamp();
     private long _lastReceived = time.GetTimestamp();
     private long _pingSent;
 
-    private TimeSpan Period => TimeSpan.FromMilliseconds(Math.Clamp(session.Timeout.TotalMilliseconds / 12, 10, 1000));
+    private TimeSpan Period =>
+        TimeSpan.FromMilliseconds(Math.Clamp(session.Timeout.TotalMilliseconds / (isImpatient ? 40 : 12), 10, 1000));
 
     /// <summary>Called when requests are sent.</summary>
     internal void OnSent() => Volatile.Write(ref _lastSent, time.GetTimestamp());
@@ -39,7 +41,7 @@ internal sealed class Heartbeat(ServerConnection connection, ClientSession sessi
     private void Check()
     {
         var silence = time.GetElapsedTime(Volatile.Read(ref _lastReceived));
-        if (silence > session.Timeout * 2 / 3)
+        if (silence > (isImpatient ? session.Timeout * 2 / 5 : session.Timeout * 2 / 3))
             connection.Abort(new TimeoutException($"the server sent nothing for {silence}"));
         // Late responses keep the connection busy, but do not keep the session alive.
         else if (!connection.IsReadOnly && session.Remaining < Period)
@@ -50,7 +52,7 @@ internal sealed class Heartbeat(ServerConnection connection, ClientSession sessi
 
     private bool IsPingDue()
     {
-        var pingAfter = TimeSpan.FromTicks(Math.Min(session.Timeout.Ticks / 3, TimeSpan.TicksPerSecond * 10));
+        var pingAfter = TimeSpan.FromTicks(Math.Min(session.Timeout.Ticks / (isImpatient ? 6 : 3), TimeSpan.TicksPerSecond * 10));
         // Also ping if requests were sent but not answered for that long: only responses keep the session alive.
         return time.GetElapsedTime(Volatile.Read(ref _lastSent)) >= pingAfter
             || (!connection.IsReadOnly && session.Remaining <= session.Timeout - pingAfter);

@@ -45,7 +45,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         _time = context.Time;
         _maxRequestLength = context.Options.LongestRequest;
         _inFlight = new InFlightRequests(context.Options.MaxInFlight);
-        _heartbeat = new Heartbeat(this, session, _time);
+        _heartbeat = new Heartbeat(this, session, _time, isImpatient: context.Options.Transport is IClusterTransport);
         // Another transport is user code, which must not run on the thread of all clients' timers.
         var tcp = _transport as TcpConnection;
         tcp?.ReportTo(_heartbeat);

@@ -139,7 +139,7 @@ internal sealed class WriteLoad : IAsyncDisposable
         for (int number = 0; number < GrainClients; number++)
         {
             _history.GrainClients.Add(new GrainHistory($"g{number}", IsOrdered: number % 2 == 0));
-            var client = new GrainClient(grains, _history.GrainClients[^1], _options.Seed + number);
+            var client = new GrainClient(grains, _history.GrainClients[^1], Faults, _options.Seed + number);
             _running.Add(Task.Run(() => client.RunAsync(_stopping.Token)));
         }
         await Wait.UntilAsync(() => _history.GrainClients.TrueForAll(static client => client.Start > 0 && !client.Events.IsEmpty));

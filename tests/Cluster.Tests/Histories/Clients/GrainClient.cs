@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Client;
 using Coordination.Client.Recipes;
+using Coordination.Cluster.Tests.Histories.Faults;
 using Coordination.Cluster.Tests.Histories.Recording;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
@@ -13,7 +14,7 @@ namespace Coordination.Cluster.Tests.Histories.Clients;
 
 /// <summary>An Orleans client that writes, reads and watches, and records everything. The end of its session of 10 s fails the
 /// test.</summary>
-internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, int seed) : IZnodeObserver
+internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, FaultLog notes, int seed) : IZnodeObserver
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
@@ -48,6 +49,8 @@ internal sealed class GrainClient(IGrainFactory grains, GrainHistory history, in
         await using var session = await OrleansSession.OpenAsync(
             grains, static options => options with { SessionTimeout = s_timeout }, stopping);
         var ended = session.Ended;
+        session.Client.StateChanged += change =>
+            notes.Note($"{history.Name}: {change} {((CoordinationClient)session.Client).ConnectFailure}");
         history.Start = (await session.Znode(GrainHistory.Root).GetAsync(stopping)).Zxid;
         using var done = new CancellationTokenSource();
         var watching = WatchAsync(session, done.Token);
