@@ -45,7 +45,7 @@ internal static class Hedging
         }
     }
 
-    /// <summary>Keeps the failure of a call that nobody awaits from being reported as unobserved.</summary>
+    /// <summary>Keeps the failure of an abandoned call from being reported as unobserved.</summary>
     public static TTask Observe<TTask>(TTask call)
         where TTask : Task
     {

@@ -26,13 +26,13 @@ internal sealed partial class SubscriptionKeeper(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var (nobody, watching) = (grains.CreateObjectReference<IZnodeObserver>(this), WatchSilosAsync(stoppingToken));
+        var (unused, watching) = (grains.CreateObjectReference<IZnodeObserver>(this), WatchSilosAsync(stoppingToken));
         for (var delay = s_period; !stoppingToken.IsCancellationRequested;)
         {
             await WaitForChangeAsync(delay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
-                await ActivateAsync(nobody, stoppingToken).WaitAsync(stoppingToken);
+                await ActivateAsync(unused, stoppingToken).WaitAsync(stoppingToken);
                 delay = s_period;
             }
             catch (Exception failure)
@@ -61,7 +61,7 @@ internal sealed partial class SubscriptionKeeper(
         }
     }
 
-    private async Task ActivateAsync(IZnodeObserver nobody, CancellationToken cancellationToken)
+    private async Task ActivateAsync(IZnodeObserver unused, CancellationToken cancellationToken)
     {
         var silos = membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active)
             .Select(static member => member.SiloAddress).Order().ToList();
@@ -82,7 +82,7 @@ internal sealed partial class SubscriptionKeeper(
                     return;
                 try
                 {
-                    await grains.GetGrain<IZnodeGrain>(path).UnsubscribeAsync(nobody).WaitAsync(s_callTimeout, time, token);
+                    await grains.GetGrain<IZnodeGrain>(path).UnsubscribeAsync(unused).WaitAsync(s_callTimeout, time, token);
                 }
                 catch (Exception thrown)
                 {

@@ -149,7 +149,7 @@ internal sealed class ZnodeSubscriptions
         }
     }
 
-    // Nobody knows which events the last activation has sent, so each subscriber is told. A subscriber that is here already has
+    // The events that the last activation sent are unknown, so each subscriber is told. A subscriber that is here already has
     // subscribed again while the record could not be read. The ACL is checked at each event, with the stored identities.
     private async Task RestoreAsync(byte[] record)
     {
