@@ -87,6 +87,9 @@ def main() -> None:
         compile_tools(pathlib.Path(folder))
         with Machine(pathlib.Path(folder), Profile(PROFILES["zones"].flush_us, 0)) as machine:
             servers = ZooKeepers(machine, "ensemble", 0) if options.zookeeper else Silos(machine, "ensemble", ROOT / SILO)
+            if not options.zookeeper:
+                # The whole fleet has one address.
+                servers.commands = [[*command, "--max-client-connections", 0] for command in servers.commands]
             servers.start()
             sys.exit(0 if asyncio.run(measure(servers, options.sessions)) else 1)
 

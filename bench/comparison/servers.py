@@ -129,7 +129,8 @@ class ZooKeepers(Servers):
         super().__init__(machine, mode)
         # Followers need up to five minutes to load ten million znodes. But servers also wait this long after a split election.
         init_limit = max(5, znodes * 150 // 10_000_000)
-        settings = ["tickTime=2000", f"initLimit={init_limit}", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false"]
+        settings = ["tickTime=2000", f"initLimit={init_limit}", "syncLimit=5", "maxClientCnxns=0", "admin.enableServer=false",
+                    "clientPortListenBacklog=4096"]
         if mode != "standalone":
             settings += [f"server.{id}=127.0.0.1:{quorum}:{election}{self.role_of(id)}"
                          for id, (quorum, election) in enumerate(zip(self.take_peer_ports(), self.take_peer_ports()), 1)]
