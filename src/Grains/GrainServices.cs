@@ -13,7 +13,7 @@ internal static class GrainServices
         ClientNameCheck.Install(services);
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
-            .AddSingleton<SiloChanges>().AddSingleton<IdleZnodes>()
+            .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()
             .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 

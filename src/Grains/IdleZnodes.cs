@@ -20,7 +20,7 @@ internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null
     private readonly ConcurrentQueue<ZnodeGrain> _oldestFirst = new();
     private int _count;
 
-    private bool IsUnderPressure => memory is { IsAboveSoftLimit: true };
+    public bool IsUnderPressure => memory is { IsAboveSoftLimit: true };
 
     /// <summary>Adds a grain that has no subscribers, and is not here.</summary>
     public void Add(ZnodeGrain grain)

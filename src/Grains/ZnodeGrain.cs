@@ -132,8 +132,14 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     public Task<long> SubscribeRecursivelyAsync(IZnodeObserver observer, SessionTicket? ticket = null) =>
         SubscribeAsync(observer, isRecursive: true, ticket);
 
-    public Task UnsubscribeAsync(IZnodeObserver observer) =>
-        ZnodePath.IsValid(_path) ? OpenSubscriptions().UnsubscribeAsync(observer.GetGrainId()) : Task.CompletedTask;
+    public async Task UnsubscribeAsync(IZnodeObserver observer)
+    {
+        if (!ZnodePath.IsValid(_path))
+            return;
+        await OpenSubscriptions().UnsubscribeAsync(observer.GetGrainId());
+        if (_calls == 1)
+            CloseUnusedSubscriptions();
+    }
 
     private async Task ServeAsync(IIncomingGrainCallContext context)
     {
@@ -169,13 +175,22 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
 
     private Task Sweep()
     {
-        _subscriptions!.Sweep();
-        if (!_subscriptions.IsEmpty || IsBusy)
-            return Task.CompletedTask;
+        _subscriptions?.Sweep();
+        if (!IsBusy)
+            CloseUnusedSubscriptions();
+        return Task.CompletedTask;
+    }
+
+    // While the storage is unavailable, grains wait for their records. Under pressure they give that up: if a record exists after
+    // all, SubscriptionKeeper finds it.
+    private void CloseUnusedSubscriptions()
+    {
+        if (_subscriptions is null || !(_subscriptions.IsEmpty || (idle.IsUnderPressure && _subscriptions.SeemsEmpty)))
+            return;
+        _subscriptions.Close();
         _sweeps!.Dispose();
         (_sweeps, _subscriptions) = (null, null);
         CountAsIdle();
-        return Task.CompletedTask;
     }
 
     private void CountAsIdle()

@@ -41,6 +41,7 @@ internal sealed class SubscribedPaths
     private sealed class Part(SealedRecords records, string name, TimeProvider time)
     {
         private const int MaxConflicts = 10;
+        private const int MaxUsualLength = 1024;
 
         private readonly Lock _lock = new();
         private List<Change> _pending = [];
@@ -98,7 +99,9 @@ internal sealed class SubscribedPaths
             foreach (var (path, isAdded) in changes.Where(static change => change.Path is not null))
             {
                 int added = (Encoding.UTF8.GetByteCount(path!) + 1) * (isAdded ? 1 : -1);
-                if (isAdded ? length + added <= SealedRecords.MaxLength && paths.Add(path!) : paths.Remove(path!))
+                // A single long path could otherwise fill a part for all clients.
+                int room = added > MaxUsualLength ? SealedRecords.MaxLength / 2 : SealedRecords.MaxLength;
+                if (isAdded ? length + added <= room && paths.Add(path!) : paths.Remove(path!))
                     (length, hasChanged) = (length + added, true);
             }
             try

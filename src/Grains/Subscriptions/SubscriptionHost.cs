@@ -12,18 +12,7 @@ namespace Coordination.Grains.Subscriptions;
 internal sealed record SubscriptionHost(
     Replica Replica, ReplicaReader Reader, TicketVerifier Verifier, MemoryBudget Memory, GrainOptions Options, TimeProvider Time,
     IGrainFactory Grains, IOptions<SiloMessagingOptions> Messaging, SiloChanges Changes, ILogger<SubscriptionHost> Logger,
-    SealedRecords? Records = null, SubscribedPaths? Index = null)
+    SubscriberShares Shares, SealedRecords? Records = null, SubscribedPaths? Index = null)
 {
     public TimeSpan ResponseTimeout => Messaging.Value.ResponseTimeout;
-}
-
-/// <summary>Signals the changes of Orleans' membership.</summary>
-internal sealed class SiloChanges
-{
-    private CancellationTokenSource _next = new();
-
-    /// <summary>Cancelled at the next change.</summary>
-    public CancellationToken Next => Volatile.Read(ref _next).Token;
-
-    public void Signal() => _ = Interlocked.Exchange(ref _next, new CancellationTokenSource()).CancelAsync();
 }

@@ -38,7 +38,7 @@ internal sealed partial class SubscriptionKeeper(
             catch (Exception failure)
             {
                 // Calls fail while a silo dies, and storage providers throw exceptions of any type.
-                LogFailed(failure.Message);
+                LogFailed(delay == s_period / 2 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
                 delay = delay >= s_period ? s_firstRetry : TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_period.Ticks / 2));
             }
         }
@@ -93,6 +93,6 @@ internal sealed partial class SubscriptionKeeper(
             throw failure;
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Cannot activate all grains with subscribers; retrying: {Reason}")]
-    private partial void LogFailed(string reason);
+    [LoggerMessage(Message = "Cannot activate all grains with subscribers; retrying: {Reason}")]
+    private partial void LogFailed(LogLevel level, string reason);
 }

@@ -14,6 +14,7 @@ internal sealed class ZnodeSubscriptions
 
     private readonly SubscriptionHost _host;
     private readonly string _path;
+    private readonly int _pathLength;
     private readonly SubscriberRecord? _record;
     private readonly TaskScheduler _scheduler = TaskScheduler.Current;
     private readonly Dictionary<(GrainId Observer, bool IsRecursive), Subscription> _all = [];
@@ -26,23 +27,28 @@ internal sealed class ZnodeSubscriptions
 
     public ZnodeSubscriptions(SubscriptionHost host, string path)
     {
-        (_host, _path) = (host, path);
+        (_host, _path, _pathLength) = (host, path, Encoding.UTF8.GetByteCount(path));
         _record = host.Records is null ? null : new SubscriberRecord(host, path, RestoreAsync, Encode);
     }
 
     /// <summary>Whether the grain may leave: it has no subscriptions, and its record says so.</summary>
     public bool IsEmpty => _all.Count == 0 && _record is not { IsCurrent: false };
 
+    /// <summary>Whether there are neither subscriptions, nor stored ones as far as this silo knows.</summary>
+    public bool SeemsEmpty => _all.Count == 0 && _host.Index?.Contains(_path) != true;
+
     /// <summary>Adds or renews a subscription.</summary>
     /// <returns>The zxid after which it starts.</returns>
     /// <exception cref="ZnodeException">The session has ended, or no more subscriptions can be stored.</exception>
     public async Task<long> SubscribeAsync(IZnodeObserver observer, Subscriber subscriber, long seen)
     {
+        long began = _host.Time.GetTimestamp();
         await SaveAsync();
+        var remaining = s_maxWaitForStorage - _host.Time.GetElapsedTime(began);
         var subscription = await _host.Reader.LookAsync(_path, seen, state => subscriber.HasEnded(state)
             ? throw new ZnodeException(ErrorCode.SessionExpired, _path, "the ticket's session has ended")
-            : Add(observer, subscriber));
-        await SaveAsync();
+            : Add(observer, subscriber, isRestored: false));
+        await SaveAsync(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
         if (_record is not { IsIndexFull: true })
             return subscription.Start;
         Remove(subscription);
@@ -70,7 +76,8 @@ internal sealed class ZnodeSubscriptions
 
     /// <summary>Reads the record if that has not happened, and writes what has changed.</summary>
     /// <remarks>Subscriptions also work while the storage is unavailable. The record is then written later.</remarks>
-    public async Task SaveAsync() => await (_record?.SaveAsync() ?? Task.CompletedTask).WaitAsync(s_maxWaitForStorage, _host.Time)
+    public async Task SaveAsync(TimeSpan? timeout = null) => await (_record?.SaveAsync() ?? Task.CompletedTask)
+        .WaitAsync(timeout ?? s_maxWaitForStorage, _host.Time)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Ends the watches, and leaves the record to the next activation.</summary>
@@ -83,7 +90,7 @@ internal sealed class ZnodeSubscriptions
     }
 
     // The caller holds the replica's lock. A renewal keeps its start, because events since then may still be waiting.
-    private Subscription Add(IZnodeObserver observer, Subscriber subscriber)
+    private Subscription Add(IZnodeObserver observer, Subscriber subscriber, bool isRestored)
     {
         var key = (subscriber.Observer, subscriber.IsRecursive);
         byte[] encoded = subscriber.Encode();
@@ -91,6 +98,8 @@ internal sealed class ZnodeSubscriptions
         int length = _storedLength + encoded.Length - (subscription?.StoredLength ?? 0);
         if (length > SealedRecords.MaxLength)
             throw new ZnodeException(ErrorCode.LimitExceeded, _path, $"the znode has {_all.Count} subscriptions already");
+        if (subscription is null && !_host.Shares.TryAdd(subscriber.Observer, _pathLength, isRestored))
+            throw new ZnodeException(ErrorCode.LimitExceeded, _path, "this client has too many subscriptions");
         if (subscription is null || !subscription.Subscriber.Encode().AsSpan().SequenceEqual(encoded))
             _record?.Change();
         if (subscription is null)
@@ -121,6 +130,7 @@ internal sealed class ZnodeSubscriptions
         if (!_all.Remove((subscriber.Observer, subscriber.IsRecursive), out var removed))
             return;
         removed.End();
+        _host.Shares.Remove(subscriber.Observer, _pathLength);
         _storedLength -= removed.StoredLength;
         _record?.Change();
         ref var watch = ref _watches[subscriber.IsRecursive ? 1 : 0];
@@ -155,11 +165,12 @@ internal sealed class ZnodeSubscriptions
     {
         // A silo that is behind would take a new session for one that has ended.
         long last = await _host.Reader.ReadLastZxidAsync(_path);
-        var restored = await _host.Reader.LookAsync(_path, last, state => Subscriber.Decode(record)
+        var stored = Subscriber.Decode(record);
+        var restored = await _host.Reader.LookAsync(_path, last, state => stored
             .Where(one => !_isClosed && !_withdrawn.Contains(one.Observer) && !one.HasEnded(state)
                 && _host.Verifier.IsAuthenticated(one.Identities) && _storedLength + one.Encode().Length <= SealedRecords.MaxLength)
             .Select(one => _all.GetValueOrDefault((one.Observer, one.IsRecursive))
-                ?? Add(_host.Grains.GetGrain<IZnodeObserver>(one.Observer), one))
+                ?? Add(_host.Grains.GetGrain<IZnodeObserver>(one.Observer), one, isRestored: true))
             .ToList());
         _withdrawn.Clear();
         restored.ForEach(static subscription => subscription.ReportGap());

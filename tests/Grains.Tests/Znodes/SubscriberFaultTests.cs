@@ -225,13 +225,38 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Grains_without_subscribers_are_bounded()
+    public async Task Client_that_leaks_subscriptions_leaves_room_for_others()
     {
-        await Watched.SubscribeAsync(Refer(_listener));
+        await _silo.DisposeAsync();
+        await StartAsync(new SiloSettings { ConnectionMemory = 1 << 20 });
+        var reference = Refer(_listener);
+        var foreign = _silo.Grains.GetGrain<IZnodeObserver>(GrainId.Create(reference.GetGrainId().Type, "other+1"));
+
+        var failures = new List<Exception?>();
+        for (int i = 0; i < 200; i++)
+            failures.Add(await Record.ExceptionAsync(() => _silo.Znode($"/leak-{i:000}").SubscribeAsync(reference)));
+
+        Assert.InRange(failures.Count(static failure => failure is null), 110, 128);
+        await ZnodeAssert.FailsAsync(ErrorCode.LimitExceeded, () => Watched.SubscribeAsync(Refer(new ZnodeListener())));
+        await _silo.Znode("/leak-000").SubscribeAsync(reference);
+        await _silo.Znode("/leak-000").UnsubscribeAsync(reference);
+        await Watched.SubscribeAsync(reference);
+        await Watched.SubscribeAsync(foreign);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Grains_without_subscribers_are_bounded(bool unsubscribes)
+    {
+        var reference = Refer(_listener);
+        await Watched.SubscribeAsync(reference);
 
         await Parallel.ForAsync(
             0, 3 * IdleZnodes.MaxCount, new ParallelOptions { MaxDegreeOfParallelism = 50 },
-            async (i, _) => Assert.Null(await _silo.Znode($"/missing-{i}").ExistsAsync()));
+            async (i, _) => await (unsubscribes
+                ? _silo.Znode($"/missing-{i}").UnsubscribeAsync(reference)
+                : _silo.Znode($"/missing-{i}").ExistsAsync()));
 
         Assert.InRange(await CountActivationsAsync(), 1, IdleZnodes.MaxCount * 3 / 2);
         await SetAsync();

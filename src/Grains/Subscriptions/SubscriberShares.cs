@@ -1,0 +1,53 @@
+using Coordination.Server.Memory;
+using Orleans.Runtime;
+
+namespace Coordination.Grains.Subscriptions;
+
+/// <summary>Bounds the subscriptions of this silo's grains, and those of each Orleans client among them. Thread-safe.</summary>
+/// <remarks>A subscription keeps its grain, so a leak would fill the heap, and the index of all silos. A client may hold as much
+/// as remains free. So one client gets half of the room, and still leaves room for the others.</remarks>
+internal sealed class SubscriberShares(MemoryBudget memory)
+{
+    // An activation with its timer, watch and record. A path is held several times, and is also charged for its room in the index.
+    private const int BytesPerSubscription = 4096;
+    private const int BytesPerPathByte = 32;
+    private const long MaxRoom = 512 << 20;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, long> _held = [];
+    private long _total;
+
+    /// <param name="observer">The observer of the subscription.</param>
+    /// <param name="pathLength">The length of its path in bytes.</param>
+    /// <param name="isRestored">Whether another activation has accepted it. Rejecting it would end it silently.</param>
+    /// <returns>False if its client has no room.</returns>
+    public bool TryAdd(GrainId observer, int pathLength, bool isRestored)
+    {
+        (string client, long cost) = (ClientOf(observer), CostOf(pathLength));
+        lock (_lock)
+        {
+            long held = _held.GetValueOrDefault(client) + cost;
+            if (!isRestored && held > Math.Min(memory.Limit, MaxRoom) - _total - cost)
+                return false;
+            (_held[client], _total) = (held, _total + cost);
+            return true;
+        }
+    }
+
+    public void Remove(GrainId observer, int pathLength)
+    {
+        (string client, long cost) = (ClientOf(observer), CostOf(pathLength));
+        lock (_lock)
+        {
+            _total -= cost;
+            if ((_held[client] -= cost) == 0)
+                _held.Remove(client);
+        }
+    }
+
+    private static long CostOf(int pathLength) => BytesPerSubscription + ((long)BytesPerPathByte * pathLength);
+
+    // The key of a client's observer is "client+observer". Grains that observe count as one client for each type.
+    private static string ClientOf(GrainId observer) =>
+        observer.IsClient() ? $"{observer.Key}".Split('+')[0] : $"{observer.Type}";
+}
