@@ -1,8 +1,8 @@
+using System.Text.Json.Serialization.Metadata;
 using Coordination.Client.Requests;
-using Coordination.Gateway.Serving;
-using Coordination.Inspection.Activity;
-using Coordination.Inspection.Sessions;
-using Coordination.Migration.Following;
+using Coordination.Ensemble.Servers;
+using Coordination.Gateway.History;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests;
@@ -35,13 +35,46 @@ public sealed class ControlMessageTests
     [Fact]
     public void Commands_keep_their_numbers()
     {
-        Assert.Equal("0 Read, 1 BeginDrain, 2 EndDrain, 3 Reject, 4 Disconnect", NumbersOf<BalanceCommand>());
-        Assert.Equal("1 Status, 2 Probe, 3 AddMissing, 4 TakeOver", NumbersOf<FollowerCommand>());
-        Assert.Equal("0 Status, 1 Add, 2 Remove, 3 Replace, 4 Transfer", NumbersOf<Ensemble.Store.OperatorCommand>());
+        Assert.Equal("0 Read, 1 BeginDrain, 2 EndDrain, 3 Reject, 4 Disconnect", NumbersOf(typeof(BalanceCommand)));
+        Assert.Equal("1 Status, 2 Probe, 3 AddMissing, 4 TakeOver", NumbersOf(typeof(FollowerCommand)));
+        Assert.Equal("0 Status, 1 Add, 2 Remove, 3 Replace, 4 Transfer", NumbersOf(typeof(OperatorCommand)));
     }
 
-    private static string NumbersOf<T>()
-        where T : struct, Enum => string.Join(", ", Enum.GetValues<T>().Select(static value => $"{value:D} {value}"));
+    /// <remarks>The history and the ensemble send the server's own records, so a renamed property would change the protocol. Add
+    /// a line to the file for a new property or value, and change none.</remarks>
+    [Fact]
+    public void Json_keeps_its_names_and_numbers()
+    {
+        JsonTypeInfo[] roots =
+        [
+            PastJson.Default.PastRequest, PastJson.Default.PastResponse, EnsembleJson.Default.CommandResult,
+            TopReportJson.Default.TopReport, RestrictionJson.Default.RestrictionList,
+        ];
+
+        string[] lines = [.. roots.SelectMany(static root => Describe(root, [])).Distinct().Order(StringComparer.Ordinal)];
+
+        Assert.Equal(File.ReadAllLines(Path.Combine(RepositoryRoot.Path, "tests/Compatibility.Tests/control-json.txt")), lines);
+    }
+
+    private static IEnumerable<string> Describe(JsonTypeInfo info, HashSet<Type> seen)
+    {
+        var type = info.Type;
+        if (!seen.Add(type) || type == typeof(Protocol.ErrorCode))
+            return [];
+        if (type.IsEnum)
+            return [$"{type.Name}: {NumbersOf(type)}"];
+        if ((Nullable.GetUnderlyingType(type) ?? info.ElementType) is { } inner)
+            return Describe(info.Options.GetTypeInfo(inner), seen);
+        var properties = info.Properties.Where(static property => property.Get is not null).ToList();
+        return
+        [
+            .. properties.Select(property => $"{type.Name}.{property.Name}"),
+            .. properties.SelectMany(property => Describe(info.Options.GetTypeInfo(property.PropertyType), seen)),
+        ];
+    }
+
+    private static string NumbersOf(Type type) =>
+        string.Join(", ", Enum.GetValues(type).Cast<Enum>().Select(static value => $"{value:D} {value}"));
 
     private static void Expect(string hex, byte[] bytes) => Assert.Equal(Convert.FromHexString(hex.Replace(" ", "")), bytes);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Gateway.Auditing;
 using Coordination.Gateway.Connections;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Cluster;

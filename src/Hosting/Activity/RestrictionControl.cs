@@ -5,7 +5,7 @@ using Coordination.Engine.Security;
 using Coordination.Gateway;
 using Coordination.Gateway.Auditing;
 using Coordination.Gateway.Control;
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Writing;

@@ -2,7 +2,7 @@ using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Gateway.Auditing;
 using Coordination.Gateway.FourLetterWords;
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Writing;

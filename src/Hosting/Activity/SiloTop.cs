@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json.Serialization;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Http.ConsoleHosting;
-using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Coordination.Engine.Requests;
 using Coordination.Gateway.Sharing;
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 

@@ -6,7 +6,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
-using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;

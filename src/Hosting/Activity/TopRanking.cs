@@ -1,4 +1,4 @@
-using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 
 namespace Coordination.Hosting.Activity;
 

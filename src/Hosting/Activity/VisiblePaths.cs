@@ -3,7 +3,7 @@ using Coordination.Engine;
 using Coordination.Engine.Security;
 using Coordination.Engine.Tree;
 using Coordination.Inspection;
-using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 

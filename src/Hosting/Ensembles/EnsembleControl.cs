@@ -1,12 +1,13 @@
 using System.Net;
 using System.Text;
-using Coordination.Protocol;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
+using Coordination.Hosting.Options;
+using Coordination.Inspection.Control;
+using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Cluster;
-using Coordination.Hosting.Options;
 using Coordination.Storage;
 using Response = (Coordination.Protocol.ErrorCode Error, byte[] Response);
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 

@@ -1,3 +1,4 @@
+using Coordination.Inspection.Control;
 using Coordination.Migration.Files;
 using Coordination.Migration.Replaying;
 using Coordination.Protocol;

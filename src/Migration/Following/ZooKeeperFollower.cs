@@ -1,3 +1,4 @@
+using Coordination.Inspection.Control;
 using Coordination.Server;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;

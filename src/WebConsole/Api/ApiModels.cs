@@ -112,7 +112,7 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(SessionList))]
 [JsonSerializable(typeof(Changing.EndedSessionBody))]
-[JsonSerializable(typeof(Inspection.Activity.TopReport))]
+[JsonSerializable(typeof(Inspection.Control.TopReport))]
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(FigureReport))]
 [JsonSerializable(typeof(SizeReport))]

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.Inspection.Times;
 using Coordination.WebConsole.Access;
 using static Microsoft.AspNetCore.Http.StatusCodes;

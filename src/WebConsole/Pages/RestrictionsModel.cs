@@ -1,4 +1,4 @@
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.WebConsole.Changing;
 
 namespace Coordination.WebConsole.Pages;

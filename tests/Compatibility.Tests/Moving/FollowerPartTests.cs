@@ -4,6 +4,7 @@ using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Gateway.Control;
+using Coordination.Inspection.Control;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;

@@ -6,7 +6,7 @@ using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Requests;
 using Coordination.Hosting.Activity;
-using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Coordination.Gateway.Serving;
+using Coordination.Inspection.Control;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 

@@ -1,6 +1,6 @@
 using Coordination.Client;
 using Coordination.Client.Requests;
-using Coordination.Gateway.Serving;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Tool.Connecting;
 

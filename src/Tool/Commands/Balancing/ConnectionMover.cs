@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Coordination.Gateway.Serving;
+using Coordination.Inspection.Control;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Balancing;

@@ -1,5 +1,5 @@
 using Coordination.Client;
-using Coordination.Gateway.Serving;
+using Coordination.Inspection.Control;
 using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands.Balancing;

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Inspection.Control;
 using Coordination.Inspection.Sessions;
 using Coordination.Protocol;
 using Coordination.Tool.Output;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Coordination.Client;
-using Coordination.Inspection.Sessions;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
 

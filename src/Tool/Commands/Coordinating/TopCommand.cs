@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Inspection.Activity;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;

@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
-using Coordination.Ensemble.Store;
 using Coordination.Tool.Output;
 using CommandResult = Coordination.Ensemble.Messages.CommandResult;
 

@@ -1,9 +1,9 @@
 using Coordination.Client;
 using Coordination.Client.Requests;
-using Coordination.Protocol;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Store;
+using Coordination.Inspection.Control;
+using Coordination.Protocol;
 
 namespace Coordination.Tool.Commands.Ensembles;
 

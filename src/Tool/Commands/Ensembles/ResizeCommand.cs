@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Store;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Storage;
 using Coordination.Tool.Commands.Coordinating;

@@ -1,6 +1,6 @@
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Store;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 
 namespace Coordination.Tool.Commands.Ensembles;

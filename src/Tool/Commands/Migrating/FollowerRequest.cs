@@ -1,6 +1,6 @@
 using Coordination.Client;
 using Coordination.Client.Requests;
-using Coordination.Migration.Following;
+using Coordination.Inspection.Control;
 using Coordination.Protocol;
 
 namespace Coordination.Tool.Commands.Migrating;

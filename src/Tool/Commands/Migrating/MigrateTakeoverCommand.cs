@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
+using Coordination.Inspection.Control;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
 using Coordination.Tool.Connecting;

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
+using Coordination.Inspection.Control;
 using Coordination.Migration;
 using Coordination.Migration.Files;
-using Coordination.Migration.Following;
 using Coordination.Server;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Connecting;

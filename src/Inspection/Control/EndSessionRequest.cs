@@ -1,7 +1,7 @@
 using Coordination.Client.Requests;
 using Coordination.Protocol;
 
-namespace Coordination.Inspection.Sessions;
+namespace Coordination.Inspection.Control;
 
 /// <summary>The ephemeral znodes of a session.</summary>
 /// <param name="Count">Their number.</param>

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Gateway.Serving;
+namespace Coordination.Inspection.Control;
 
 /// <summary>The commands of <see cref="OperationCode.Balance"/>. Each concerns only the silo that receives it, and is followed by a
 /// vector of session ids. The response is a <see cref="SiloLoad"/>.</summary>
@@ -13,7 +13,7 @@ internal enum BalanceCommand
 
     EndDrain,
 
-    /// <summary>Rejects the next connections of the sessions: see <see cref="ConnectRejections"/>.</summary>
+    /// <summary>Rejects the next connections of the sessions for a while.</summary>
     Reject,
 
     /// <summary>Closes the connections of the sessions, after the responses to their writes.</summary>
@@ -22,6 +22,8 @@ internal enum BalanceCommand
 
 /// <summary>The connections of a silo, other than that of the caller.</summary>
 /// <param name="Identity">The identity of the silo incarnation.</param>
+/// <param name="IsDraining">Whether it rejects new connections.</param>
+/// <param name="Connections">Their number.</param>
 /// <param name="MissingServers">The number of an ensemble's servers whose silos do not run.</param>
 /// <param name="Movable">The sessions that may be disconnected; null if the caller is no administrator.</param>
 /// <param name="Others">The other silos of the cluster, with their addresses for clients.</param>

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Serialization;
 
-namespace Coordination.Inspection.Sessions;
+namespace Coordination.Inspection.Control;
 
 /// <summary>An operator's limit or block of a client on all silos.</summary>
 /// <param name="Client">The login or the address: <c>sasl:NAME</c>, <c>x509:SUBJECT</c> or <c>ip:ADDRESS</c>.</param>

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Coordination.Inspection.Activity;
+namespace Coordination.Inspection.Control;
 
 /// <summary>What clients and paths are ranked by. The numbers are part of the protocol.</summary>
 internal enum TopOrder

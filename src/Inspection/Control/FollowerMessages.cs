@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 
-namespace Coordination.Migration.Following;
+namespace Coordination.Inspection.Control;
 
 /// <summary>The kinds of <see cref="OperationCode.Migrate"/> requests. Each has a <c>long</c> and a <c>buffer</c>, and is answered
 /// with a <see cref="FollowerStatus"/>.</summary>
@@ -12,7 +12,7 @@ internal enum FollowerCommand
     /// <summary>Finds the servers of the ensemble that still run.</summary>
     Probe = 2,
 
-    /// <summary>Sends a chunk of <see cref="MissingTransactions"/>. The number is its offset.</summary>
+    /// <summary>Sends a chunk of the transactions that the silo lacks. The number is its offset.</summary>
     AddMissing = 3,
 
     /// <summary>Takes over, unless servers still run. The number is the length of all chunks.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Client.Requests;
 using Coordination.Protocol;
 
-namespace Coordination.Inspection.Activity;
+namespace Coordination.Inspection.Control;
 
 /// <summary>Asks any silo for the busiest clients and paths of all. The response is JSON, so that it can be extended.</summary>
 internal sealed class TopRequest(TopQuery query) : PendingRequest<TopReport>

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Coordination.Client.Requests;
 using Coordination.Protocol;
 
-namespace Coordination.Inspection.Sessions;
+namespace Coordination.Inspection.Control;
 
 /// <summary>A change of a <see cref="Restriction"/>.</summary>
 /// <param name="Client">The client; empty to change nothing.</param>
