@@ -7,7 +7,7 @@ namespace Coordination.Gateway.Sharing;
 
 /// <summary>Disconnects the busiest watchers while their events keep this silo from following the log.</summary>
 /// <remarks>A writer pays only for the events of its own silo. If its watchers are all here, nothing slows it down, and each write
-/// of this silo's other clients would wait behind a growing backlog. The watchers attach their sessions again, most of them
+/// of this silo's other clients would wait behind the backlog. The watchers attach their sessions again, most of them
 /// elsewhere. Those at the writer's silo then slow it down. Only the thread that applies the log calls this class.</remarks>
 internal sealed class EventLoad(ApplyBacklog backlog, Replica replica, TimeProvider time) : IAfterApply
 {
@@ -37,7 +37,7 @@ internal sealed class EventLoad(ApplyBacklog backlog, Replica replica, TimeProvi
         _isScheduled = false;
         if (time.GetElapsedTime(_began) < s_period)
             return;
-        if (backlog.IsGrowing && _events.Values.Sum() >= Math.Max(MinEvents, (replica.LastZxid - _firstZxid) * MinEventsPerWrite))
+        if (backlog.IsBehind && _events.Values.Sum() >= Math.Max(MinEvents, (replica.LastZxid - _firstZxid) * MinEventsPerWrite))
             DisconnectBusiest();
         _events.Clear();
         (_began, _firstZxid) = (time.GetTimestamp(), replica.LastZxid);
