@@ -44,4 +44,11 @@ internal sealed partial class SchedulingLog(ILogger? logger)
 
     [LoggerMessage(9, LogLevel.Error, "Group {Path}: partition {Index} failed; it starts again if it is still assigned")]
     internal partial void PartitionFailed(string path, int index, Exception exception);
+
+    [LoggerMessage(10, LogLevel.Warning, "Job {Path}: {Warning}")]
+    internal partial void ScheduleIsAmbiguous(string path, string warning);
+
+    [LoggerMessage(
+        11, LogLevel.Warning, "Group {Path}: the callback of partition {Index} still runs {Seconds} s after its cancellation")]
+    internal partial void PartitionHangs(string path, int index, double seconds);
 }

@@ -65,6 +65,26 @@ public sealed class PartitionPlannerTests
         Assert.InRange(before.Partitions.Count(static all => all.Skip(1).Contains(19)), 35 * standbys, 65 * standbys);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(7)]
+    public void Small_groups_spread_over_members_that_join_in_turn(int count)
+    {
+        const int groups = 500;
+        int[] owned = new int[5];
+        for (int group = 0; group < groups; group++)
+        {
+            AssignedMember[] members = [.. Enumerable.Range(0, 5).Select(i => new AssignedMember($"{group}-{i}", "", 1))];
+            var assignment = Enumerable.Range(1, 5).Aggregate(
+                PartitionAssignment.Empty, (before, joined) => PartitionPlanner.Plan(before, members[..joined], count, 0));
+            foreach (int[] replicas in assignment.Partitions)
+                owned[replicas[0]]++;
+        }
+
+        Assert.All(owned, held => Assert.InRange(held, (groups * count / 5) - 40, (groups * count / 5) + 40));
+    }
+
     private static HashSet<int> Owned(PartitionAssignment assignment, string id) =>
         [.. Enumerable.Range(0, assignment.Partitions.Count)
             .Where(at => assignment.Members[assignment.Partitions[at][0]].Id == id)];

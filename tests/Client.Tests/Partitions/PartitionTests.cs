@@ -46,9 +46,10 @@ public sealed class PartitionTests(Servers servers) : ClientTest(servers)
     {
         await using var client = await ConnectAsync(kind);
         var options = new PartitionGroupOptions { Standbys = 1 };
-        var a = Join(client, "a", 1, options);
+        // With equal weights, a new member could get the partition by lot.
+        var a = Join(client, "a", 1, options with { Weight = 3 });
         await OwnersAreAsync("a");
-        await using var b = Join(client, "b", 1, options);
+        await using var b = Join(client, "b", 1, options with { Weight = 2 });
         await Wait.UntilAsync(() => _standing.Count == 1);
         await using var c = Join(client, "c", 1, options);
         await Wait.UntilAsync(
@@ -101,6 +102,40 @@ public sealed class PartitionTests(Servers servers) : ClientTest(servers)
         long token = _owned.Keys.Max(static partition => partition.FencingToken);
         await client.DeleteRecursiveAsync(_path);
         await Wait.UntilAsync(() => _owned.Keys.Count(partition => partition.IsHeld && partition.FencingToken > token) == 2);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Callback_that_hangs_stops_only_its_partition_and_only_in_its_member()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var (log, release, starts) = (new RecordedLog(), new TaskCompletionSource(), new ConcurrentQueue<int>());
+        var group = new PartitionGroup(client, _path, 4, new() { InstanceName = "a", Logger = log });
+        await using var a = new Running(stop => group.RunAsync(
+            (partition, _) =>
+            {
+                starts.Enqueue(partition.Index);
+                return partition.Index == 3 ? release.Task : Task.CompletedTask;
+            },
+            stop));
+        try
+        {
+            await Wait.UntilAsync(() => starts.Count == 4);
+
+            await client.DeleteRecursiveAsync(_path);
+
+            await Wait.UntilAsync(() => starts.Count >= 7);
+            Assert.Equal([0, 1, 2], starts.Skip(4).Order());
+            await Wait.UntilAsync(
+                () => log.Warnings.Any(static line => line.Contains("partition 3 still runs", StringComparison.Ordinal)));
+            await using var b = Join(client, "b", 4, new());
+            await OwnersAreAsync("bb");
+            Assert.Equal("b", await group.GetOwnerAsync(3));
+        }
+        finally
+        {
+            release.SetResult();
+        }
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>The data of a group's znode: which member should have which partition.</summary>
@@ -36,4 +38,9 @@ internal sealed record AssignedMember(string Id, string Name, int Weight);
 /// <param name="Name">The name of the instance.</param>
 /// <param name="Weight">The weight.</param>
 /// <param name="Partitions">The number of partitions that the member expects.</param>
-internal sealed record MemberData(string Name, int Weight, int Partitions);
+internal sealed record MemberData(string Name, int Weight, int Partitions)
+{
+    /// <summary>The partitions whose callbacks from an earlier membership still ran when it joined; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int[]? Hanging { get; init; }
+}

@@ -108,11 +108,26 @@ public sealed class PartitionGroup
 
     private async Task RunAsync(PartitionWork work, CancellationToken cancellationToken)
     {
-        byte[] data = JsonSerializer.SerializeToUtf8Bytes(
-            new MemberData(Options.InstanceName, Options.Weight, Count), SchedulingJson.Default.MemberData);
+        // The workers outlast a membership, so that two callbacks of one partition never run in this member at the same time.
+        var workers = new PartitionWorkers(this, work);
+        try
+        {
+            await JoinAsync(workers, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await workers.Idle.ConfigureAwait(false);
+        }
+    }
+
+    private async Task JoinAsync(PartitionWorkers workers, CancellationToken cancellationToken)
+    {
         for (int failures = 0; ; failures++)
         {
             await Retry.DelayAsync(Client, failures, cancellationToken).ConfigureAwait(false);
+            await workers.Idle.WaitAsync(SchedulingRules.MaxStopTime, Client.TimeProvider, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
             try
             {
                 // The first member or lock would create these as containers, which disappear with their last child.
@@ -120,9 +135,12 @@ public sealed class PartitionGroup
                 Parse(await Client.GetDataAsync(Path, cancellationToken).ConfigureAwait(false));
                 await Client.EnsurePathAsync(PartitionAssignment.OwnersPath(Path), cancellationToken: cancellationToken)
                     .ConfigureAwait(false);
+                byte[] data = JsonSerializer.SerializeToUtf8Bytes(
+                    new MemberData(Options.InstanceName, Options.Weight, Count) { Hanging = workers.FindRunning() },
+                    SchedulingJson.Default.MemberData);
                 var node = await ContenderNode.EnterAsync(
                     Client, PartitionAssignment.MembersPath(Path), "member-", data, cancellationToken).ConfigureAwait(false);
-                await new PartitionMember(this, node, work).RunAsync(cancellationToken).ConfigureAwait(false);
+                await new PartitionMember(this, node, workers).RunAsync(cancellationToken).ConfigureAwait(false);
                 failures = 0;
             }
             catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))

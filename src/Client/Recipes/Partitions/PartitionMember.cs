@@ -4,16 +4,15 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>One membership in a group, which lasts as long as its ephemeral znode. It follows the assignment, and computes it while
 /// it is the oldest member.</summary>
-internal sealed class PartitionMember(PartitionGroup group, ContenderNode node, PartitionWork work)
+internal sealed class PartitionMember(PartitionGroup group, ContenderNode node, PartitionWorkers workers)
 {
     private readonly ICoordinationClient _client = group.Client;
     private readonly ChangeSignal _signal = new();
-    private readonly PartitionWorker?[] _workers = new PartitionWorker?[group.Count];
 
     // The data of a member never changes. Null stands for a znode with other data.
     private readonly Dictionary<string, MemberData?> _known = new(StringComparer.Ordinal);
 
-    /// <summary>Returns when the membership is lost and all callbacks have returned.</summary>
+    /// <summary>Returns when the membership is lost. Its callbacks are cancelled, but may still run.</summary>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(node.Session.Ended, cancellationToken);
@@ -31,9 +30,8 @@ internal sealed class PartitionMember(PartitionGroup group, ContenderNode node, 
             _client.Forget(node.Parent, _signal.Notify);
             // Leaving first lets the next owners queue while the callbacks stop.
             var leaving = group.ReleaseAsync(node.LeaveAsync());
-            var workers = _workers.OfType<PartitionWorker>().ToList();
-            workers.ForEach(static worker => worker.Assign(PartitionRole.None));
-            await Task.WhenAll(workers.Select(static worker => worker.Idle).Append(leaving)).ConfigureAwait(false);
+            workers.Apply(PartitionAssignment.Empty, node.Name);
+            await leaving.ConfigureAwait(false);
         }
     }
 
@@ -85,11 +83,12 @@ internal sealed class PartitionMember(PartitionGroup group, ContenderNode node, 
         ];
         if (live.FirstOrDefault()?.Id != node.Name || assignment.Members.SequenceEqual(live))
         {
-            Apply(assignment);
+            workers.Apply(assignment, node.Name);
             return true;
         }
         // The watch reports this write, and the next round applies it.
-        var next = PartitionPlanner.Plan(assignment, live, group.Count, group.Options.Standbys);
+        var hanging = live.SelectMany((member, at) => (_known[member.Id]!.Hanging ?? []).Select(index => (at, index))).ToHashSet();
+        var next = PartitionPlanner.Plan(assignment, live, group.Count, group.Options.Standbys, hanging);
         byte[] data = JsonSerializer.SerializeToUtf8Bytes(next, SchedulingJson.Default.PartitionAssignment);
         await _client.BeginTransaction().In(node.Session).Check(node.Path).SetData(group.Path, data, znode.Version)
             .CommitAsync(cancellationToken).ConfigureAwait(false);
@@ -110,18 +109,5 @@ internal sealed class PartitionMember(PartitionGroup group, ContenderNode node, 
             _known[name] = data is { Weight: > 0 and <= PartitionGroupOptions.MaxWeight } ? data : null;
         }
         return [.. names.Where(name => _known[name] is not null).Select(name => (name, _known[name]!))];
-    }
-
-    private void Apply(PartitionAssignment assignment)
-    {
-        int own = assignment.Members.Select(static member => member.Id).ToList().IndexOf(node.Name);
-        for (int index = 0; index < _workers.Length; index++)
-        {
-            int rank = index < assignment.Partitions.Count ? Array.IndexOf(assignment.Partitions[index], own) : -1;
-            if (rank < 0)
-                _workers[index]?.Assign(PartitionRole.None);
-            else
-                (_workers[index] ??= new(group, index, work)).Assign(rank == 0 ? PartitionRole.Owner : PartitionRole.Standby);
-        }
     }
 }

@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Computes the next assignment from the previous one. It is deterministic, and sends no requests.</summary>
@@ -7,12 +10,17 @@ internal static class PartitionPlanner
 {
     private const int None = -1;
 
+    // Below this share, one more partition is worth a move.
+    private const int SmallShare = 10;
+
     /// <param name="previous">The previous assignment; it may have another number of partitions.</param>
     /// <param name="members">The live members; at least one.</param>
     /// <param name="count">The number of partitions.</param>
     /// <param name="standbys">The number of standbys for each partition, if there are enough members.</param>
+    /// <param name="hanging">The partitions that a member, given by its index, should not get.</param>
     internal static PartitionAssignment Plan(
-        PartitionAssignment previous, IReadOnlyList<AssignedMember> members, int count, int standbys)
+        PartitionAssignment previous, IReadOnlyList<AssignedMember> members, int count, int standbys,
+        IReadOnlySet<(int Member, int Partition)>? hanging = null)
     {
         var indexes = members.Index().ToDictionary(static member => member.Item.Id, static member => member.Index);
         int[] renumbered = [.. previous.Members.Select(member => indexes.GetValueOrDefault(member.Id, None))];
@@ -27,13 +35,49 @@ internal static class PartitionPlanner
             replicas[partition] =
                 [.. before.Select(member => renumbered[member]).Where(static member => member != None).Distinct()];
         }
-        Balance(owners, replicas, weights);
+        Balance(owners, replicas, weights, FindFavoured(members, renumbered, count));
+        if (hanging is { Count: > 0 })
+            Avoid(hanging, owners, weights.Length);
         PlaceStandbys(owners, replicas, weights, Math.Min(standbys, members.Count - 1));
         return new PartitionAssignment(
             PartitionAssignment.TypeName, members, [.. owners.Select((owner, at) => (int[])[owner, .. replicas[at]])]);
     }
 
-    private static void Balance(int[] owners, List<int>[] replicas, int[] weights)
+    // If shares were always rounded up for those that hold them, the oldest members would have all partitions of many small groups.
+    // So the members draw lots for these shares. A new member that wins gets one, and the holder with the worst lot gives it up.
+    private static Preference FindFavoured(IReadOnlyList<AssignedMember> members, int[] earlier, int count)
+    {
+        long sum = members.Sum(static member => (long)member.Weight);
+        // An id contains a GUID, so a member has another lot in each group.
+        string[] lots = [.. members.Select(static one => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(one.Id))))];
+        long ScaledShare(int member) => (long)count * members[member].Weight;
+        int[] all = [.. Enumerable.Range(0, members.Count)];
+        var winners = all.OrderByDescending(member => ScaledShare(member) % sum)
+            .ThenBy(member => lots[member], StringComparer.Ordinal)
+            .Take(count - (int)all.Sum(member => ScaledShare(member) / sum));
+        return new Preference([.. winners.Except(earlier).Where(member => ScaledShare(member) / sum < SmallShare)], lots);
+    }
+
+    // A partition would not start in a member whose callback for it hangs. An exchange keeps the shares.
+    private static void Avoid(IReadOnlySet<(int Member, int Partition)> hanging, int[] owners, int members)
+    {
+        for (int partition = 0; partition < owners.Length; partition++)
+        {
+            int owner = owners[partition];
+            if (!hanging.Contains((owner, partition)))
+                continue;
+            int other = Enumerable.Range(0, owners.Length)
+                .FirstOrDefault(one => !hanging.Contains((owners[one], partition)) && !hanging.Contains((owner, one)), None);
+            if (other != None)
+                (owners[partition], owners[other]) = (owners[other], owner);
+            else
+                owners[partition] = Enumerable.Range(0, members).Except(owners).FirstOrDefault(CanStart, owner);
+
+            bool CanStart(int member) => !hanging.Contains((member, partition));
+        }
+    }
+
+    private static void Balance(int[] owners, List<int>[] replicas, int[] weights, Preference preference)
     {
         int[] held = new int[weights.Length];
         foreach (int owner in owners.Where(static owner => owner != None))
@@ -43,7 +87,7 @@ internal static class PartitionPlanner
         int[] promoted = [.. all.Where(partition => owners[partition] == None && replicas[partition].Count > 0)];
         foreach (int partition in promoted)
             held[owners[partition] = replicas[partition].MinBy(member => (held[member] + 1.0) / weights[member])]++;
-        int[] shares = Shares(owners.Length, weights, held, held);
+        int[] shares = Shares(owners.Length, weights, held, held, preference);
 
         void Move(int partition, int member)
         {
@@ -114,17 +158,19 @@ internal static class PartitionPlanner
         }
     }
 
-    /// <summary>Divides a total by weight. The shares that are rounded up go to members that already hold that much, which saves
-    /// a move each, and then to those with the least load.</summary>
-    private static int[] Shares(int total, int[] weights, int[] held, int[] load)
+    /// <summary>Divides a total by weight. The shares that are rounded up go to the favoured members, then to those that
+    /// already hold that much, which saves a move each, and then to those with the best lot or the least load.</summary>
+    private static int[] Shares(int total, int[] weights, int[] held, int[] load, Preference? preference = null)
     {
         long sum = weights.Sum(static weight => (long)weight);
         int[] shares = [.. weights.Select(weight => (int)((long)total * weight / sum))];
         int[] roundedUp =
         [
             .. Enumerable.Range(0, weights.Length).Where(member => (long)total * weights[member] % sum != 0)
-                .OrderByDescending(member => held[member] > shares[member])
+                .OrderByDescending(member => preference?.Favoured.Contains(member))
+                .ThenByDescending(member => held[member] > shares[member])
                 .ThenByDescending(member => (long)total * weights[member] % sum)
+                .ThenBy(member => preference?.Lots[member], StringComparer.Ordinal)
                 .ThenBy(member => (double)load[member] / weights[member])
                 .Take(total - shares.Sum()),
         ];
@@ -132,4 +178,6 @@ internal static class PartitionPlanner
             shares[member]++;
         return shares;
     }
+
+    private sealed record Preference(HashSet<int> Favoured, string[] Lots);
 }

@@ -16,6 +16,7 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
 {
     // Work that fails after this time is started again at once.
     private static readonly TimeSpan _healthyTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _hangingTime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private CancellationTokenSource _changed = new();
@@ -75,13 +76,17 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
         {
             changed.ThrowIfCancellationRequested();
             var handle = await group.LockOf(index).AcquireAsync(changed).ConfigureAwait(false);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(handle.LostToken, changed);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(changed);
+            // One thread cancels the tokens of all locks of a session. User code must not run on it, and delay the others.
+            using var lost = handle.LostToken.Register(() => _ = either.CancelAsync());
             try
             {
                 await StopStandbyAsync(isPromoted: true).ConfigureAwait(false);
                 // After a promotion, the callback must run even if it is cancelled at once: it takes over what the standby has
                 // kept.
-                await work.Own(new OwnedPartition(index, handle), either.Token).ConfigureAwait(false);
+                var own = Task.Run(() => work.Own(new OwnedPartition(index, handle), either.Token), CancellationToken.None);
+                await own.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await WaitForCallbackAsync(own).ConfigureAwait(false);
                 await WhenCancelledAsync(either.Token).ConfigureAwait(false);
             }
             catch (Exception) when (!handle.IsHeld)
@@ -111,9 +116,17 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
             return;
         partition.IsPromoted = isPromoted;
         await stop.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await run.ConfigureAwait(false);
+        await WaitForCallbackAsync(run).ConfigureAwait(false);
         stop.Dispose();
         _standby = null;
+    }
+
+    private async Task WaitForCallbackAsync(Task cancelled)
+    {
+        await cancelled.WaitAsync(_hangingTime, group.Client.TimeProvider).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!cancelled.IsCompleted)
+            group.Log.PartitionHangs(group.Path, index, _hangingTime.TotalSeconds);
+        await cancelled.ConfigureAwait(false);
     }
 
     /// <summary>Starts a callback again after each exception, until it returns or is cancelled.</summary>
