@@ -4,7 +4,7 @@ using Coordination.Client.Recipes;
 
 namespace Coordination.Tool.Tests;
 
-/// <summary><c>cron</c>, <c>jobs</c> and <c>partitions</c>.</summary>
+/// <summary><c>cron</c>, <c>ticks</c>, <c>jobs</c> and <c>partitions</c>.</summary>
 [Trait("Length", "long")]
 public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Servers>
 {
@@ -71,6 +71,22 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             """);
         Assert.Equal("attempt 1\nstopped\nattempt 2\n", run.Text);
         Assert.Contains("lost the claim", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Ticks_need_no_server_and_cron_waits_for_one()
+    {
+        var run = await CoordinatingShell.RunAsync($"127.0.0.1:{FreePort.Take()}", """
+            coordination ticks '0 0 9 ? 1 2#1 2100' --time-zone 'Tokyo Standard Time'
+            coordination ticks '0 0 9 ? * 2' --count 2 -o json | grep -c '"local": "Tue '
+            coordination cron /a @daily --timeout 1 -- true 2>log &
+            until [ -s log ]; do sleep 0.1; done
+            sleep 2; kill $!; wait $!; echo "exit code $?"
+            grep -c 'waiting for a server' log
+            """);
+        Assert.Matches(
+            @"^LOCAL +TICK\nMon 2100-01-04 09:00:00 \+09:00 +2100-01-04T00:00:00.000Z\n2\nexit code 143\n1\n$", run.Text);
+        Assert.Contains("but in Quartz on Mon", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -21,5 +21,5 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
 [JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson))]
-[JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson))]
+[JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
 internal sealed partial class OutputJson : JsonSerializerContext;

@@ -1,5 +1,8 @@
 namespace Coordination.Tool.Output;
 
+// ticks
+internal sealed record NextTickJson(string Tick, string Local) : JsonRecord;
+
 // jobs, partitions
 internal sealed record JobJson(
     string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last)

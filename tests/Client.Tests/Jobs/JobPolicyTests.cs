@@ -118,6 +118,20 @@ public sealed class JobPolicyTests(Servers servers) : JobTest(servers)
         await ExpectAsync(client, "06:00 Succeeded");
     }
 
+    [Theory]
+    [InlineData("0 * * * *", "CRON_TZ=Etc/UTC 0 * * * *")]
+    [InlineData("@every 1h", "quartz: 0 0 * * * ?")]
+    [InlineData("TZ=Asia/Tokyo spring: @hourly", "@every 60m")]
+    public async Task Another_spelling_of_the_schedule_drops_no_tick(string before, string after)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var options = Named("a") with { MissedTicks = MissedTickPolicy.RunAll };
+        await (await StartAsync(client, options, null, CronSchedule.Parse(before))).DisposeAsync();
+        Clock.Set("02:30");
+        await using var running = await StartAsync(client, options, null, CronSchedule.Parse(after));
+        await ExpectAsync(client, "01:00 Succeeded", "02:00 Succeeded");
+    }
+
     [Fact]
     public async Task Last_write_of_an_old_instance_drops_no_tick_of_the_new_schedule()
     {

@@ -48,7 +48,18 @@ public sealed class JobScheduleTests
 
     [Theory]
     [InlineData("", "5 fields")]
-    [InlineData("0 0 0 * * ? 2027", "5 fields")]
+    [InlineData("0 0 0 * * ? 2027 1", "5 fields")]
+    [InlineData("0 0 0 * * ? 27", "year must be from 1970")]
+    [InlineData("0 0/60 0 ? * 2", "Quartz and Spring read it differently")]
+    [InlineData("quartz: 0 0 0 * * *", "must be ?")]
+    [InlineData("quartz: 0 0 0 ? * 0", "from 1 to 7")]
+    [InlineData("crontab: 0 5-2 * * *", "ends before it begins")]
+    [InlineData("crontab: */0 * * * *", "step of the minute")]
+    [InlineData("spring: 0 0 * * *", "6 fields")]
+    [InlineData("taier: 0 0 0 * * ?", "quartz (also for Taier")]
+    [InlineData("CRON_TZ=Mars/Base @daily", "no time zone 'Mars/Base'")]
+    [InlineData("@every 5", "such as 90s")]
+    [InlineData("@every 0s", "from 1ms")]
     [InlineData("61 * * * *", "Minutes")]
     [InlineData("H * * * *", "H is not supported")]
     [InlineData("0 0 30 2 *", "no date")]
@@ -65,8 +76,12 @@ public sealed class JobScheduleTests
         for (int i = 0; i < 1000; i++)
         {
             string cron = string.Join(' ', random.GetItems(fields.AsSpan(0, random.Next(4, fields.Length + 1)), random.Next(5, 7)));
-            var failure = Record.Exception(() => Assert.True(CronSchedule.Parse(cron, s_berlin).Next(At("00:00")) > At("00:00")));
-            Assert.True(failure is null or FormatException, $"{cron}: {failure}");
+            foreach (string dialect in (string[])["", "crontab: ", "quartz: ", "spring: "])
+            {
+                var failure = Record.Exception(
+                    () => Assert.True(CronSchedule.Parse(dialect + cron, s_berlin).Next(At("00:00")) > At("00:00")));
+                Assert.True(failure is null or FormatException, $"{dialect}{cron}: {failure}");
+            }
         }
     }
 
@@ -104,7 +119,7 @@ public sealed class JobScheduleTests
         Assert.InRange(accepted, 1, 1000);
     }
 
-    private static IEnumerable<DateTimeOffset> Ticks(JobSchedule schedule, DateTimeOffset after)
+    internal static IEnumerable<DateTimeOffset> Ticks(JobSchedule schedule, DateTimeOffset after)
     {
         for (var tick = schedule.Next(after); tick is not null; tick = schedule.Next(tick.Value))
             yield return tick.Value;

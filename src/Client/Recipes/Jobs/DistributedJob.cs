@@ -55,6 +55,8 @@ public sealed class DistributedJob
     public async Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
+        if (Schedule.Warning is { } warning)
+            Log.ScheduleIsAmbiguous(Path, warning);
         using var claimer = new TickClaimer(this, requested: null);
         using var aborted = new CancellationTokenSource();
         var runs = new List<Task>();

@@ -45,9 +45,12 @@ internal sealed class JobPlanner(JobSchedule schedule, DistributedJobOptions opt
         if (snapshot.State is not { } state)
             return new JobStep.Write(WithOwnSchedule(JobState.StartingAfter(requested - JobSchedule.Precision ?? now)), []);
         _hasSeenOwnSchedule |= requested is not null || state.Schedule == schedule.ToString();
-        // The past ticks of a new schedule were never due.
+        // The past ticks of a new schedule were never due, unless the old one had them, too.
         if (!_hasSeenOwnSchedule)
-            return new JobStep.Write(WithOwnSchedule(state.AdvancedTo(now)), []);
+        {
+            bool isSame = schedule.HasTicksOf(state.Schedule, state.Cursor, now);
+            return new JobStep.Write(WithOwnSchedule(isSame ? state : state.AdvancedTo(now)), []);
+        }
         if (!HasRun && requested <= state.Cursor && state.Running.All(entry => entry.Tick != requested))
             return new JobStep.Done();
 

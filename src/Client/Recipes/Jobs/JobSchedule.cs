@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>The times at which a <see cref="DistributedJob"/> is due: its ticks.</summary>
@@ -6,11 +8,16 @@ namespace Coordination.Client.Recipes;
 public abstract class JobSchedule
 {
     private const int SearchFactor = 16;
+    private const int MaxComparedTicks = 1000;
+    private const string IntervalPrefix = "every ";
 
     private static readonly TimeSpan _maxSearch = TimeSpan.FromDays(100 * 365);
 
     /// <summary>The precision of ticks, and of the names of their results.</summary>
     internal static TimeSpan Precision { get; } = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>Why the schedule may not mean what its author meant; null if nothing suggests that. A job logs it.</summary>
+    public virtual string? Warning => null;
 
     /// <summary>Creates a schedule with a tick at each multiple of an interval since 1970 in UTC.</summary>
     /// <param name="interval">From a millisecond to 100 years.</param>
@@ -21,8 +28,25 @@ public abstract class JobSchedule
     /// <summary>Returns the first tick after a time; null if there is none.</summary>
     public abstract DateTimeOffset? GetNextTick(DateTimeOffset after);
 
-    /// <summary>Describes the schedule for the job's znode. A different text means that the schedule has changed.</summary>
+    /// <summary>Describes the schedule for the job's znode. A different text means that the schedule has changed, unless
+    /// <see cref="FromDescription"/> shows that the same ticks are due.</summary>
     public abstract override string ToString();
+
+    /// <summary>Whether the schedule with a description has the same ticks after a time, up to a limit.</summary>
+    internal bool HasTicksOf(string description, DateTimeOffset after, DateTimeOffset limit)
+    {
+        if (FromDescription(description) is not { } other)
+            return false;
+        // An outage can span millions of ticks, so only the first ones and the last one are compared.
+        for (int i = 0; i < MaxComparedTicks; i++)
+        {
+            var (own, foreign) = (Next(after), other.Next(after));
+            if (own != foreign || !(own <= limit))
+                return !(own <= limit) && !(foreign <= limit);
+            after = own.Value;
+        }
+        return Latest(after, limit) == other.Latest(after, limit);
+    }
 
     /// <summary>The first tick after a time, in UTC and rounded up to the <see cref="Precision"/>.</summary>
     internal DateTimeOffset? Next(DateTimeOffset after)
@@ -61,6 +85,16 @@ public abstract class JobSchedule
         return null;
     }
 
+    /// <summary>Reads the <see cref="ToString"/> of the schedule that a job had before this one. If both have the same due ticks,
+    /// these still run.</summary>
+    /// <returns>Null if the description is unknown.</returns>
+    protected virtual JobSchedule? FromDescription(string description) =>
+        description?.StartsWith(IntervalPrefix, StringComparison.Ordinal) == true
+        && TimeSpan.TryParseExact(description.AsSpan(IntervalPrefix.Length), "c", CultureInfo.InvariantCulture, out var interval)
+        && interval >= Precision && interval <= _maxSearch
+            ? new IntervalSchedule(interval)
+            : null;
+
     private sealed class IntervalSchedule(TimeSpan interval) : JobSchedule
     {
         public override DateTimeOffset? GetNextTick(DateTimeOffset after)
@@ -70,6 +104,6 @@ public abstract class JobSchedule
             return DateTimeOffset.MaxValue - after > untilTick ? after.ToUniversalTime() + untilTick : null;
         }
 
-        public override string ToString() => $"every {interval:c}";
+        public override string ToString() => $"{IntervalPrefix}{interval:c}";
     }
 }

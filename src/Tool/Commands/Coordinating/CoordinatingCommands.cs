@@ -19,6 +19,7 @@ internal static class CoordinatingCommands
         HoldCommand.CreateLock(),
         HoldCommand.CreateElect(),
         CronCommand.Create(),
+        TicksCommand.Create(),
         CompletionCommand.Create(),
         CompletionCommand.CreateComplete(),
         ShellCommand.Create(),

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Coordination.Client.Hosting;
+using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Protocol;
 using Coordination.Tool.Commands.Coordinating.Programs;
@@ -17,18 +17,8 @@ internal sealed class CronCommand
     private readonly Argument<string> _path = PathArgument.Create(
         "the path of the job; created if it is missing", "The root cannot be a job; give the PATH of another znode.");
 
-    private readonly Argument<string> _expression = new("EXPRESSION")
-    {
-        Description = "a cron expression in quotes: 5 fields, 6 with the second first, or a macro such as @daily",
-    };
-
+    private readonly ScheduleArguments _schedule = new();
     private readonly Argument<string[]> _program = HoldCommand.CreateProgramArgument();
-    private readonly Option<string> _timeZone = new("--time-zone")
-    {
-        Description = "the time zone of the expression, such as Europe/Berlin [default: UTC]",
-        HelpName = "ZONE",
-    };
-
     private readonly Option<string> _missed = Choice("--missed", "which missed ticks to run", "latest", "all", "skip");
     private readonly Option<double> _missedAfter = DurationOption.Create(
         "--missed-after", "how late a tick can start before it counts as missed", 1, 60.0, MaxMissedAfter);
@@ -42,8 +32,8 @@ internal sealed class CronCommand
         var cron = new CronCommand();
         var command = new Command("cron", "Run a program at each tick of a schedule, on one of the machines that run this command.")
         {
-            cron._path, cron._expression, cron._program, cron._timeZone, cron._missed, cron._missedAfter, cron._overlap,
-            cron._grace, cron._name,
+            cron._path, cron._schedule.Expression, cron._program, cron._schedule.TimeZone, cron._missed, cron._missedAfter,
+            cron._overlap, cron._grace, cron._name,
         };
         CommandScope.SetAction(command, cron.RunAsync);
         return command;
@@ -56,10 +46,10 @@ internal sealed class CronCommand
     {
         var arguments = scope.Arguments;
         var grace = TimeSpan.FromSeconds(arguments.GetValue(_grace));
-        var schedule = ReadSchedule(arguments);
+        var schedule = _schedule.Read(arguments);
         var options = ReadOptions(arguments) with { TakeoverDelay = grace + GuardedProgram.MaxKillTime };
         var program = UserProgram.Find(arguments.GetValue(_program)!);
-        var job = new DistributedJob(await scope.ConnectAsync(), arguments.GetValue(_path)!, schedule, options);
+        var job = new DistributedJob(await WaitForServerAsync(scope), arguments.GetValue(_path)!, schedule, options);
         try
         {
             await job.RunAsync((tick, _) => RunTickAsync(tick, program, grace, scope.CancellationToken), scope.CancellationToken);
@@ -84,18 +74,20 @@ internal sealed class CronCommand
             throw new ToolException(exitCode, FormattableString.Invariant($"exit code {exitCode}"));
     }
 
-    private CronSchedule ReadSchedule(ParseResult arguments)
+    // The servers can start after this command, as after a power failure.
+    private static async Task<CoordinationClient> WaitForServerAsync(CommandScope scope)
     {
-        TimeZoneInfo? zone = null;
-        if (arguments.GetValue(_timeZone) is { } id && !TimeZoneInfo.TryFindSystemTimeZoneById(id, out zone))
-            throw new ToolException(ExitCode.Usage, $"this machine has no time zone '{id}'; names look like Europe/Berlin");
-        try
+        for (bool hasWarned = false; ; hasWarned = true)
         {
-            return CronSchedule.Parse(arguments.GetValue(_expression)!, zone);
-        }
-        catch (FormatException exception)
-        {
-            throw new ToolException(ExitCode.Usage, exception.Message);
+            try
+            {
+                return await scope.ConnectAsync();
+            }
+            catch (ConnectionLossException failure)
+            {
+                if (!hasWarned)
+                    Messages.Warning($"waiting for a server: {failure.Message}");
+            }
         }
     }
 
