@@ -2,6 +2,7 @@
 """Measures how a fleet starts at once on the leader, and returns after the leader was killed. See bench/README.md."""
 import argparse
 import asyncio
+import gc
 import pathlib
 import random
 import resource
@@ -82,6 +83,8 @@ def main() -> None:
     parser.add_argument("--zookeeper", action="store_true", help="measure ZooKeeper instead of silos")
     options = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    # Collections took a fifth of this program's time, in which its own attempts timed out.
+    gc.disable()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
     with tempfile.TemporaryDirectory(prefix="coordination-bench-") as folder:
         compile_tools(pathlib.Path(folder))
