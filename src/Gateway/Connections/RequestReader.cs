@@ -112,6 +112,7 @@ internal sealed class RequestReader(
             channel.Activity.CountAlone(
                 SampledPath.Of(RequestFrame.PathOf(header.Operation, frame)), new Usage(1, sizeof(int) + frame.Length, 0, 0));
         }
+        share.ChargeAlone();
         frames.Take(frame.Length);
         return step;
     }

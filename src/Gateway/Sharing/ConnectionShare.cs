@@ -18,6 +18,7 @@ internal sealed class ConnectionShare(
     // In small requests: about a fifth of a millisecond.
     private const int Turn = 512;
     private const int BytesPerRequest = 256;
+    private const int AlonePerTurn = 8;
     private const int SlowedTurn = 16;
     private const int TurnsPerSecond = 20;
     // What a connection may at least submit after each wait for admission.
@@ -87,6 +88,11 @@ internal sealed class ConnectionShare(
         if (channel.Memory.IsSlowed)
             Left = Math.Min(Left, SlowedTurn);
     }
+
+    /// <summary>Charges a request that is carried out and answered alone, such as a sync.</summary>
+    /// <remarks>It has system calls of its own, which a turn of reads shares. It need not wait for anything, so full turns of many
+    /// connections would keep a socket thread for seconds.</remarks>
+    public void ChargeAlone() => Charge(0, Turn / AlonePerTurn * BytesPerRequest);
 
     /// <summary>Whether an operator's block ends the connection at a request. The client can still log in as the
     /// superuser.</summary>

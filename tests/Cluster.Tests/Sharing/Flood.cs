@@ -20,6 +20,8 @@ internal sealed class Flood(IPEndPoint server) : IAsyncDisposable
 
     public static byte[] List(string path) => Frame(8, [.. Text(path), 0]);
 
+    public static byte[] Sync() => Frame(9, Text("/"));
+
     public static byte[] WatchMissing(string path) => Frame(3, [.. Text(path), 1]);
 
     public static byte[] WatchTree(string path) => Frame(106, [.. Text(path), .. Int(1)]);

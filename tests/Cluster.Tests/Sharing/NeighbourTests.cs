@@ -30,7 +30,7 @@ public sealed class NeighbourTests
         [
             Flood.Repeat(Flood.Get("/noisy/small"), 1000), Flood.Repeat(Flood.Set("/noisy/small", 100), 500),
             Flood.Repeat(Flood.Get("/noisy/large"), 100), Flood.Set("/noisy/large", 500_000),
-            Flood.Repeat(Flood.List("/noisy/list"), 100),
+            Flood.Repeat(Flood.List("/noisy/list"), 100), Flood.Repeat(Flood.Sync(), 100),
         ])
         {
             await BesideAsync(flood => flood.StartAsync(4, _ => requests));
