@@ -4,6 +4,7 @@ using System.Formats.Tar;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Security.Cryptography;
+using System.Text;
 
 namespace Coordination.Cluster.Tests.Upgrading;
 
@@ -62,7 +63,8 @@ internal sealed class ReleasedVersion
             throw new SkipException(reason);
         string[] program = Directory.GetFiles(Path.Combine(RepositoryRoot.Path, ClientProject));
         Array.Sort(program, StringComparer.Ordinal);
-        string final = Path.Combine(Path.GetTempPath(), $"coordination-released-{commit[..7]}-{await HashAsync(program)}");
+        string name = $"coordination-released-{commit[..7]}-{await HashAsync(program, projects)}";
+        string final = Path.Combine(Path.GetTempPath(), name);
         if (Directory.Exists(final))
             return final;
         // Only a complete build gets the final name, whatever interrupts it and however many test runs build at once.
@@ -135,9 +137,10 @@ internal sealed class ReleasedVersion
 
     private static Task RunAsync(ProcessStartInfo command) => ClientProgram.RunAsync(command, command.FileName, s_maxBuild);
 
-    private static async Task<string> HashAsync(string[] files)
+    private static async Task<string> HashAsync(string[] files, string[] projects)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(Encoding.UTF8.GetBytes(string.Join(' ', projects)));
         foreach (string file in files)
             hash.AppendData(await File.ReadAllBytesAsync(file));
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..8];
