@@ -1,4 +1,5 @@
 using System.Net;
+using Coordination.Grains.Subscriptions;
 using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
@@ -42,17 +43,17 @@ public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassF
     public async Task Grain_state_is_written_only_by_its_last_reader()
     {
         var storage = server.Services.GetRequiredService<IGrainStorage>();
-        var (one, other) = (new GrainState<List<int>>([1]), new GrainState<List<int>>([]));
+        var (one, other) = (new GrainState<SealedState>(new() { Bytes = [1] }), new GrainState<SealedState>(new()));
         await storage.WriteStateAsync("state", s_grain, one);
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("state", s_grain, other));
         await storage.ReadStateAsync("state", s_grain, other);
-        Assert.Equal([1], other.State);
+        Assert.Equal([1], other.State!.Bytes);
 
         await storage.ClearStateAsync("state", s_grain, other);
         await storage.WriteStateAsync("state", s_grain, other);
         await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("state", s_grain, one));
         await storage.ReadStateAsync("state", s_grain, one);
-        Assert.Equal((true, 0), (one.RecordExists, one.State!.Count));
+        Assert.Equal((true, 0), (one.RecordExists, one.State!.Bytes.Length));
     }
 
     [Fact]
