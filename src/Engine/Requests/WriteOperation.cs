@@ -18,6 +18,12 @@ internal abstract class WriteOperation
 /// <summary>create, create2, createContainer or createTTL.</summary>
 internal sealed class CreateOperation(byte[] path, byte[]? data, Acl[] acls, int flags, bool returnsStat) : WriteOperation
 {
+    /// <summary>The <see cref="Flags"/> of a claim of a queue's first free element; not in a multi.</summary>
+    public const int ClaimMode = 7000;
+
+    /// <summary>Elements with longer names are not claimed, so that the response has a limit.</summary>
+    public const int MaxClaimedName = 255;
+
     /// <summary>The path, without the suffix of a sequential znode.</summary>
     public byte[] Path { get; } = path;
 

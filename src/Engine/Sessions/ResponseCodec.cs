@@ -63,7 +63,8 @@ internal static class ResponseCodec
     /// <summary>The maximum length in bytes of the response to an operation.</summary>
     public static int MaxLengthOf(WriteOperation operation) => operation switch
     {
-        CreateOperation create => create.Path.Length + CreateOverhead,
+        CreateOperation create =>
+            create.Path.Length + CreateOverhead + (create.Flags == CreateOperation.ClaimMode ? CreateOperation.MaxClaimedName : 0),
         SetDataOperation or SetAclOperation => 1 + Stat.EncodedLength,
         MultiOperation multi => multi.Operations.Sum(MaxLengthOf),
         CheckOperation => 0,

@@ -31,6 +31,15 @@ internal sealed class ZnodeChildren
 
     public Enumerator GetEnumerator() => new(this);
 
+    /// <summary>Enumerates the children whose names follow a name, which need not exist.</summary>
+    public Enumerator After(ReadOnlySpan<byte> name)
+    {
+        if (_chunkCount == 0)
+            return new Enumerator(this);
+        int at = FindChunk(name), index = IndexIn(_chunks[at], name);
+        return new Enumerator(this, at, index >= 0 ? index : ~index - 1);
+    }
+
     /// <summary>Returns the current children, to be enumerated without the replica's lock.</summary>
     /// <remarks>Copy-on-write: a shared chunk is copied before it changes. Readers may take snapshots concurrently, since all
     /// of them set the same flags.</remarks>
@@ -259,10 +268,11 @@ internal sealed class ZnodeChildren
         private int _chunk;
         private int _index;
 
-        internal Enumerator(ZnodeChildren children)
+        internal Enumerator(ZnodeChildren children, int chunk = 0, int previous = -1)
         {
             _children = children;
-            _index = -1;
+            _chunk = chunk;
+            _index = previous;
         }
 
         public readonly Znode Current => _children._chunks[_chunk].Items[_index];

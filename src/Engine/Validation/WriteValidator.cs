@@ -20,6 +20,7 @@ internal sealed class WriteValidator
     private readonly int _writerMark;
     private readonly ValidationContext _context;
     private readonly CreateValidator _creates;
+    private readonly ClaimValidator _claims;
     private readonly SetValidator _sets;
     private readonly DeleteValidator _deletes;
     private readonly SessionValidator _sessions;
@@ -37,6 +38,7 @@ internal sealed class WriteValidator
         _writerMark = silo.GetHashCode() | int.MinValue;
         _context = new ValidationContext(state, quotas ?? new QuotaSettings());
         _creates = new CreateValidator(_context);
+        _claims = new ClaimValidator(_context, _creates);
         _sets = new SetValidator(_context);
         _deletes = new DeleteValidator(_context);
         _sessions = new SessionValidator(_context, _deletes);
@@ -120,6 +122,7 @@ internal sealed class WriteValidator
             error = request.Operation switch
             {
                 MultiOperation multi => Multi(multi, request.Caller, out failedOperation),
+                CreateOperation { Flags: CreateOperation.ClaimMode } claim => _claims.Claim(claim, request.Caller),
                 TakeNumbersOperation take => TakeNumbers(take, out firstNumber),
                 OpenSessionOperation open => _sessions.Open(open),
                 AttachSessionOperation attach => _sessions.Attach(attach),

@@ -58,7 +58,7 @@ internal static class AuditLine
     private static string? TypeOf(int flags) => flags switch
     {
         0 => "persistent",
-        1 => "ephemeral",
+        1 or CreateOperation.ClaimMode => "ephemeral",
         2 => "persistent_sequential",
         3 => "ephemeral_sequential",
         4 => "container",
