@@ -8,10 +8,13 @@ using Coordination.Client.Benchmark;
 // Measures the throughput and the CPU time per operation with a fixed number of requests in flight in each session. Sessions are
 // spread over the servers, or over the gateways of an Orleans client. With "grains", they use the grains of a silo in this process.
 // With "json", the output is that of zkload, for compare.py. Load.java is the equivalent with ZooKeeper's client.
+// With SERVERS queue CONSUMERSxELEMENTS SECONDS, it runs the consumers of queues.py.
 const string orleansPrefix = "orleans:";
 string operation = args[1];
 int[] shape = [.. args[2].Split('x').Select(static number => int.Parse(number, CultureInfo.InvariantCulture))];
 var duration = TimeSpan.FromSeconds(int.Parse(args[3], CultureInfo.InvariantCulture));
+if (operation == "queue")
+    await QueueLoad.RunAsync(args[0].Split(','), shape[0], shape[1], duration);
 bool printsJson = args is [_, _, _, _, "json"];
 await using var silo = args[0] == "grains" ? await LocalSilo.StartAsync() : null;
 await using var remote = args[0].StartsWith(orleansPrefix, StringComparison.Ordinal)

@@ -429,3 +429,29 @@ tests:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 17m
         exp_samples: []
+
+  - name: Jobs fail, hang and are overdue
+    interval: 1m
+    input_series:
+      - *running
+      - *serving
+      - series: jobs_failed{job="coordination", instance="a"}
+        values: 0 2x9 0x5
+      - series: jobs_hanging{job="coordination", instance="a"}
+        values: 0 1x9 0x5
+      - series: jobs_overdue{job="coordination", instance="a"}
+        values: 0 1x9 0x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CoordinationJobFailed"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="CoordinationJobFailed"}', value: 1}
+          - {labels: '{alertname="CoordinationJobHanging"}', value: 1}
+          - {labels: '{alertname="CoordinationJobOverdue"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: []

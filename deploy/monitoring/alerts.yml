@@ -264,3 +264,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged data"
           description: "Check its disk, and replace it if this happens again."
+
+      - alert: CoordinationJobFailed
+        expr: max by (job) (jobs_failed{job=~"coordination.*"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} recurring jobs of {{ $labels.job }} have failed in their last tick"
+          description: "`coordination jobs --check` names them. Fix the cause, and use `coordination job rerun`."
+
+      - alert: CoordinationJobHanging
+        expr: max by (job) (jobs_hanging{job=~"coordination.*"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} recurring jobs of {{ $labels.job }} have a run that delays their next tick"
+          description: "`coordination jobs --check` names them. Use `coordination job cancel`, or give the job a time limit."
+
+      - alert: CoordinationJobOverdue
+        expr: max by (job) (jobs_overdue{job=~"coordination.*"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} recurring jobs of {{ $labels.job }} have not started a due tick"
+          description: "`coordination jobs --check` names them. Start an instance, or pause or delete the job."

@@ -5,9 +5,10 @@ namespace Coordination.Client.Hosting;
 /// <summary>The work of a recurring job. Each tick gets the object from a new service scope.</summary>
 public interface IRecurringJob
 {
-    /// <summary>Runs one tick. If the method returns, the tick has succeeded. If it throws, the tick has failed, unless the token
-    /// was cancelled: then the tick runs again.</summary>
+    /// <summary>Runs one tick. If the method returns, the tick has succeeded. If it throws, the attempt has failed, unless the
+    /// claim was lost or the application stops: then the tick runs again.</summary>
     /// <param name="tick">The tick. Store its time or its fencing token with everything that the job writes.</param>
-    /// <param name="cancellationToken">Cancelled when the claim of the tick is lost, or when the application stops.</param>
+    /// <param name="cancellationToken">Cancelled when the claim of the tick is lost, when the application stops, at the time limit,
+    /// and by an operator.</param>
     Task RunAsync(JobTick tick, CancellationToken cancellationToken);
 }

@@ -32,15 +32,21 @@ public static class RecurringJobServiceCollectionExtensions
         where TJob : class, IRecurringJob
     {
         ArgumentNullException.ThrowIfNull(services);
-        ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(schedule);
-        string path = name[0] == '/' ? name : $"{Root}/{name}";
-        if (path.Split('/').Skip(1).Any(static part => part is "" or "." or "..") || path.Any(char.IsControl))
-            throw new ArgumentException($"'{path}' is not a valid path for the znode of a job", nameof(name));
+        string path = PathOf(Root, name);
         if (!JobsOf(services).TryAdd(path, new RecurringJobRegistration(typeof(TJob), schedule, options ?? new())))
             throw new ArgumentException($"the recurring job '{name}' is already registered", nameof(name));
         services.TryAddScoped<TJob>();
         return services;
+    }
+
+    internal static string PathOf(string root, string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        string path = name[0] == '/' ? name : $"{root}/{name}";
+        return path.Split('/').Skip(1).Any(static part => part is "" or "." or "..") || path.Any(char.IsControl)
+            ? throw new ArgumentException($"'{path}' is not a valid path of a znode", nameof(name))
+            : path;
     }
 
     private static Dictionary<string, RecurringJobRegistration> JobsOf(IServiceCollection services)

@@ -7,27 +7,31 @@ using Quartz;
 namespace Coordination.Client;
 
 /// <summary>Makes schedulers with the same in-memory triggers fire each one in a single instance.</summary>
-/// <remarks>Each trigger becomes a <see cref="DistributedJob"/>. The other instances wait while its owner runs the job, and then
-/// veto the execution; if the owner is lost, one of them runs the job instead.</remarks>
-[SuppressMessage("ApiDesign", "RS0026", Justification = "The overloads extend unrelated types, so no call is ambiguous.")]
+/// <remarks>Each trigger becomes a <see cref="DistributedJob"/>. One instance runs a firing, and the others veto it. If the owner
+/// is lost, one of them runs the job instead.</remarks>
+[SuppressMessage("ApiDesign", "RS0026", Justification = "The required parameters differ, so no call is ambiguous.")]
 public static class CoordinationQuartzExtensions
 {
     /// <summary>Coordinates the scheduler of <c>AddQuartz</c> through the application's
     /// <see cref="ICoordinationClient"/>.</summary>
     /// <param name="quartz">The configuration of Quartz.NET.</param>
     /// <param name="path">The parent of the znodes. Each application needs its own.</param>
-    /// <param name="options">The options of all triggers; null for the defaults. Quartz.NET decides on missed ticks and
-    /// overlap.</param>
+    /// <param name="options">The options of all triggers; null for the defaults. Quartz.NET decides on missed ticks, overlap,
+    /// retries and dates.</param>
+    /// <exception cref="ArgumentException">The path is invalid, or the options have retries or dates.</exception>
+    public static void UseCoordination(this QuartzBuilder quartz, string path = "/quartz", DistributedJobOptions? options = null) =>
+        quartz.UseCoordination(QuartzRecovery.Always, path, options);
+
+    /// <inheritdoc cref="UseCoordination(QuartzBuilder, string, DistributedJobOptions)"/>
     public static void UseCoordination(
-        this IServiceCollectionQuartzConfigurator quartz, string path = "/quartz", DistributedJobOptions? options = null)
+        this QuartzBuilder quartz, QuartzRecovery recovery, string path = "/quartz", DistributedJobOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(quartz);
-        CheckPath(path);
-        options ??= new DistributedJobOptions();
+        var known = Check(path, options);
         FiringListener? shared = null;
-        FiringListener Listener(IServiceProvider services) => shared ??= new FiringListener(new TriggerJobs(
-            services.GetRequiredService<ICoordinationClient>(), path,
-            options with { Logger = options.Logger ?? services.GetService<ILogger<DistributedJob>>() }));
+        FiringListener Listener(IServiceProvider services) => shared ??= new FiringListener(new Firings(new TriggerJobs(
+            services.GetRequiredService<ICoordinationClient>(), path, recovery,
+            known with { Logger = known.Logger ?? services.GetService<ILogger<DistributedJob>>() })));
         quartz.AddSchedulerListener(Listener);
         quartz.AddJobListener(Listener);
         quartz.AddTriggerListener(Listener);
@@ -37,15 +41,21 @@ public static class CoordinationQuartzExtensions
     /// <param name="scheduler">The scheduler.</param>
     /// <param name="client">The client. Dispose it after the scheduler has shut down.</param>
     /// <param name="path">The parent of the znodes. Each application needs its own.</param>
-    /// <param name="options">The options of all triggers; null for the defaults. Quartz.NET decides on missed ticks and
-    /// overlap.</param>
+    /// <param name="options">The options of all triggers; null for the defaults. Quartz.NET decides on missed ticks, overlap,
+    /// retries and dates.</param>
+    /// <exception cref="ArgumentException">The path is invalid, or the options have retries or dates.</exception>
     public static void UseCoordination(
-        this IScheduler scheduler, ICoordinationClient client, string path = "/quartz", DistributedJobOptions? options = null)
+        this IScheduler scheduler, ICoordinationClient client, string path = "/quartz", DistributedJobOptions? options = null) =>
+        scheduler.UseCoordination(client, QuartzRecovery.Always, path, options);
+
+    /// <inheritdoc cref="UseCoordination(IScheduler, ICoordinationClient, string, DistributedJobOptions)"/>
+    public static void UseCoordination(
+        this IScheduler scheduler, ICoordinationClient client, QuartzRecovery recovery, string path = "/quartz",
+        DistributedJobOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(scheduler);
         ArgumentNullException.ThrowIfNull(client);
-        CheckPath(path);
-        var listener = new FiringListener(new TriggerJobs(client, path, options ?? new DistributedJobOptions()));
+        var listener = new FiringListener(new Firings(new TriggerJobs(client, path, recovery, Check(path, options))));
         scheduler.ListenerManager.AddSchedulerListener(listener);
         scheduler.ListenerManager.AddJobListener(listener);
         scheduler.ListenerManager.AddTriggerListener(listener);
@@ -56,15 +66,18 @@ public static class CoordinationQuartzExtensions
     public static JobTick GetJobTick(this IJobExecutionContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        return context.Get(FiringListener.TickKey) as JobTick
+        return Firings.TickOf(context)
             ?? throw new InvalidOperationException(
                 $"the scheduler of the job {context.JobDetail.Key} does not call UseCoordination");
     }
 
-    private static void CheckPath(string path)
+    private static DistributedJobOptions Check(string path, DistributedJobOptions? options)
     {
         ArgumentNullException.ThrowIfNull(path);
         if (path is not ['/', .., not '/'])
             throw new ArgumentException($"the path '{path}' must start with a slash, and must not end with one", nameof(path));
+        return options is null or { Retries: 0, StartAt: null, EndAt: null }
+            ? options ?? new DistributedJobOptions()
+            : throw new ArgumentException("set retries and dates in Quartz.NET, not in these options", nameof(options));
     }
 }

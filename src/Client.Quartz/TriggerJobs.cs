@@ -4,12 +4,12 @@ using System.Text;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.Logging;
 using Quartz;
-using Quartz.Util;
+using static System.FormattableString;
 
 namespace Coordination.Client;
 
 /// <summary>Runs the firings of triggers as ticks of <see cref="DistributedJob"/> objects.</summary>
-internal sealed class TriggerJobs(ICoordinationClient client, string root, DistributedJobOptions options)
+internal sealed class TriggerJobs(ICoordinationClient client, string root, QuartzRecovery recovery, DistributedJobOptions options)
 {
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
     private const int HashLength = 8;
@@ -19,39 +19,85 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Distr
     private static readonly TimeSpan _sweepInterval = TimeSpan.FromHours(1);
 
     private readonly TwinTriggers _twins = new(client.TimeProvider);
+    private readonly RepeatedTicks _repeats = new(client.TimeProvider);
+    private readonly ExclusiveFirings _exclusive = new(client.TimeProvider, options.MissedAfter);
     private long _nextSweep;
 
     private string OncePath => $"{root}/once";
 
+    internal ILogger? Logger => options.Logger;
+
     /// <summary>Runs the work, unless another instance runs this firing.</summary>
-    internal async Task RunAsync(IJobExecutionContext context, Func<JobTick, Task> work, CancellationToken shutdown)
+    /// <param name="context">The firing.</param>
+    /// <param name="work">The work.</param>
+    /// <param name="waiting">Called before each wait for another instance.</param>
+    /// <param name="stopping">Cancels the waits, and passes a claimed tick on.</param>
+    internal async Task RunAsync(IJobExecutionContext context, Func<JobTick, Task> work, Action waiting, CancellationToken stopping)
     {
-        var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
-        var schedule = TriggerSchedules.Of(context.Trigger, fired);
-        bool firesOnce = TriggerSchedules.FiresOnce(context.Trigger);
-        string name = NameOf(context, schedule);
-        string path = firesOnce ? $"{OncePath}/{Format(fired)}-{name}" : $"{root}/triggers/{name}";
-        if (IsGenerated(context.Trigger.Key))
-            path = _twins.Distinguish(path, schedule.GetNextTick(fired), context.Trigger.Key);
+        var (path, schedule, request) = Identify(context);
         bool isExclusive = context.JobDetail.ConcurrentExecutionDisallowed;
         var job = new DistributedJob(
-            client, path, schedule, options with { Overlap = isExclusive ? OverlapPolicy.Wait : OverlapPolicy.Allow });
-        await job.RunTickAsync(fired, RunClaimedAsync, shutdown).ConfigureAwait(false);
-        if (firesOnce)
-            await SweepAsync(shutdown).ConfigureAwait(false);
-
-        async Task RunClaimedAsync(JobTick tick, CancellationToken cancellationToken)
+            client, path, schedule,
+            options with { Overlap = isExclusive ? Recipes.OverlapPolicy.Wait : Recipes.OverlapPolicy.Allow })
         {
-            if (!isExclusive)
-            {
-                await work(tick).ConfigureAwait(false);
-                return;
-            }
-            // Another instance can own a tick of another trigger of the job.
+            // Applications name triggers without limit, and a metric must not.
+            TriggerName = $"{root}/{NameOf(context.JobDetail)}",
+        };
+        request = request with
+        {
+            MayTakeOver = recovery == QuartzRecovery.Always || context.JobDetail.RequestsRecovery,
+            Waiting = waiting,
+        };
+        await (isExclusive
+            ? _exclusive.RunAsync(
+                path, QuartzVersion.IgnoresMisfires(context.Trigger), waiting,
+                () => job.RunRequestAsync(request, LockAsync, stopping))
+            : job.RunRequestAsync(request, (tick, _) => work(tick), stopping)).ConfigureAwait(false);
+        if (request.FillsGapsSince is null)
+            await SweepAsync(stopping).ConfigureAwait(false);
+
+        // Another instance can own a tick of another trigger of the job.
+        async Task LockAsync(JobTick tick, CancellationToken cancellationToken)
+        {
             var mutex = new DistributedLock(client, $"{root}/locks/{NameOf(context.JobDetail)}", options.InstanceName);
-            await using ((await mutex.AcquireAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
+            var held = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
+            if (held is null)
+                waiting();
+            await using ((held ?? await mutex.AcquireAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
                 await work(tick).ConfigureAwait(false);
         }
+    }
+
+    internal void ReportFailure(TriggerKey trigger, Exception exception) =>
+        Logger?.LogError(exception, "This instance cannot run or take over a firing of the trigger {Trigger}", trigger);
+
+    private (string Path, JobSchedule Schedule, TickRequest Request) Identify(IJobExecutionContext context)
+    {
+        var trigger = context.Trigger;
+        var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
+        var schedule = TriggerSchedules.Of(trigger, fired);
+        bool firesOnce = TriggerSchedules.FiresOnce(trigger);
+        string name = NameOf(context, schedule);
+        // Only the instance in which a job has failed has its retry.
+        if (QuartzVersion.RetryAttemptOf(context) > 0)
+            return Once(fired, $"{name}-retry-{Guid.NewGuid():n}");
+        string path = firesOnce ? $"{OncePath}/{Format(fired)}-{name}" : $"{root}/triggers/{name}";
+        var nextTick = schedule.GetNextTick(fired);
+        string own = IsGenerated(trigger.Key) ? _twins.Distinguish(path, nextTick, trigger.Key) : path;
+        var (request, identity) = trigger is IRecurrenceTrigger rule
+            ? (RecurrenceTicks.Of(rule, fired), Invariant($"{rule.RecurrenceRule} {rule.StartTimeUtc:O}"))
+            : (new TickRequest(schedule.Latest(fired) ?? fired), schedule.ToString());
+        if (_repeats.Count(own, identity, request, nextTick) is > 1 and var number)
+            return Once(request.Since, Invariant($"{name}{own[path.Length..]}-{(firesOnce ? "again" : "tick")}-{number}"));
+        return (own, schedule, firesOnce ? request : request with
+        {
+            FillsGapsSince = trigger is ISimpleTrigger or ICalendarIntervalTrigger
+                ? DateTimeOffset.UnixEpoch : trigger.StartTimeUtc,
+            NextFiring = TriggerSchedules.Truncate(context.NextFireTimeUtc),
+        });
+
+        (string, JobSchedule, TickRequest) Once(DateTimeOffset tick, string unique) =>
+            ($"{OncePath}/{Format(tick)}-{unique}", TriggerSchedules.Once(tick), new TickRequest(tick));
     }
 
     // Without an identity, Quartz.NET names a trigger or a job with a GUID, which differs in each instance. In another
@@ -66,14 +112,14 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Distr
         // A job with a generated name differs from others of its type only by its data.
         var data = IsGenerated(context.JobDetail.Key) && !context.JobDetail.PersistJobDataAfterExecution
             ? context.MergedJobDataMap : trigger.JobDataMap;
-        var entries = data.Select(static entry => FormattableString.Invariant($"{entry.Key}={entry.Value}"));
+        var entries = data.Select(static entry => Invariant($"{entry.Key}={entry.Value}"));
         byte[] hash = SHA256.HashData(
             Encoding.UTF8.GetBytes($"{schedule}\n{string.Join('\n', entries.Order(StringComparer.Ordinal))}"));
         return $"{NameOf(context.JobDetail)}-{Convert.ToHexStringLower(hash, 0, HashLength)}";
     }
 
     private static string NameOf(IJobDetail job) =>
-        Uri.EscapeDataString(IsGenerated(job.Key) ? job.JobType.ToString() : job.Key.ToString());
+        Uri.EscapeDataString(IsGenerated(job.Key) ? QuartzVersion.TypeOf(job).ToString() : job.Key.ToString());
 
     private static string Format(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 

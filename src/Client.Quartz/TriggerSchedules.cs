@@ -19,13 +19,26 @@ internal static class TriggerSchedules
     /// <param name="fired">The scheduled time of its current firing.</param>
     internal static JobSchedule Of(ITrigger trigger, DateTimeOffset fired) => trigger switch
     {
-        _ when FiresOnce(trigger) => new Described("once", after => after < fired ? fired : null),
+        _ when FiresOnce(trigger) => Once(fired),
         ISimpleTrigger simple => JobSchedule.Every(simple.RepeatInterval),
         ICalendarIntervalTrigger calendar => Of(calendar),
         // After its last firing, a trigger knows no times at all.
         _ => new Described(Describe(trigger), after => Truncate(trigger.GetFireTimeAfter(after.AddTicks(SubMillisecond)))
             ?? (after < fired ? fired : null)),
     };
+
+    internal static JobSchedule Once(DateTimeOffset tick) => new Described("once", after => after < tick ? tick : null);
+
+    /// <summary>The times at which a trigger fires.</summary>
+    internal static JobSchedule TimesOf(ITrigger trigger) => new Described("", after => trigger.GetFireTimeAfter(after));
+
+    /// <summary>Where the clocks change at midnight, a date starts with the first of two.</summary>
+    internal static DateTimeOffset StartOf(DateOnly date, TimeZoneInfo zone)
+    {
+        var midnight = date.ToDateTime(TimeOnly.MinValue);
+        var offset = zone.IsAmbiguousTime(midnight) ? zone.GetAmbiguousTimeOffsets(midnight).Max() : zone.GetUtcOffset(midnight);
+        return new DateTimeOffset(midnight, offset).ToUniversalTime();
+    }
 
     /// <summary>Ticks have whole milliseconds. Rounding up would put the tick after the firing, which selects the
     /// one before.</summary>
@@ -63,11 +76,7 @@ internal static class TriggerSchedules
             do
             {
                 date = next(date);
-                var midnight = date.ToDateTime(TimeOnly.MinValue);
-                // Where the clocks change at midnight, a date starts with the first of two.
-                tick = new DateTimeOffset(
-                    midnight,
-                    zone.IsAmbiguousTime(midnight) ? zone.GetAmbiguousTimeOffsets(midnight).Max() : zone.GetUtcOffset(midnight));
+                tick = StartOf(date, zone);
             }
             while (tick <= after);
             return tick;

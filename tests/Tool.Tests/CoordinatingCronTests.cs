@@ -4,7 +4,7 @@ using Coordination.Client.Recipes;
 
 namespace Coordination.Tool.Tests;
 
-/// <summary><c>cron</c>, <c>ticks</c>, <c>jobs</c> and <c>partitions</c>.</summary>
+/// <summary><c>cron</c>, <c>ticks</c>, <c>jobs</c>, <c>job</c>, <c>dead-letters</c> and <c>partitions</c>.</summary>
 [Trait("Length", "long")]
 public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Servers>
 {
@@ -73,6 +73,60 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
         Assert.Contains("lost the claim", run.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Job_is_filled_retried_paused_and_cancelled(ServerKind server)
+    {
+        var run = await CoordinatingShell.RunAsync(servers[server], """
+            until_shown() { until coordination "${@:2}" 2>/dev/null | grep -q "$1"; do sleep 0.1; done; }
+            coordination cron /ops/a @yearly --retries 1 --retry-delay 0 --slots /ops/slots --end 2021-01-01 -- sh -c '
+              echo "$COORDINATION_TICK $COORDINATION_RUN $COORDINATION_ATTEMPT" >>log; [ $COORDINATION_RUN -lt 3 ] && exit 7
+              exec sleep 300' 2>/dev/null &
+            until_shown /ops/a jobs /ops
+            coordination job fill /ops/a 2019-06-01 2024-01-01
+            until_shown '^2021.*failed: exit code 7' job results /ops/a
+            coordination jobs /ops --check >/dev/null; echo "check $?"
+            coordination job pause /ops/a
+            coordination jobs /ops --check | wc -l
+            coordination job rerun /ops/a 2020-01-01T00:00:00.000Z -o json | grep -c '"first": "2020'
+            until [ "$(wc -l <log)" = 5 ]; do sleep 0.1; done
+            coordination job cancel /ops/a ''; echo "empty $?"
+            coordination job cancel /ops/a
+            until_shown '^2020.* 3 .*cancelled by an operator' job results /ops/a
+            coordination job rerun /ops/a 2001-01-01; echo "unknown $?"
+            coordination job run /ops; echo "no job $?"
+            kill $!; wait; cut -c1-4,25- log
+            """);
+        Assert.Equal(
+            "requested 2019-06-01T00:00:00.000Z to 2024-01-01T00:00:00.000Z\ncheck 4\n1\n1\nempty 2\nunknown 4\nno job 4\n"
+            + "2020 1 1\n2020 1 2\n2021 2 1\n2021 2 2\n2020 3 1\n",
+            run.Text);
+        Assert.Contains("/ops is not a job", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Dead_letters_are_listed_and_put_back()
+    {
+        await using var client = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
+        var queue = new DistributedQueue(client, "/mail/queue", "/mail/claims", new() { MaxAttempts = 1 });
+        foreach (byte[] data in (byte[][])[[.. "to\e[2J"u8], [0xff]])
+        {
+            await queue.PutAsync(data);
+            await (await queue.TakeAsync()).FailAsync("no\nserver");
+        }
+        var run = await CoordinatingShell.RunAsync(servers[ServerKind.Silo], """
+            coordination dead-letters /mail/queue | grep -c 'to.x1b.2J .*no.*server'
+            coordination dead-letters /mail/queue -o json | grep -c '"base64": "/w=="'
+            coordination dead-letters /mail; echo $?
+            coordination dead-letters /mail/queue --put-back other; echo $?
+            coordination dead-letters /mail/queue --put-back all | wc -l
+            """);
+        Assert.Equal("1\n1\n3\n3\n2\n", run.Text);
+        Assert.Contains("try /mail/queue", run.Error, StringComparison.Ordinal);
+        Assert.Equal(2, (await client.GetChildrenAsync("/mail/queue")).Names.Count);
+    }
+
     [Fact]
     public async Task Ticks_need_no_server_and_cron_waits_for_one()
     {
@@ -95,6 +149,9 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
     [InlineData(2, "Mars/Base", "/a", "@daily", "--time-zone", "Mars/Base", "--", "true")]
     [InlineData(2, "allow", "/a", "@daily", "--overlap", "allow", "--", "true")]
     [InlineData(2, "--name", "/a", "@daily", "--name", "", "--", "true")]
+    [InlineData(2, "--retries", "/a", "@daily", "--retries", "-1", "--", "true")]
+    [InlineData(2, "--start needs a time", "/a", "@daily", "--start", "soon", "--", "true")]
+    [InlineData(2, "depends on itself", "/a", "@daily", "--depends-on", "a", "--", "true")]
     [InlineData(127, "no-such-program", "/a", "@daily", "--", "no-such-program")]
     public async Task Errors_name_their_cause(int exitCode, string cause, params string[] arguments)
     {

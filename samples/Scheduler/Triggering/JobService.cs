@@ -16,16 +16,19 @@ internal sealed partial class JobService(
     ICoordinationClient client, Jobs jobs, AttemptRunner attempts, IOptions<SchedulerOptions> options, ILogger<JobService> logger)
     : BackgroundService
 {
+    private const int InitialSlots = 2;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var changes = Channel.CreateBounded<bool>(1);
         using var following = jobs.OnChange(() => changes.Writer.TryWrite(true));
-        var running = new Dictionary<(string Job, string Cron), (CancellationTokenSource Stop, Task Run)>();
+        var running = new Dictionary<Definition, (CancellationTokenSource Stop, Task Run)>();
         try
         {
             do
             {
-                var schedules = jobs.All.Select(static job => (job.Key, job.Value.Cron)).ToList();
+                var schedules = jobs.All
+                    .Select(static job => new Definition(job.Key, job.Value.Cron, job.Value.DependsOn, job.Value.Slots)).ToList();
                 foreach (var removed in running.Keys.Except(schedules).ToList())
                 {
                     running.Remove(removed, out var job);
@@ -33,10 +36,10 @@ internal sealed partial class JobService(
                     await stop.CancelAsync();
                     await job.Run;
                 }
-                foreach (var (job, cron) in schedules.Except(running.Keys).ToList())
+                foreach (var added in schedules.Except(running.Keys).ToList())
                 {
                     var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-                    running[(job, cron)] = (stop, RunAsync(job, cron, stop.Token));
+                    running[added] = (stop, RunAsync(added, stop.Token));
                 }
             }
             while (await changes.Reader.ReadAsync(stoppingToken));
@@ -47,12 +50,19 @@ internal sealed partial class JobService(
         }
     }
 
-    private async Task RunAsync(string name, string cron, CancellationToken stopping)
+    private async Task RunAsync(Definition definition, CancellationToken stopping)
     {
+        var (name, cron, dependency, slots) = definition;
         try
         {
-            var job = new DistributedJob(
-                client, SchedulerPaths.Job(name), CronSchedule.Parse(cron), options.Value.ToJobOptions() with { Logger = logger });
+            var settings = options.Value.ToJobOptions() with
+            {
+                DependsOn = dependency is null ? [] : [dependency],
+                Slots = slots is null ? null : $"{SchedulerPaths.Slots}/{slots}",
+                InitialSlots = InitialSlots,
+                Logger = logger,
+            };
+            var job = new DistributedJob(client, SchedulerPaths.Job(name), CronSchedule.Parse(cron), settings);
             await job.RunAsync((tick, _) => attempts.RunAsync(name, tick, stopping), stopping);
         }
         catch (OperationCanceledException)
@@ -67,4 +77,6 @@ internal sealed partial class JobService(
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{job} does not run: {reason}")]
     private static partial void LogStopped(ILogger logger, string job, string reason);
+
+    private sealed record Definition(string Name, string Cron, string? DependsOn, string? Slots);
 }

@@ -11,6 +11,7 @@ internal static class ClientDiagnostics
     internal const string Name = "Coordination.Client";
 
     private const string OperationTag = "coordination.operation";
+    private const string JobTag = "coordination.job";
 
     // Attributes of OpenTelemetry's semantic conventions.
     private const string ErrorTag = "error.type";
@@ -32,6 +33,12 @@ internal static class ClientDiagnostics
 
     private static readonly Counter<long> _sessions = _meter.CreateCounter<long>(
         "coordination.client.session.expirations", "{session}", "Number of sessions that ended before their client was closed.");
+
+    private static readonly Counter<long> _jobRuns = _meter.CreateCounter<long>(
+        "coordination.client.job.runs", "{run}", "Number of results and retries that this instance has recorded.");
+
+    private static readonly Counter<long> _jobHangs = _meter.CreateCounter<long>(
+        "coordination.client.job.hangs", "{run}", "Number of runs that have delayed a tick, or ignored their cancellation.");
 
     /// <summary>Starts an activity for a request without making it the caller's current one.</summary>
     internal static Activity? Start(PendingRequest request)
@@ -83,6 +90,11 @@ internal static class ClientDiagnostics
     }
 
     internal static void SessionExpired() => _sessions.Add(1);
+
+    internal static void JobEnded(string job, string outcome) =>
+        _jobRuns.Add(1, new(JobTag, job), new("coordination.job.outcome", outcome));
+
+    internal static void JobHangs(string job) => _jobHangs.Add(1, new KeyValuePair<string, object?>(JobTag, job));
 
     // A custom transport has no address.
     private static void AddServer(ref TagList tags, ServerAddress? server)

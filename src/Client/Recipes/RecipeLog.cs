@@ -9,6 +9,8 @@ internal sealed partial class RecipeLog(ILoggerFactory? factory)
 {
     private readonly ILogger _logger = factory?.CreateLogger("Coordination.Client.Recipes") ?? NullLogger.Instance;
 
+    internal ILogger Logger => _logger;
+
     internal static ConditionalWeakTable<ICoordinationClient, RecipeLog> ByClient { get; } = [];
 
     internal static RecipeLog Of(ICoordinationClient client) =>

@@ -4,13 +4,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>The data of the znodes of jobs and partitions. Readers ignore unknown properties, so later versions can add
-/// some.</summary>
+/// <summary>The data of the znodes of jobs, partitions and dead letters. Readers ignore unknown properties, so later versions
+/// can add some.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(JobState))]
+[JsonSerializable(typeof(JobControl))]
 [JsonSerializable(typeof(JobResult))]
+[JsonSerializable(typeof(DeadLetterCause))]
 [JsonSerializable(typeof(PartitionAssignment))]
 [JsonSerializable(typeof(MemberData))]
 internal sealed partial class SchedulingJson : JsonSerializerContext

@@ -16,6 +16,9 @@ internal sealed partial class SchedulingLog(ILogger? logger)
             Retrying(path, exception.Message);
     }
 
+    internal void TickWaits(bool isStuck, string path, DateTimeOffset tick, string reason) =>
+        TickWaits(isStuck ? LogLevel.Warning : LogLevel.Debug, path, tick, reason);
+
     [LoggerMessage(1, LogLevel.Debug, "Job {Path}: running tick {Tick:u}, attempt {Attempt}")]
     internal partial void TickStarted(string path, DateTimeOffset tick, int attempt);
 
@@ -51,4 +54,29 @@ internal sealed partial class SchedulingLog(ILogger? logger)
     [LoggerMessage(
         11, LogLevel.Warning, "Group {Path}: the callback of partition {Index} still runs {Seconds} s after its cancellation")]
     internal partial void PartitionHangs(string path, int index, double seconds);
+
+    [LoggerMessage(EventId = 12, Message = "Job {Path}: tick {Tick:u} waits for {Reason}")]
+    private partial void TickWaits(LogLevel level, string path, DateTimeOffset tick, string reason);
+
+    [LoggerMessage(13, LogLevel.Warning, "Job {Path}: tick {Tick:u} starts again at {RetryAt:u}")]
+    internal partial void TickIsRetried(string path, DateTimeOffset tick, DateTimeOffset retryAt);
+
+    [LoggerMessage(14, LogLevel.Warning, "Job {Path}: tick {Tick:u} still runs {Since}; it may hang")]
+    internal partial void TickHangs(string path, DateTimeOffset tick, string since);
+
+    [LoggerMessage(15, LogLevel.Warning, "Job {Path}: tick {Tick:u} will not notice a cancellation. {Reason}")]
+    internal partial void NotCancellable(string path, DateTimeOffset tick, string reason);
+
+    [LoggerMessage(16, LogLevel.Error, "Queue {Path}: attempt {Attempt} at an element failed")]
+    internal partial void ElementFailed(string path, int attempt, Exception exception);
+
+    [LoggerMessage(17, LogLevel.Error, "Queue {Path}: moved an element to {DeadLetter}: {Reason}")]
+    internal partial void ElementIsDead(string path, string deadLetter, string reason);
+
+    [LoggerMessage(
+        18, LogLevel.Warning, "Queue {Path}: the silo cannot claim elements, so each take lists them. Upgrade all silos")]
+    internal partial void QueueIsListed(string path);
+
+    [LoggerMessage(19, LogLevel.Warning, "Queue {Path}: cannot delay an element or make it a dead letter; releasing it. {Reason}")]
+    internal partial void ElementNotMoved(string path, string reason);
 }

@@ -12,6 +12,9 @@ internal sealed class ChildrenPageRequest(string chroot, string clientPath, stri
     private const int DataAndStat = 3;
     private const int MinChildLength = 8;
 
+    /// <summary>Whether to omit the data and the Stat.</summary>
+    internal bool HasOnlyNames { get; init; }
+
     internal override string Name => "getChildrenPage";
 
     internal override OperationCode Operation => OperationCode.GetChildrenPage;
@@ -23,7 +26,7 @@ internal sealed class ChildrenPageRequest(string chroot, string clientPath, stri
         base.WriteBody(buffer);
         buffer.WriteString(after);
         buffer.WriteInt(maxCount);
-        buffer.WriteInt(DataAndStat);
+        buffer.WriteInt(HasOnlyNames ? 0 : DataAndStat);
         buffer.WriteLong(zxid);
     }
 
@@ -38,11 +41,11 @@ internal sealed class ChildrenPageRequest(string chroot, string clientPath, stri
         return new ChildrenPage(of, isLast, children);
     }
 
-    private static ZnodeChild ReadChild(long of, ref JuteReader body)
+    private ZnodeChild ReadChild(long of, ref JuteReader body)
     {
         string name = body.ReadString();
         var state = (ZnodeChildState)body.ReadInt();
-        if (state is ZnodeChildState.DeletedSince or ZnodeChildState.NotReadable)
+        if (HasOnlyNames || state is ZnodeChildState.DeletedSince or ZnodeChildState.NotReadable)
             return new ZnodeChild(name, state, null, null, of);
         byte[]? data = body.ReadBufferAsArray();
         return new ZnodeChild(name, state, data is null ? (ReadOnlyMemory<byte>?)null : data, Stat.Read(ref body), of);

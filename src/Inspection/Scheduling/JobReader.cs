@@ -4,43 +4,33 @@ using Coordination.Inspection.Trees;
 
 namespace Coordination.Inspection.Scheduling;
 
-/// <summary>A <see cref="DistributedJob"/>.</summary>
-/// <param name="Path">Its znode.</param>
-/// <param name="Schedule">The description of its schedule.</param>
-/// <param name="Next">The first tick that no instance has claimed. It is in the past if no instance runs.</param>
-/// <param name="Running">The ticks without a result.</param>
-/// <param name="Last">The result of the latest tick that has run.</param>
-internal sealed record JobStatus(
-    string Path, string Schedule, DateTimeOffset? Next, IReadOnlyList<TickStatus> Running, JobResult? Last);
-
-/// <summary>A tick without a result.</summary>
-/// <param name="Tick">The tick.</param>
-/// <param name="Owner">The instance that runs it; null if it waits for a takeover.</param>
-/// <param name="Attempt">The number of the latest attempt.</param>
-/// <param name="Started">When that started.</param>
-internal sealed record TickStatus(DateTimeOffset Tick, string? Owner, int Attempt, DateTimeOffset Started);
-
 /// <summary>Finds jobs by the data of their znodes.</summary>
 internal static class JobReader
 {
-    /// <param name="client">Reads the claims.</param>
+    /// <param name="client">Reads the claims and the controls.</param>
     /// <param name="tree">The znodes to search, with their data.</param>
     /// <param name="cancellationToken">Cancels the search.</param>
-    public static async Task<List<JobStatus>> ReadAsync(
+    public static async Task<List<DistributedJobStatus>> ReadAsync(
         ICoordinationClient client, IAsyncEnumerable<TreeZnode> tree, CancellationToken cancellationToken)
     {
-        var jobs = new List<JobStatus>();
+        var found = new List<(TreeZnode Znode, JobState State)>();
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
-            if (JobState.TryParse(znode.Data.Span) is not { } state)
-                continue;
-            var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, znode, cancellationToken);
-            var running = state.Running.Select(entry => new TickStatus(
-                entry.Tick, entry.Claim is { } claim && claims?.Contains(claim) != false ? entry.Owner : null, entry.Attempt,
-                entry.Started));
-            jobs.Add(new JobStatus(znode.Path, state.Schedule, state.Next, [.. running], state.Last));
+            if (JobState.TryParse(znode.Data.Span) is { } state)
+                found.Add((znode, state));
         }
-        return jobs;
+        return await ReadAhead.SelectAsync(found, job => ReadStatusAsync(client, job.Znode, job.State, cancellationToken))
+            .Select(static read => read.Result).ToListAsync(cancellationToken);
+    }
+
+    private static async Task<DistributedJobStatus> ReadStatusAsync(
+        ICoordinationClient client, TreeZnode job, JobState state, CancellationToken cancellationToken)
+    {
+        var control = await PermittedReads.DataAsync(client, Paths.Child(job.Path, JobZnodes.ControlName), cancellationToken);
+        var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, job, cancellationToken);
+        return new DistributedJobStatus(
+            job.Path, state, JobControl.TryParse(control.GetValueOrDefault().Data.Span) ?? JobControl.None,
+            claim => claims?.Contains(claim) != false, DateTimeOffset.UtcNow);
     }
 
     // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.

@@ -20,8 +20,11 @@ internal static class SchedulingZnodes
         long bytes = 0;
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
-            if (znode.Stat is not { EphemeralOwner: 0, DataLength: >= MinDataLength } stat || JobStore.IsResultName(znode.Name))
+            if (znode.Stat is not { EphemeralOwner: 0, DataLength: >= MinDataLength } stat
+                || ResultName.TryParse(znode.Name) is not null)
+            {
                 continue;
+            }
             reads.Add(ReadAsync(client, znode, cancellationToken));
             bytes += stat.DataLength;
             if (reads.Count < ReadAhead.MaxInFlight && bytes < MaxBytesInFlight)

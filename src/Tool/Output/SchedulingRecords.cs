@@ -3,12 +3,21 @@ namespace Coordination.Tool.Output;
 // ticks
 internal sealed record NextTickJson(string Tick, string Local) : JsonRecord;
 
-// jobs, partitions
+// jobs, job, partitions
 internal sealed record JobJson(
-    string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last)
-    : JsonRecord;
-internal sealed record RunningTickJson(string Tick, string? Owner, int Attempt, string Started);
+    string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last, bool IsPaused,
+    bool IsOverdue, bool IsHanging, IEnumerable<WaitingTickJson> Waiting, IEnumerable<RequestedJson> Requested) : JsonRecord;
+internal sealed record RunningTickJson(string Tick, string? Owner, int Attempt, string Started, string? RetryAt, string? Message);
+internal sealed record WaitingTickJson(string Tick, string Reason);
+internal sealed record RequestedJson(string First, string Last);
+internal sealed record JobCommandJson(string Path, string Action, RequestedJson? Requested) : JsonRecord;
 internal sealed record JobResultJson(
-    string Tick, string Outcome, string? Owner, int Attempts, string? Started, string Finished, string? Message);
+    string Tick, string Outcome, string? Owner, int Attempts, string? Started, string Finished, string? Message, string FirstTick,
+    long Run) : JsonRecord;
 internal sealed record PartitionJson(
     string Path, int Partition, string? Owner, string? Token, string? Assigned, IEnumerable<string> Standbys) : JsonRecord;
+
+// dead-letters
+internal sealed record DeadLetterJson(string Name, string Time, int Attempts, string Reason, string? Text, string? Base64)
+    : JsonRecord;
+internal sealed record PutBackJson(IEnumerable<string> PutBack) : JsonRecord;

@@ -110,6 +110,7 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(ProblemBody))]
 [JsonSerializable(typeof(RecipeReport))]
 [JsonSerializable(typeof(JobReport))]
+[JsonSerializable(typeof(JobDetails))]
 [JsonSerializable(typeof(SessionList))]
 [JsonSerializable(typeof(Changing.EndedSessionBody))]
 [JsonSerializable(typeof(Inspection.Control.TopReport))]

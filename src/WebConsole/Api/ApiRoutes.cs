@@ -16,7 +16,7 @@ internal sealed record ApiOperation(string Id, string Summary, JsonTypeInfo Resp
     /// <summary>The statuses other than errors.</summary>
     public int[] Statuses { get; init; } = [StatusCodes.Status200OK];
 
-    public bool HasBody => Route.Method is "PUT" or "POST";
+    public bool HasBody { get; init; } = Route.Method is "PUT" or "POST";
 
     public string ContentType { get; init; } = ApiResponse.Json;
 }
@@ -102,6 +102,20 @@ internal static class ApiRoutes
         },
         Report("getJobs", "List the recurring jobs and the partitions in a subtree.", "/jobs/{path}", Json.JobReport,
             static request => JobReport.ReadAsync(request, search: "")),
+        Report("getJob", "Read a recurring job with its results.", "/job/{path}", Json.JobDetails, JobOperations.ReadAsync),
+        new("operateJob", "Pause, resume, run or cancel a recurring job.", Json.Job,
+            new("POST", Root + "/job/{path}", RouteAccess.Change, static async request => await ApiResponse.WriteAsync(
+                request, await JobOperations.SendAsync(request, name => request.Http.Request.Query[name].FirstOrDefault()),
+                Json.Job)))
+        {
+            HasBody = false,
+            Parameters =
+            [
+                new("action", "string", "pause, resume, run, rerun, fill or cancel; required."),
+                new("tick", "string", "The tick to run again, or the only one to cancel."),
+                new("from", "string", "The earliest time to fill."), new("to", "string", "The latest time to fill."),
+            ],
+        },
         Report("getSize", "Measure a subtree and its largest children.", "/size/{path}", Json.SizeReport, SizeReport.ReadAsync),
         Report("getSessions", "List the sessions.", "/sessions", Json.SessionList,
             static request => request.Server.ReadSessionsAsync(request, withEphemerals: true)),

@@ -1,4 +1,5 @@
 using Coordination.WebConsole.Access;
+using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Reading;
 using Coordination.WebConsole.Servers;
 
@@ -15,6 +16,10 @@ internal static class PageRoutes
         Page<HistoryView, HistoryModel>("/history/{path}", HistoryModel.ReadAsync),
         Page<LocksPage, LocksModel>("/locks/{path}", LocksModel.ReadAsync),
         Page<JobsPage, JobsModel>("/jobs/{path}", JobsModel.ReadAsync),
+        Page<JobPage, JobDetails>("/job/{path}", JobOperations.ReadAsync),
+        new("POST", "/job/{path}", RouteAccess.Change, OperateJobAsync),
+        Page<DeadLettersPage, DeadLettersModel>("/dead-letters/{path}", DeadLettersModel.ReadAsync),
+        new("POST", "/dead-letters/{path}", RouteAccess.Change, DeadLettersModel.SubmitAsync),
         Page<SessionsPage, SessionsModel>("/sessions", SessionsModel.ReadAsync),
         Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
         new("GET", "/session/end", RouteAccess.Change, SessionEndModel.ReviewAsync),
@@ -50,6 +55,13 @@ internal static class PageRoutes
         string path = RequestPaths.Check("/" + request.Query("path").Trim('/'));
         request.Http.Response.SeeOther(request.Query("page") == "history" ? Urls.Of("history", path) : Urls.Tree(path));
         return Task.CompletedTask;
+    }
+
+    private static async Task OperateJobAsync(ConsoleRequest request)
+    {
+        var form = await request.ReadFormAsync();
+        await JobOperations.SendAsync(request, name => form[name].FirstOrDefault());
+        request.Http.Response.SeeOther(Urls.Of("job", request.Path));
     }
 
     private static async Task DownloadAsync(ConsoleRequest request)

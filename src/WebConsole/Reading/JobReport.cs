@@ -4,31 +4,6 @@ using Coordination.Inspection.Trees;
 
 namespace Coordination.WebConsole.Reading;
 
-/// <summary>A recurring job.</summary>
-/// <param name="Path">Its znode.</param>
-/// <param name="Schedule">The description of its schedule.</param>
-/// <param name="Next">The first tick that no instance has claimed; null if there is none.</param>
-/// <param name="IsOverdue">Whether that tick is a minute late, and waits for no other. Then no instance of the job runs.</param>
-/// <param name="Running">The ticks without a result.</param>
-/// <param name="Last">The result of the latest tick that has run.</param>
-public sealed record Job(
-    string Path, string Schedule, DateTimeOffset? Next, bool IsOverdue, IReadOnlyList<JobRun> Running, JobEnd? Last)
-{
-    internal bool NeedsAttention =>
-        IsOverdue || Last is { HasSucceeded: false } || Running.Any(static tick => tick.Owner is null);
-}
-
-/// <summary>A tick without a result. Its owner is null while it waits for a takeover.</summary>
-public sealed record JobRun(DateTimeOffset Tick, string? Owner, int Attempt, DateTimeOffset Started);
-
-/// <summary>The result of a tick. Its outcome is succeeded, failed or abandoned.</summary>
-public sealed record JobEnd(
-    DateTimeOffset Tick, string Outcome, string? Owner, int Attempts, DateTimeOffset? Started, DateTimeOffset Finished,
-    string? Message)
-{
-    internal bool HasSucceeded => Outcome == "succeeded";
-}
-
 /// <summary>The partitions of a group, in order.</summary>
 public sealed record PartitionList(string Path, IReadOnlyList<PartitionInfo> Partitions);
 
@@ -44,8 +19,6 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
 
     // Each takes two reads. One group can have that many.
     private const int MaxPartitions = 10_000;
-
-    private static readonly TimeSpan _overdueAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Reads those below the request's znode whose paths contain a text.</summary>
     internal static async Task<JobReport> ReadAsync(ConsoleRequest request, string search)
@@ -64,7 +37,7 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
         if (foundGroups > groups.Count)
             notes.Add($"Only {groups.Count} of {foundGroups:N0} groups of partitions are shown. Choose a path to see others.");
         return new JobReport(
-            [.. jobs.Select(Describe).OrderByDescending(static job => job.NeedsAttention).Take(MaxJobs)],
+            [.. jobs.Select(Job.Of).OrderByDescending(static job => job.NeedsAttention).Take(MaxJobs)],
             [
                 .. partitions.GroupBy(static partition => partition.Group)
                     .Select(static group => new PartitionList(group.Key, [.. group.Select(Describe)])),
@@ -80,14 +53,6 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
             return znode;
         }
     }
-
-    private static Job Describe(JobStatus job) => new(
-        job.Path, job.Schedule, job.Next,
-        IsOverdue: job.Next < DateTimeOffset.UtcNow - _overdueAfter && job.Running.All(static tick => tick.Owner is null),
-        [.. job.Running.Select(static tick => new JobRun(tick.Tick, tick.Owner, tick.Attempt, tick.Started))],
-        job.Last is not { } last ? null : new JobEnd(
-            last.Tick, last.Outcome.ToString().ToLowerInvariant(), last.Owner, last.Attempts, last.Started, last.Finished,
-            last.Message));
 
     private static PartitionInfo Describe(PartitionStatus partition) => new(
         partition.Index, partition.Owner, partition.FencingToken is { } token ? Ids.Format(token) : null, partition.Assigned,

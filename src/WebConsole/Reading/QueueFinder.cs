@@ -18,9 +18,18 @@ internal sealed partial class QueueFinder(ICoordinationClient client)
     private readonly Dictionary<string, Folder> _folders = [];
     private readonly List<TreeZnode> _claims = [];
 
+    /// <summary>The number of dead letters by the path of their queue.</summary>
+    public Dictionary<string, int> DeadLetterCounts { get; } = [];
+
     /// <summary>Examines the next znode of a scan, and returns it.</summary>
     public TreeZnode Visit(TreeZnode znode)
     {
+        if (DeadLetters.IsName(znode.Name) && Paths.Parent(znode.Path)! is var dead
+            && dead.EndsWith(DeadLetters.Suffix, StringComparison.Ordinal))
+        {
+            string queue = dead[..^DeadLetters.Suffix.Length];
+            DeadLetterCounts[queue] = DeadLetterCounts.GetValueOrDefault(queue) + 1;
+        }
         if (znode.Stat is not { } stat || znode.Depth == 0 || !Element().IsMatch(znode.Name))
             return znode;
         if (stat.EphemeralOwner != 0)
@@ -75,23 +84,10 @@ internal sealed partial class QueueFinder(ICoordinationClient client)
             return null;
         bool isClaimed = folder.Claims.TryGetValue(name, out var claim);
         var since = Times.FromUnix((isClaimed ? claim : znode.Stat).Ctime);
-        return new Participant(path, isClaimed, since, Participant.Preview(Decode(znode.Data).Span))
+        return new Participant(path, isClaimed, since, Participant.Preview(QueueElement.DecodeIfFramed(znode.Data).Span))
         {
             Session = sessionOf(claim.EphemeralOwner),
         };
-    }
-
-    private static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> data)
-    {
-        try
-        {
-            return QueueElement.Decode(data);
-        }
-        catch (FormatException)
-        {
-            // Only our queues and Curator's frame their elements.
-            return data;
-        }
     }
 
     // Curator's and our queues, Curator's SimpleDistributedQueue, and kazoo's queues.

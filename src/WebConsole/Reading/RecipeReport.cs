@@ -35,6 +35,9 @@ public sealed record Recipe(string Path, string Kind, int Holders, int Waiting, 
 /// <summary>A path that incompatible recipes use, and what to do about it.</summary>
 public sealed record RecipeProblem(string Path, string Text, string Action);
 
+/// <summary>A queue that has dead letters, and their number.</summary>
+public sealed record DeadLetterCount(string Path, int Count);
+
 /// <summary>The recipes in a subtree.</summary>
 public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<string> Notes)
 {
@@ -45,6 +48,9 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
 
     /// <summary>The first problems in the subtree, including those of recipes that are not listed.</summary>
     public IReadOnlyList<RecipeProblem> Problems { get; init; } = [];
+
+    /// <summary>The first queues with dead letters.</summary>
+    public IReadOnlyList<DeadLetterCount> DeadLetters { get; init; } = [];
 
     /// <summary>Reads the recipes below the request's znode whose paths contain a text. A queue is never contended.</summary>
     internal static async Task<RecipeReport> ReadAsync(ConsoleRequest request, string search, bool isContendedOnly)
@@ -72,6 +78,11 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
         return new RecipeReport([.. recipes.OrderBy(static recipe => recipe.Path, StringComparer.Ordinal).Take(MaxRecipes)], notes)
         {
             Problems = [.. problems.OfType<RecipeProblem>().Take(MaxProblems)],
+            DeadLetters =
+            [
+                .. queues.DeadLetterCounts.Where(queue => Matches(queue.Key)).Take(MaxRecipes)
+                    .Select(static queue => new DeadLetterCount(queue.Key, queue.Value)),
+            ],
         };
 
         bool Matches(string path) => path.Contains(search, StringComparison.OrdinalIgnoreCase);

@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests.Documentation;
 public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
 {
     private static readonly string[] s_pages =
-        ["client.md", "hosting.md", "jobs.md", "locks.md", "partitions.md", "recipes.md", "watching.md"];
+        [.. "adapters client hosting jobs locks partitions queues recipes watching".Split(' ').Select(static name => $"{name}.md")];
 
     private readonly Servers _servers = servers;
 

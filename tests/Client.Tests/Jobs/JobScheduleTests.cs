@@ -86,30 +86,42 @@ public sealed class JobScheduleTests
     }
 
     [Fact]
-    public void Damaged_znodes_are_rejected_or_usable()
+    public async Task Damaged_znodes_are_rejected_or_usable()
     {
+        await using var unused = new CoordinationClient(
+            new CoordinationClientOptions { ConnectionString = $"127.0.0.1:{FreePort.Take()}" });
+        var job = new DistributedJob(unused, "/job", JobSchedule.Every(TimeSpan.FromHours(1)));
         var entry = new RunningTick(At("01:00"), "claim-1", "a", At("01:00"), 1, 0, TimeSpan.Zero);
         var state = JobState.StartingAfter(At("00:00")).With(entry.ToResult(JobOutcome.Failed, At("01:00"), "x")).With(entry);
+        var control = new JobControl(
+            false, 1, [new(At("00:00"), At("01:00"), true)], [new(At("01:00"), 1, 1, At("02:00"), "x", false)],
+            [new(At("02:00"), "x", "/a", true, ["/b"], At("03:00"), false)], [new(At("00:00"), At("01:00"))]);
         AssignedMember[] members = [new("a", "a", 1), new("b", "b", 2)];
         string[] texts =
         [
             JsonSerializer.Serialize(state, SchedulingJson.Default.JobState),
+            JsonSerializer.Serialize(control, SchedulingJson.Default.JobControl),
             JsonSerializer.Serialize(
                 PartitionPlanner.Plan(PartitionAssignment.Empty, members, 6, 1), SchedulingJson.Default.PartitionAssignment),
         ];
         string[] pieces = ["null", "null,", "[]", "{}", "-1", "0", "1", "9", "\"a\"", "a", ""];
         var random = new Random(1);
         int accepted = 0;
-        for (int i = 0; i < 1500; i++)
+        for (int i = 0; i < 2400; i++)
         {
-            string text = texts[i % 2];
+            string text = texts[i % texts.Length];
             int at = random.Next(text.Length - 3);
             byte[] data = Encoding.UTF8.GetBytes(text.Remove(at, random.Next(4)).Insert(at, pieces[random.Next(pieces.Length)]));
             if (JobState.TryParse(data) is { } parsed)
             {
-                new JobPlanner(JobSchedule.Every(TimeSpan.FromHours(1)), new(), TimeProvider.System, At("01:00"))
-                    .Plan(new(parsed, 0, []));
+                new SingleTickPlanner(job, new TickRequest(At("01:00"))).Plan(new(parsed, default, null, []));
                 accepted++;
+            }
+            if (JobControl.TryParse(data) is { } read)
+            {
+                var idle = JobState.StartingAfter(At("00:00")) with { Schedule = job.Schedule.ToString(), Next = At("01:00") };
+                Assert.NotNull(new SchedulePlanner(job).Plan(new(idle, default, read, [])));
+                Assert.Single(new DistributedJobStatus("/job", state, read, static _ => true, At("02:00")).Running);
             }
             if (PartitionAssignment.TryParse(data) is not { } assignment)
                 continue;

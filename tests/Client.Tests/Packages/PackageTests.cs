@@ -19,7 +19,8 @@ public sealed class PackageTests(PackedLibraries packages)
         Assert.Equal(
             [
                 "Coordination.Client", "Coordination.Client.DistributedLock", "Coordination.Client.Hosting",
-                "Coordination.Client.Orleans", "Coordination.Client.Quartz", "Coordination.Embedded",
+                "Coordination.Client.Orleans", "Coordination.Client.Quartz", "Coordination.Client.Quartz4",
+                "Coordination.Embedded",
                 "Coordination.Grains.Abstractions", "Coordination.Orleans", "Coordination.Protocol", "Coordination.Testing",
                 "Coordination.Tool", "Orleans.Local",
             ],

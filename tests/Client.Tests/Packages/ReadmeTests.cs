@@ -7,7 +7,7 @@ public sealed class ReadmeTests(PackedLibraries packages)
 {
     private static readonly string[] s_libraries =
     [
-        "Client", "Client.DistributedLock", "Client.Hosting", "Client.Orleans", "Client.Quartz", "Embedded",
+        "Client", "Client.DistributedLock", "Client.Hosting", "Client.Orleans", "Client.Quartz", "Client.Quartz4", "Embedded",
         "Grains.Abstractions", "Orleans", "Protocol", "Testing",
     ];
 

@@ -83,6 +83,96 @@ public sealed class JobsTests(SharedServers servers)
         await Expect(tab[".owners td[data-label=Count]"]).ToHaveTextAsync(["4", "4"]);
     }
 
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Buttons_operate_a_job(ServerKind kind)
+    {
+        var console = await servers.GetAsync(kind);
+        string root = await console.CreateRootAsync(), path = $"{root}/nightly & <b>";
+        using var stop = new CancellationTokenSource();
+        var job = new DistributedJobController(console.Client, path);
+        var running = new DistributedJob(
+            console.Client, path, JobSchedule.Every(TimeSpan.FromDays(365.25)), new() { InstanceName = "batch-1" }).RunAsync(
+            static (tick, token) => Task.Delay(tick.Run == 1 ? Timeout.Infinite : 0, token), stop.Token);
+        await Wait.UntilAsync(async () => await console.Client.ExistsAsync(path) is { DataLength: > 0 });
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/jobs{root}");
+        await tab.FollowAsync(path);
+        await Expect(tab.Button("Pause")).ToHaveCountAsync(0);
+        await tab.LogInAsync("editor");
+        await tab.Page.ReloadAsync();
+
+        await tab.PressAsync("Pause");
+        await Expect(tab["td[data-label='Next tick'] .tag"]).ToHaveTextAsync("paused");
+        await tab.PressAsync("Run now");
+        await UntilAsync(static status => status.Running.Count == 1);
+        await tab.PressAsync("Cancel");
+        await UntilAsync(static status => status.HasFailed);
+        await Expect(tab["#results"]).ToContainTextAsync("cancelled by an operator");
+        await tab.PressAsync("Run again");
+        await UntilAsync(static status => !status.HasFailed);
+        await tab.Field("From").FillAsync("2020-01-01");
+        await tab.Field("To").FillAsync("2021-06-01 12:00");
+        await tab.PressAsync("Fill");
+        await UntilAsync(static status => status is { Requested: [], Running: [] });
+        await tab.PressAsync("Resume");
+        await Expect(tab["#results .tag"]).ToHaveTextAsync(["succeeded", "failed", "succeeded", "succeeded"]);
+        Assert.False((await job.GetStatusAsync()).IsPaused);
+        await tab.Field("From").FillAsync("<soon>");
+        await tab.PressAsync("Fill");
+        await tab.ShowsAsync("the beginning needs a time such as 2026-01-31T03:00:00Z, not '<soon>'");
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+
+        async Task UntilAsync(Func<DistributedJobStatus, bool> condition)
+        {
+            await Wait.UntilAsync(async () => condition(await job.GetStatusAsync()));
+            await tab.Page.ReloadAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Commands_need_permission_and_are_audited_and_silo_reports_problems()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync(), path = $"{root}/jobs/backup";
+        await using var schedulers = await SampleSchedulers.StartAsync(console, root);
+        using var editor = console.Api("editor");
+        using var viewer = console.Api("viewer");
+        (await viewer.SendAsync("POST", $"job{path}?action=pause")).Expect(403);
+        foreach (var (query, status) in new[] { ("stop", 400), ("cancel&tick=", 400), ("pause&to=now", 400), ("cancel", 409) })
+            (await editor.SendAsync("POST", $"job{path}?action={query}")).Expect(status);
+        (await editor.SendAsync("POST", $"job{root}?action=pause")).Expect(404);
+        Assert.Equal("true", (await editor.SendAsync("POST", $"job{path}?action=pause")).Expect(200)["isPaused"]);
+        await console.Server.ExpectOutputAsync($"operation=pauseJob\tznode={path}\tresult=success");
+        await console.Client.SetAclAsync(path, [Acl.ReadOnly]);
+        (await editor.SendAsync("POST", $"job{path}?action=resume")).Expect(403);
+
+        await console.Server.ExpectOutputAsync($"Job {root}/jobs/archive is overdue");
+        await console.Server.ExpectOutputAsync($"Job {root}/jobs/invoices has failed");
+        await Wait.UntilAsync(
+            async () => Regex.Count((await editor.GetAsync("/metrics")).Text, "\njobs_(failed|overdue) [1-9]") == 2);
+    }
+
+    [Fact]
+    public async Task Dead_letters_are_found_and_put_back()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        var queue = new DistributedQueue(console.Client, $"{root}/queue", $"{root}/claims", new() { MaxAttempts = 1 });
+        await queue.PutAsync("<i>order 7"u8.ToArray());
+        await (await queue.TakeAsync()).FailAsync(SampleSchedulers.Failure);
+        await using var tab = await servers.OpenAsync(console);
+        await tab.LogInAsync("editor");
+        await tab.GoAsync($"/locks{root}");
+        await tab.FollowAsync("1 dead letter");
+        await Expect(tab["#letters bdi"]).ToHaveTextAsync(["<i>order 7", SampleSchedulers.Failure]);
+        await tab.PressAsync("Put back all on this page");
+        await tab.ShowsAsync("no dead letters");
+        Assert.True(await (await Wait.ForAsync(queue.TakeAsync())).CompleteAsync());
+    }
+
     [Fact]
     public async Task Failed_job_is_shown_among_more_jobs_than_fit()
     {

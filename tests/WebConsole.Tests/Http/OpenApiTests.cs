@@ -29,6 +29,8 @@ public sealed class OpenApiTests(SharedServers servers)
         string root = await console.CreateRootAsync("data");
         await using var held = await new DistributedLock(console.Client, $"{root}/lock", "holder").AcquireAsync();
         await console.Client.SetDataAsync(root, "changed");
+        await new DistributedJob(console.Client, $"{root}/job", JobSchedule.Every(TimeSpan.FromDays(1)))
+            .RunTickAsync(DateTimeOffset.UtcNow, static (_, _) => Task.CompletedTask);
         var operations = document["paths"]!.AsObject()
             .SelectMany(static path => path.Value!.AsObject().Select(method => (path.Key, Method: method.Key, method.Value!)))
             .ToList();
@@ -36,6 +38,8 @@ public sealed class OpenApiTests(SharedServers servers)
         foreach (var (template, method, operation) in operations)
         {
             string path = method == "get" ? root : $"{root}/{(method == "post" ? "posted" : "put")}";
+            if (template.Contains("/job/", StringComparison.Ordinal))
+                path = $"{root}/job?action=run";
             string url = template.Replace("/{path}", path, StringComparison.Ordinal);
             bool endsSession = (string?)operation["operationId"] == "endSession";
             if (endsSession)

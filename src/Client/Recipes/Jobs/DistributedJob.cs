@@ -9,21 +9,34 @@ namespace Coordination.Client.Recipes;
 /// <see cref="JobTick.FencingToken"/>. The job sends no requests between its ticks.</remarks>
 public sealed class DistributedJob
 {
+    private const string SlotsRoot = "/job-slots";
+
+    private readonly JobSchedule _unbounded;
+
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
     /// <param name="path">The znode of the job; created if it does not exist. It must have no other use.</param>
     /// <param name="schedule">The schedule.</param>
     /// <param name="options">The options; null for the defaults.</param>
+    /// <exception cref="ArgumentException">The path is invalid, the job depends on itself, or it ends before it starts.</exception>
     public DistributedJob(ICoordinationClient client, string path, JobSchedule schedule, DistributedJobOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(schedule);
         Client = client;
         Path = SchedulingRules.CheckPath(path);
-        Schedule = schedule;
         Options = options ?? new DistributedJobOptions();
+        if (Options.StartAt > Options.EndAt)
+            throw new ArgumentException($"the job {Path} ends before it starts", nameof(options));
+        _unbounded = schedule;
+        Schedule = schedule.Between(Options.StartAt, Options.EndAt);
+        DependencyPaths = [.. Options.DependsOn.Select(name => PathOf(Path[..Path.LastIndexOf('/')], name)).Distinct()];
+        if (DependencyPaths.Contains(Path))
+            throw new ArgumentException($"the job {Path} depends on itself", nameof(options));
+        SlotsPath = Options.Slots is { } slots ? PathOf(SlotsRoot, slots) : null;
         Log = new SchedulingLog(Options.Logger);
-        Store = new JobStore(client, Path, schedule, Options.KeptResults, Log);
+        Znodes = new JobZnodes(client, Path);
+        Store = new JobStore(this);
     }
 
     /// <summary>The znode of the job.</summary>
@@ -39,25 +52,37 @@ public sealed class DistributedJob
 
     internal SchedulingLog Log { get; }
 
+    internal JobZnodes Znodes { get; }
+
     internal JobStore Store { get; }
+
+    internal IReadOnlyList<string> DependencyPaths { get; }
+
+    internal string? SlotsPath { get; }
+
+    /// <summary>If a trigger of another scheduler fires the job, its name in metrics. Its firings then report the next
+    /// tick.</summary>
+    internal string? TriggerName { get; init; }
+
+    internal string MetricName => TriggerName ?? Path;
 
     /// <summary>Competes for all ticks until it is cancelled, across lost connections and ended sessions. A new job, or one whose
     /// schedule has changed, starts with the first tick from now.</summary>
-    /// <param name="work">The work of one tick. If it returns, the tick has succeeded. If it throws, the tick has failed, unless
-    /// its token was cancelled: then the tick runs again. The token is cancelled when the claim is lost, and by
-    /// <paramref name="cancellationToken"/>.</param>
+    /// <param name="work">The work of one tick. If it returns, the tick has succeeded. If it throws, the attempt has failed.
+    /// Its token is cancelled by the time limit and by an operator, and also when the claim is lost or the instance stops: in these
+    /// two cases, the tick runs again.</param>
     /// <param name="cancellationToken">Stops this instance. The call waits for the running work, and up to 5 seconds for the
     /// servers.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
-    /// <exception cref="ObjectDisposedException">The client was disposed. A waiting job notices that at its next tick.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
     public async Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
         if (Schedule.Warning is { } warning)
             Log.ScheduleIsAmbiguous(Path, warning);
-        using var claimer = new TickClaimer(this, requested: null);
+        using var claimer = new TickClaimer(this, request: null);
         using var aborted = new CancellationTokenSource();
         var runs = new List<Task>();
         try
@@ -79,8 +104,9 @@ public sealed class DistributedJob
 
     /// <summary>Competes for a single tick, for programs in which another scheduler decides when a job is due. While another
     /// instance runs the tick, the call waits, so that it can take over.</summary>
-    /// <remarks>The call runs the work at most once, and not if a later tick has started first. Ticks that it passes over are
-    /// recorded as skipped. If an owner is lost while no call waits for its tick, the next tick records it as abandoned.</remarks>
+    /// <remarks>The call runs the work at most once, except for <see cref="DistributedJobOptions.Retries"/>. It does not run it
+    /// while the job is paused, or if a later tick has started first. Ticks that it passes over are recorded as skipped. If an
+    /// owner is lost while no call waits for its tick, the next tick records it as abandoned.</remarks>
     /// <param name="time">Selects the last tick of the schedule up to this time, so a late call still finds its tick.</param>
     /// <param name="work">The work, as for <see cref="RunAsync"/>. The call throws its exceptions.</param>
     /// <param name="cancellationToken">Cancels the wait and the work.</param>
@@ -93,19 +119,50 @@ public sealed class DistributedJob
         DateTimeOffset time, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        var requested = Schedule.Latest(time)
+        var tick = _unbounded.Latest(time)
             ?? throw new ArgumentOutOfRangeException(nameof(time), time, $"the schedule '{Schedule}' has no tick up to this time");
-        using var claimer = new TickClaimer(this, requested);
-        if (await claimer.ClaimAsync(cancellationToken).ConfigureAwait(false) is not { } tick)
+        return !(tick < Options.StartAt || tick > Options.EndAt)
+            && await RunRequestAsync(new TickRequest(tick), work, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs the work once in addition to the ticks, for a manual start in another scheduler. The run waits for its turn by
+    /// the options, and has a result.</summary>
+    /// <param name="work">The work, as for <see cref="RunAsync"/>. The call throws its exceptions.</param>
+    /// <param name="cancellationToken">Cancels the wait and the work.</param>
+    /// <exception cref="OperationCanceledException">The call or the run was cancelled, or the claim was lost.</exception>
+    /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
+    /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    public async Task RunNowAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        var request = new TickRequest(JobSchedule.Truncate(Time.GetUtcNow())) { IsExtra = true };
+        if (!await RunRequestAsync(request, work, cancellationToken).ConfigureAwait(false))
+            throw new OperationCanceledException(JobControl.CancelledMessage);
+    }
+
+    /// <summary>Reads the kept results in the order of their ticks.</summary>
+    public Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default) =>
+        Znodes.ReadResultsAsync(cancellationToken);
+
+    /// <returns>Whether this call has run the work.</returns>
+    internal async Task<bool> RunRequestAsync(
+        TickRequest request, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
+        using var claimer = new TickClaimer(this, request);
+        TickRun? run = null;
+        Exception? failure = null;
+        while (run is not { IsRetried: false } && await claimer.ClaimAsync(cancellationToken).ConfigureAwait(false) is { } tick)
+        {
+            run = new TickRun(this, tick);
+            failure = await run.RunAsync(work, cancellationToken).ConfigureAwait(false);
+        }
+        if (run is null)
             return false;
-        var failure = await new TickRun(this, tick).RunAsync(work, cancellationToken).ConfigureAwait(false);
         await claimer.AbandonLostAsync(cancellationToken).ConfigureAwait(false);
         if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
         return true;
     }
 
-    /// <summary>Reads the <see cref="DistributedJobOptions.KeptResults"/>, oldest first.</summary>
-    public Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default) =>
-        Store.ReadResultsAsync(cancellationToken);
+    private static string PathOf(string parent, string name) => name[0] == '/' ? name : $"{parent}/{name}";
 }

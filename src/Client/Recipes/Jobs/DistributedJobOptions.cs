@@ -7,6 +7,11 @@ namespace Coordination.Client.Recipes;
 /// value outside its range causes an <see cref="ArgumentException"/>.</summary>
 public sealed record DistributedJobOptions
 {
+    private const int MaxDependencies = 100;
+
+    /// <summary>The limit of delays and time limits.</summary>
+    internal static TimeSpan MaxDelay { get; } = TimeSpan.FromDays(30);
+
     /// <summary>The name of this instance in claims and results, up to 256 characters; the machine and the process id by
     /// default.</summary>
     public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = ClientNames.Instance;
@@ -32,7 +37,53 @@ public sealed record DistributedJobOptions
     /// <see cref="DistributedLock.LockDelay"/>. Zero by default; an hour at most.</summary>
     public TimeSpan TakeoverDelay { get; init => field = LockDelayMarker.Check(value); }
 
-    /// <summary>How many results remain as znodes, from 1 to 10,000; 10 by default.</summary>
+    /// <summary>How often a tick starts again after its work has failed, in any instance; 0 by default.</summary>
+    public int Retries { get; init => field = SchedulingRules.CheckRange(value, 0, int.MaxValue, nameof(Retries)); }
+
+    /// <summary>The time before the first retry, which doubles for each further one. Up to 30 days; 10 seconds by
+    /// default.</summary>
+    public TimeSpan RetryDelay { get; init => field = CheckDelay(value, nameof(RetryDelay)); } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The time at which the delay of retries stops growing. Up to 30 days; an hour by default.</summary>
+    public TimeSpan MaxRetryDelay { get; init => field = CheckDelay(value, nameof(MaxRetryDelay)); } = TimeSpan.FromHours(1);
+
+    /// <summary>How long an attempt may take before its token is cancelled, from a millisecond to 30 days; null for no
+    /// limit.</summary>
+    public TimeSpan? TimeLimit
+    {
+        get;
+        init => field = value is { } limit
+            ? SchedulingRules.CheckRange(limit, JobSchedule.Precision, MaxDelay, nameof(TimeLimit)) : null;
+    }
+
+    /// <summary>The time before which the job has no ticks; null for none.</summary>
+    public DateTimeOffset? StartAt { get; init; }
+
+    /// <summary>The time after which the job has no ticks; null for none.</summary>
+    public DateTimeOffset? EndAt { get; init; }
+
+    /// <summary>Up to 100 other jobs. A tick starts when the latest tick of each of them, up to its own time, has succeeded. Each
+    /// is a path, or the name of a job with the same parent.</summary>
+    public IReadOnlyList<string> DependsOn
+    {
+        get;
+        init
+        {
+            ArgumentNullException.ThrowIfNull(value);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Count, MaxDependencies, nameof(DependsOn));
+            field = value.Select(static name => SchedulingRules.CheckNameOrPath(name, nameof(DependsOn))).ToArray();
+        }
+    } = [];
+
+    /// <summary>The slots of which each attempt needs one: a path, or a name below <c>/job-slots</c>; null for none. The data of
+    /// that znode is their number, as text.</summary>
+    public string? Slots { get; init => field = value is null ? null : SchedulingRules.CheckNameOrPath(value, nameof(Slots)); }
+
+    /// <summary>The number of <see cref="Slots"/> if their znode does not exist yet; 1 by default.</summary>
+    public int InitialSlots { get; init => field = SchedulingRules.CheckRange(value, 0, int.MaxValue, nameof(InitialSlots)); } = 1;
+
+    /// <summary>How many results of the schedule remain as znodes, from 1 to 10,000; 10 by default. As many results of other runs
+    /// remain, but at least 1,000.</summary>
     public int KeptResults { get; init => field = SchedulingRules.CheckRange(value, 1, 10_000, nameof(KeptResults)); } = 10;
 
     /// <summary>Receives failed, lost and skipped ticks; null for no log.</summary>
@@ -40,6 +91,9 @@ public sealed record DistributedJobOptions
 
     /// <summary>The clock that decides when ticks are due; null for that of the client.</summary>
     public TimeProvider? TimeProvider { get; init; }
+
+    internal static TimeSpan CheckDelay(TimeSpan value, string name) =>
+        SchedulingRules.CheckRange(value, TimeSpan.Zero, MaxDelay, name);
 
     private static T Check<T>(T value, string name)
         where T : struct, Enum =>

@@ -32,6 +32,17 @@ public sealed record JobResult
 
     /// <summary>The first 500 characters of the exception's message, or why the tick did not run; null after a success.</summary>
     public string? Message { get; init; }
+
+    /// <summary>0 for a tick that was due. Runs outside the schedule, such as those that an operator has requested, count from
+    /// 1.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Run { get; init; }
+
+    /// <summary>For a run outside the schedule, the schedule's next tick. Dependent ticks before it can rely on the
+    /// result.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal DateTimeOffset? NextTick { get; set; }
 }
 
 /// <summary>How a tick ended.</summary>
@@ -40,10 +51,10 @@ public enum JobOutcome
     /// <summary>The work returned.</summary>
     Succeeded,
 
-    /// <summary>The work threw an exception. The tick is not repeated.</summary>
+    /// <summary>The work threw an exception in its last attempt. That includes a time limit and a cancellation.</summary>
     Failed,
 
-    /// <summary>The tick was missed, or overlapped an earlier one. It was never started.</summary>
+    /// <summary>The tick was never started. The message says why.</summary>
     Skipped,
 
     /// <summary>The tick was started, but its owners were lost before they recorded a result.</summary>

@@ -32,6 +32,13 @@ public abstract class JobSchedule
     /// <see cref="FromDescription"/> shows that the same ticks are due.</summary>
     public abstract override string ToString();
 
+    internal static DateTimeOffset Truncate(DateTimeOffset time) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds());
+
+    /// <summary>The ticks between two times, including them. The description stays the same.</summary>
+    internal JobSchedule Between(DateTimeOffset? start, DateTimeOffset? end) =>
+        start is null && end is null ? this : new BoundedSchedule(this, start, end);
+
     /// <summary>Whether the schedule with a description has the same ticks after a time, up to a limit.</summary>
     internal bool HasTicksOf(string description, DateTimeOffset after, DateTimeOffset limit)
     {
@@ -51,12 +58,12 @@ public abstract class JobSchedule
     /// <summary>The first tick after a time, in UTC and rounded up to the <see cref="Precision"/>.</summary>
     internal DateTimeOffset? Next(DateTimeOffset after)
     {
-        after = DateTimeOffset.FromUnixTimeMilliseconds(after.ToUnixTimeMilliseconds());
+        after = Truncate(after);
         if (GetNextTick(after) is not { } tick)
             return null;
         if (tick <= after)
             throw new InvalidOperationException($"the schedule '{this}' returned {tick:O} as the tick after {after:O}");
-        return DateTimeOffset.FromUnixTimeMilliseconds(tick.AddTicks(Precision.Ticks - 1).ToUnixTimeMilliseconds());
+        return Truncate(tick.AddTicks(Precision.Ticks - 1));
     }
 
     /// <summary>The last tick up to a limit, given an earlier one. It bisects, since an outage can span millions of
@@ -94,6 +101,19 @@ public abstract class JobSchedule
         && interval >= Precision && interval <= _maxSearch
             ? new IntervalSchedule(interval)
             : null;
+
+    private sealed class BoundedSchedule(JobSchedule inner, DateTimeOffset? start, DateTimeOffset? end) : JobSchedule
+    {
+        public override string? Warning => inner.Warning;
+
+        public override DateTimeOffset? GetNextTick(DateTimeOffset after) =>
+            inner.Next(start > after ? start.Value.AddTicks(-1) : after) is { } tick && !(tick > end) ? tick : null;
+
+        public override string ToString() => inner.ToString();
+
+        protected override JobSchedule? FromDescription(string description) =>
+            inner.FromDescription(description)?.Between(start, end);
+    }
 
     private sealed class IntervalSchedule(TimeSpan interval) : JobSchedule
     {

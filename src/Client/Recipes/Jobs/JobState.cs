@@ -8,7 +8,8 @@ namespace Coordination.Client.Recipes;
 /// writes keep it: if an old instance set it back, the next new one would take its due ticks for those of a change.</param>
 /// <param name="Cursor">No tick up to this time is claimed for the first time again. It never decreases.</param>
 /// <param name="Next">The first tick after the cursor, for readers that cannot evaluate the schedule.</param>
-/// <param name="Running">The ticks that were claimed and have no result, in order.</param>
+/// <param name="Running">The ticks that were claimed and have no result, in order. A requested run can be after the
+/// cursor.</param>
 /// <param name="Last">The result of the latest tick that was not skipped.</param>
 internal sealed record JobState(
     string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last)
@@ -23,17 +24,21 @@ internal sealed record JobState(
         && state.Running.All(static entry => entry is { TakeoverDelay.Ticks: >= 0 }
             && entry.TakeoverDelay <= LockDelayMarker.MaxDelay) ? state : null;
 
+    internal bool IsRunning(DateTimeOffset tick) => Running.Any(entry => entry.Tick == tick);
+
     /// <summary>Adds a running tick, or replaces its earlier attempt.</summary>
-    internal JobState With(RunningTick entry) => AdvancedTo(entry.Tick) with
+    internal JobState With(RunningTick entry) => this with
     {
         Running = [.. Running.Where(other => other.Tick != entry.Tick).Append(entry).OrderBy(static other => other.Tick)],
     };
 
-    internal JobState With(JobResult result) => AdvancedTo(result.Tick) with
-    {
-        Running = [.. Running.Where(entry => entry.Tick != result.Tick)],
-        Last = result.Outcome == JobOutcome.Skipped || Last?.Tick > result.Tick ? Last : result,
-    };
+    internal JobState With(JobResult result) => result.Outcome == JobOutcome.Skipped
+        ? (result.Run == 0 ? AdvancedTo(result.Tick) : this)
+        : this with
+        {
+            Running = [.. Running.Where(entry => entry.Tick != result.Tick)],
+            Last = Last?.Tick > result.Tick ? Last : result,
+        };
 
     internal JobState AdvancedTo(DateTimeOffset time) => time > Cursor ? this with { Cursor = time } : this;
 }
@@ -41,7 +46,8 @@ internal sealed record JobState(
 /// <summary>The latest attempt at a tick without a result.</summary>
 /// <param name="Tick">The tick.</param>
 /// <param name="Claim">The name of the owner's ephemeral znode. If that is missing, the owner is lost. Null if the owner has
-/// stopped in order. The name is unique, because Apache ZooKeeper can only check that a path exists.</param>
+/// stopped in order, or has failed before a retry. The name is unique, because Apache ZooKeeper can only check that a path
+/// exists.</param>
 /// <param name="Owner">The name of the instance.</param>
 /// <param name="Started">When the attempt started.</param>
 /// <param name="Attempt">The number of the attempt.</param>

@@ -16,6 +16,10 @@ public sealed class JobTick
     /// <summary>When the tick was due, in UTC. It is the same for all attempts, so it can identify their work.</summary>
     public DateTimeOffset Time => Entry.Tick;
 
+    /// <summary>0 for a tick that is due; otherwise the <see cref="JobResult.Run"/>. Work that skips a <see cref="Time"/> which it
+    /// has done before should not skip a run that an operator has requested.</summary>
+    public long Run { get; internal init; }
+
     /// <summary>The number of this attempt, starting at 1. An earlier attempt may have done any part of the work.</summary>
     public int Attempt => Entry.Attempt;
 
@@ -37,4 +41,10 @@ public sealed class JobTick
     internal RunningTick Entry { get; }
 
     internal LockHandle Claim { get; }
+
+    /// <summary>The path of the lease of a slot; null if the job has no slots.</summary>
+    internal string? Lease { get; init; }
+
+    /// <summary>Cancelled when the claim is lost, by the time limit and by an operator, but not by a stop.</summary>
+    internal CancellationToken Interrupted { get; set; }
 }

@@ -1,11 +1,14 @@
+using Coordination.Client.Diagnostics;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Runs a claimed tick, records its result, and removes the claim.</summary>
 internal sealed class TickRun(DistributedJob job, JobTick tick)
 {
-    private const int MaxMessageLength = 500;
-
     private readonly ICoordinationClient _client = job.Client;
+
+    /// <summary>Whether the attempt has failed, and the tick waits for a retry.</summary>
+    internal bool IsRetried { get; private set; }
 
     /// <param name="work">The work.</param>
     /// <param name="cancellationToken">The caller's own token. The work may observe it directly, and end before a linked one is
@@ -19,8 +22,10 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         var stopping = stop.Token;
         job.Log.TickStarted(job.Path, tick.Time, tick.Attempt);
         Exception? failure = null;
-        using (var either = CancellationTokenSource.CreateLinkedTokenSource(tick.LostToken, stopping))
+        var monitor = new RunMonitor(job, tick);
+        await using (monitor.ConfigureAwait(false))
         {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(tick.Interrupted, stopping);
             try
             {
                 // A process that was suspended may have lost the claim already.
@@ -30,7 +35,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             }
             catch (Exception exception)
             {
-                failure = exception;
+                failure = monitor.Cause ?? exception;
             }
         }
         // Cancelled work throws exceptions of many types. After a stop or a loss, none of them is the tick's result.
@@ -38,7 +43,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         {
             await FinishAsync(ResultOf(JobOutcome.Succeeded, null), stopping).ConfigureAwait(false);
         }
-        else if (cancellationToken.IsCancellationRequested || aborted.IsCancellationRequested)
+        else if (failure != monitor.Cause && (cancellationToken.IsCancellationRequested || aborted.IsCancellationRequested))
         {
             await ReleaseAsync().ConfigureAwait(false);
         }
@@ -50,8 +55,8 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         else
         {
             job.Log.TickFailed(job.Path, tick.Time, failure);
-            string message = failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)];
-            await FinishAsync(ResultOf(JobOutcome.Failed, message), stopping).ConfigureAwait(false);
+            await FinishAsync(ResultOf(JobOutcome.Failed, SchedulingRules.Shorten(failure.Message)), stopping)
+                .ConfigureAwait(false);
         }
         return failure;
     }
@@ -93,8 +98,9 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             if (snapshot.State is not { } state || !state.Running.Any(entry => entry.Claim == tick.Entry.Claim))
             {
                 // Either an earlier try has succeeded without a response, or another instance has taken over.
-                if (result is not null && await job.Store.ReadResultAsync(tick.Time, cancellationToken).ConfigureAwait(false)
-                    is var recorded && recorded?.FencingToken != tick.FencingToken)
+                if (result is not null && !IsRetried
+                    && (await job.Znodes.ReadResultAsync(new ResultName(tick.Time, tick.Run), cancellationToken)
+                        .ConfigureAwait(false))?.FencingToken != tick.FencingToken)
                 {
                     job.Log.TickLost(job.Path, tick.Time);
                 }
@@ -105,15 +111,18 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             bool isClaimed = snapshot.IsClaimed(tick.Entry);
             if (!isClaimed && result?.Outcome != JobOutcome.Succeeded)
                 return true;
-            JobResult[] results = result is null ? [] : [result, .. Overlapped(state, result.Finished)];
-            if (result is null)
-                state = state.With(tick.Entry with { Claim = null });
-            var transaction = await job.Store.PrepareAsync(snapshot, state, results, cancellationToken).ConfigureAwait(false);
+            var write = Plan(state, snapshot.Control, result);
+            var transaction = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
             if (isClaimed)
                 transaction.Delete(tick.Path);
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
             tick.Claim.MarkDeleted();
-            job.Store.Report(results);
+            job.Store.Report(write.Results);
+            if (IsRetried)
+            {
+                job.Log.TickIsRetried(job.Path, tick.Time, write.Control.RunOf(tick.Time).RetryAt!.Value);
+                ClientDiagnostics.JobEnded(job.MetricName, "retried");
+            }
             return true;
         }
         catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
@@ -123,12 +132,30 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         }
     }
 
+    // A tick that waits for a retry stays among the running ones, so that an instance of version 0.2.0 takes it over, too.
+    private JobStep.Write Plan(JobState state, JobControl control, JobResult? result)
+    {
+        var (run, options) = (control.RunOf(tick.Time), job.Options);
+        var released = state.With(tick.Entry with { Claim = null });
+        if (result is null)
+            return new JobStep.Write(released, control, []);
+        IsRetried = result.Outcome == JobOutcome.Failed && !run.IsCancelled && run.Failures < options.Retries;
+        if (!IsRetried)
+            return new JobStep.Write(state, control, [result, .. Overlapped(state, result.Finished)]);
+        var retryAt = result.Finished + SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, run.Failures + 1);
+        return new JobStep.Write(
+            released, control.With(run with { Failures = run.Failures + 1, RetryAt = retryAt, Message = result.Message }), []);
+    }
+
     private JobResult[] Overlapped(JobState state, DateTimeOffset now) =>
-        job.Options.Overlap == OverlapPolicy.Skip && job.Schedule.Next(state.Cursor) is { } first && first <= now
+        job.Options.Overlap == OverlapPolicy.Skip && tick.Run == 0 && job.Schedule.Next(state.Cursor) is { } first && first <= now
             ? [JobPlanner.Skipped(first, job.Schedule.Latest(first, now), now, "an earlier tick was running")]
             : [];
 
-    // If this fails, the end of the session removes the claim.
-    private async Task RemoveClaimAsync() =>
-        await tick.Claim.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    // If this fails, the end of the session removes the claim and the lease.
+    private async Task RemoveClaimAsync()
+    {
+        var lease = tick.Lease is { } path ? EphemeralNode.ReleaseAsync(_client, path, tick.Claim.Session) : Task.CompletedTask;
+        await Task.WhenAll(tick.Claim.DisposeAsync().AsTask(), lease).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 }

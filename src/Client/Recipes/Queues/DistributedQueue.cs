@@ -1,20 +1,16 @@
-using System.Globalization;
-
 namespace Coordination.Client.Recipes;
 
 /// <summary>A distributed queue. A consumer claims an element, and the element returns to the queue if the consumer
 /// fails.</summary>
 /// <remarks>Compatible with Curator's <c>DistributedQueue</c>, <c>DistributedPriorityQueue</c> and <c>DistributedDelayQueue</c>
 /// with lock safety, if each znode contains a single element. Use only one of the three kinds of put in a queue: in order, by
-/// priority, or with a delay.</remarks>
+/// priority, or with a delay. Each put can fail with a <see cref="QueueFullException"/>.</remarks>
 public sealed class DistributedQueue
 {
-    private const string Prefix = "queue-";
-    private const char Separator = '|';
+    private readonly QueueConsumer _consumer;
 
-    private readonly ICoordinationClient _client;
-    private readonly string _path;
-    private readonly string _claims;
+    // The elements that this object is adding. The backlog that it reads may not include them yet.
+    private int _adding;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -22,18 +18,41 @@ public sealed class DistributedQueue
     /// <param name="claimPath">The znode of the claims, which Curator calls the lock path; created as a container if it does not
     /// exist.</param>
     public DistributedQueue(ICoordinationClient client, string path, string claimPath)
+        : this(client, path, claimPath, new DistributedQueueOptions())
+    {
+    }
+
+    /// <inheritdoc cref="DistributedQueue(ICoordinationClient, string, string)"/>
+    public DistributedQueue(ICoordinationClient client, string path, string claimPath, DistributedQueueOptions options)
     {
         ArgumentNullException.ThrowIfNull(client);
-        _client = client;
-        _path = ChrootPath.ToServer(string.Empty, path);
-        _claims = ChrootPath.ToServer(string.Empty, claimPath);
+        ArgumentNullException.ThrowIfNull(options);
+        (Client, Options) = (client, options);
+        Path = ChrootPath.ToServer(string.Empty, path);
+        ClaimPath = ChrootPath.ToServer(string.Empty, claimPath);
+        DeadLetters = new DeadLetters(client, path);
+        Log = new SchedulingLog(options.Logger ?? RecipeLog.Of(client).Logger);
+        _consumer = new QueueConsumer(this);
     }
+
+    /// <summary>The elements that have used up their <see cref="DistributedQueueOptions.MaxAttempts"/>.</summary>
+    public DeadLetters DeadLetters { get; }
+
+    internal ICoordinationClient Client { get; }
+
+    internal string Path { get; }
+
+    internal string ClaimPath { get; }
+
+    internal DistributedQueueOptions Options { get; }
+
+    internal SchedulingLog Log { get; }
 
     /// <summary>Adds an element at the end.</summary>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
     public ValueTask PutAsync(ReadOnlyMemory<byte> element, CancellationToken cancellationToken = default) =>
-        PutAsync(Prefix, element, cancellationToken);
+        PutAsync(ElementName.Prefix, element, cancellationToken);
 
     /// <summary>Adds elements at the end in one transaction, together with other operations.</summary>
     /// <param name="elements">The elements, in order.</param>
@@ -50,21 +69,11 @@ public sealed class DistributedQueue
         ArgumentNullException.ThrowIfNull(along);
         int first = along.Count;
         foreach (var element in elements)
-            along.Create($"{_path}/{Prefix}", QueueElement.Encode(element.Span), CreateOptions.PersistentSequential);
-        for (int missing = 0; ; missing++)
-        {
-            await Retry.DelayAsync(_client, missing, cancellationToken).ConfigureAwait(false);
-            try
-            {
-                await along.CommitAsync(cancellationToken).ConfigureAwait(false);
-                return;
-            }
-            catch (TransactionFailedException failure) when (
-                missing < Retry.MaxMissing && failure.Index >= first && failure.Reason is NoNodeException)
-            {
-                await EnsureAsync(cancellationToken).ConfigureAwait(false);
-            }
-        }
+            along.Create($"{Path}/{ElementName.Prefix}", QueueElement.Encode(element.Span), CreateOptions.PersistentSequential);
+        await AddAsync(
+            along.Count - first, () => along.CommitAsync(cancellationToken).AsTask(),
+            failure => failure is TransactionFailedException { Reason: NoNodeException } failed && failed.Index >= first,
+            cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Adds an element after all elements with the same or a lower priority value.</summary>
@@ -74,163 +83,143 @@ public sealed class DistributedQueue
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
     public ValueTask PutWithPriorityAsync(
-        ReadOnlyMemory<byte> element, int priority, CancellationToken cancellationToken = default)
-    {
-        string sign = priority >= 0 ? "1" : "0";
-        return PutAsync(
-            string.Create(CultureInfo.InvariantCulture, $"{Prefix}{sign}{(uint)priority:X8}"), element, cancellationToken);
-    }
+        ReadOnlyMemory<byte> element, int priority, CancellationToken cancellationToken = default) =>
+        PutAsync(ElementName.Prefix + ElementName.Priority(priority), element, cancellationToken);
 
     /// <summary>Adds an element that cannot be taken before a certain time.</summary>
     /// <param name="element">The element.</param>
-    /// <param name="notBefore">The time, not before 1970 and with a resolution of milliseconds. The consumer's clock
+    /// <param name="notBefore">The time, with a resolution of milliseconds. The consumer's clock
     /// applies.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
     public ValueTask PutDelayedAsync(
-        ReadOnlyMemory<byte> element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) => PutAsync(
-        string.Create(
-            CultureInfo.InvariantCulture, $"{Prefix}{Separator}{notBefore.ToUnixTimeMilliseconds():X8}{Separator}"),
-        element, cancellationToken);
+        ReadOnlyMemory<byte> element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
+        PutAsync(ElementName.Delayed(notBefore), element, cancellationToken);
 
     /// <summary>Claims the next element. Waits as long as necessary, across lost connections and ended sessions.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
-    public async Task<QueueItem> TakeAsync(CancellationToken cancellationToken = default)
+    public Task<QueueItem> TakeAsync(CancellationToken cancellationToken = default) => _consumer.TakeAsync(cancellationToken);
+
+    /// <summary>Takes and processes one element after the other until it is cancelled. Call it several times to process several at
+    /// once.</summary>
+    /// <param name="work">Processes an element. If it returns, the element is completed. If it throws, the element has failed,
+    /// unless the consumer stops. The token is cancelled when the claim is lost, and by
+    /// <paramref name="cancellationToken"/>.</param>
+    /// <param name="cancellationToken">Stops the consumer. The call waits for the running work, and up to 5 seconds for the
+    /// servers.</param>
+    /// <exception cref="InvalidOperationException">The queue has no <see cref="DistributedQueueOptions.MaxAttempts"/>, so an
+    /// element that always fails would block it.</exception>
+    /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
+    /// <exception cref="AccessDeniedException">The client must not use the queue.</exception>
+    public async Task RunAsync(Func<QueueItem, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
-        int missing = 0;
+        ArgumentNullException.ThrowIfNull(work);
+        if (Options.MaxAttempts is null)
+            throw new InvalidOperationException($"a worker needs the option MaxAttempts for the queue {Path}");
         while (true)
         {
-            var changes = new OneShotWatch();
-            var freed = new OneShotWatch();
+            QueueItem item;
             try
             {
-                await Retry.DelayAsync(_client, missing, cancellationToken).ConfigureAwait(false);
-                if (missing > 0)
-                {
-                    await Attempts.RunAsync(_client, () => EnsureAsync(cancellationToken).AsTask(), cancellationToken)
-                        .ConfigureAwait(false);
-                }
-                // No event announces an element that was already in the queue, so each attempt reads the lists again.
-                var (item, next) = await Attempts.RunAsync(
-                    _client, () => TryTakeAsync(changes, freed, cancellationToken), cancellationToken).ConfigureAwait(false);
-                if (item is not null)
-                    return item;
-                missing = 0;
-                await WaitAsync(changes, freed, next, cancellationToken).ConfigureAwait(false);
+                item = await TakeAsync(cancellationToken).ConfigureAwait(false);
             }
-            catch (NoNodeException) when (missing < Retry.MaxMissing)
+            catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
             {
-                missing++;
+                Log.Retrying(Path, exception);
+                await Retry.DelayAsync(Client, Retry.MaxFailures, cancellationToken).ConfigureAwait(false);
+                continue;
             }
-            finally
-            {
-                _client.Forget(_path, changes.Notify);
-                _client.Forget(_claims, freed.Notify);
-            }
+            await ProcessAsync(item, work, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private async ValueTask EnsureAsync(CancellationToken cancellationToken)
+    internal async Task EnsureAsync(CancellationToken cancellationToken)
     {
-        await _client.EnsurePathAsync(_path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
-        await _client.EnsurePathAsync(_claims, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+        await Client.EnsurePathAsync(Path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+        await Client.EnsurePathAsync(ClaimPath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task ProcessAsync(QueueItem item, Func<QueueItem, CancellationToken, Task> work, CancellationToken stopping)
+    {
+        Exception? failure = null;
+        try
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.LostToken);
+            await Task.Run(() => work(item, either.Token), either.Token).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            failure = exception;
+        }
+        var finishing = FinishAsync();
+        await finishing.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // If no server responds, the end of the session returns the element.
+        await finishing.WaitAsync(SchedulingRules.MaxStopTime, Client.TimeProvider, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.ThrowIfCancellationRequested();
+
+        async Task FinishAsync()
+        {
+            if (failure is not null && stopping.IsCancellationRequested)
+            {
+                await item.ReleaseAsync().ConfigureAwait(false);
+                return;
+            }
+            try
+            {
+                if (failure is null && await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false))
+                    return;
+            }
+            catch (CoordinationException exception)
+            {
+                failure = exception;
+            }
+            if (failure is not null)
+                Log.ElementFailed(Path, item.Attempt, failure);
+            await item.FailAsync(failure?.Message ?? "").ConfigureAwait(false);
+        }
     }
 
     private async ValueTask PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)
     {
         byte[] encoded = QueueElement.Encode(element.Span);
-        for (int missing = 0; ; missing++)
-        {
-            await Retry.DelayAsync(_client, missing, cancellationToken).ConfigureAwait(false);
-            try
-            {
-                await _client.CreateAsync($"{_path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken)
-                    .ConfigureAwait(false);
-                return;
-            }
-            catch (NoNodeException) when (missing < Retry.MaxMissing)
-            {
-                await EnsureAsync(cancellationToken).ConfigureAwait(false);
-            }
-        }
+        await AddAsync(
+            1,
+            () => Client.CreateAsync($"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).AsTask(),
+            static failure => failure is NoNodeException, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Returns the elements that can be taken, in order, and the time until the next delayed one.</summary>
-    private List<string> Order(IEnumerable<string> names, out TimeSpan? next)
+    private async Task AddAsync(
+        int count, Func<Task> add, Func<CoordinationException, bool> isQueueMissing, CancellationToken cancellationToken)
     {
-        var due = new List<(long Time, string Name)>();
-        long now = _client.TimeProvider.GetUtcNow().ToUnixTimeMilliseconds();
-        next = null;
-        foreach (string name in names.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal)))
-        {
-            long time = TimeOf(name);
-            if (time <= now)
-                due.Add((time, name));
-            else if (next is null || next.Value.TotalMilliseconds > time - now)
-                next = TimeSpan.FromMilliseconds(Math.Min(time - now, int.MaxValue));
-        }
-        due.Sort(static (one, other) => one.Time != other.Time
-            ? one.Time.CompareTo(other.Time) : string.CompareOrdinal(one.Name, other.Name));
-        return due.ConvertAll(static element => element.Name);
-    }
-
-    private static long TimeOf(string name)
-    {
-        int first = name.IndexOf(Separator, StringComparison.Ordinal);
-        int last = name.LastIndexOf(Separator);
-        return first >= 0 && last > first
-            && long.TryParse(name.AsSpan(first + 1, last - first - 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long time)
-            ? time : 0;
-    }
-
-    /// <returns>The claimed element, or the time until the next delayed one.</returns>
-    private async Task<(QueueItem? Item, TimeSpan? Next)> TryTakeAsync(
-        OneShotWatch changes, OneShotWatch freed, CancellationToken cancellationToken)
-    {
-        var taken = await _client.GetChildrenAsync(_claims, freed.Notify, cancellationToken).ConfigureAwait(false);
-        var elements = await _client.GetChildrenAsync(_path, changes.Notify, cancellationToken).ConfigureAwait(false);
-        var candidates = Order(elements.Names.Except(taken.Names, StringComparer.Ordinal), out var next);
-        foreach (string name in candidates)
-        {
-            await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
-            var claiming = EphemeralNode.WaitOrReleaseAsync(
-                TryClaimAsync(name), static item => item?.DisposeAsync().AsTask() ?? Task.CompletedTask, cancellationToken);
-            if (await claiming.ConfigureAwait(false) is { } claimed)
-                return (claimed, null);
-        }
-        return (null, next);
-    }
-
-    private async Task<QueueItem?> TryClaimAsync(string name)
-    {
-        if (await QueueClaim.TryCreateAsync(_client, $"{_claims}/{name}").ConfigureAwait(false) is not { } claim)
-            return null;
-        string path = $"{_path}/{name}";
-        Znode? element = null;
+        int adding = Interlocked.Add(ref _adding, count);
         try
         {
-            element = await OptionalRead.DataAsync(_client, path, CancellationToken.None).ConfigureAwait(false);
+            if (Options.MaxBacklog is { } max
+                && ((await Client.ExistsAsync(Path, cancellationToken).ConfigureAwait(false))?.NumChildren ?? 0) is var backlog
+                && (long)backlog + adding > max)
+            {
+                throw new QueueFullException(FormattableString.Invariant(
+                    $"the queue {Path} has {backlog} elements, and {adding} more exceed its limit of {max}"));
+            }
+            for (int missing = 0; ; missing++)
+            {
+                await Retry.DelayAsync(Client, missing, cancellationToken).ConfigureAwait(false);
+                try
+                {
+                    await add().ConfigureAwait(false);
+                    return;
+                }
+                catch (CoordinationException failure) when (missing < Retry.MaxMissing && isQueueMissing(failure))
+                {
+                    await EnsureAsync(cancellationToken).ConfigureAwait(false);
+                }
+            }
         }
         finally
         {
-            // The read has failed, or another consumer has completed the element since the list was read.
-            if (element is null)
-                await claim.ReleaseAsync().ConfigureAwait(false);
+            Interlocked.Add(ref _adding, -count);
         }
-        // An element in another format keeps its claim. Otherwise each later call would fail on it, and never reach the next one.
-        return element is { } znode ? new QueueItem(_client, path, claim, QueueElement.Decode(znode.Data)) : null;
-    }
-
-    private async ValueTask WaitAsync(
-        OneShotWatch changes, OneShotWatch freed, TimeSpan? next, CancellationToken cancellationToken)
-    {
-        using var other = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var any = await Task.WhenAny(
-            changes.WaitAsync(_client, _path, other.Token).AsTask(), freed.WaitAsync(_client, _claims, other.Token).AsTask(),
-            Task.Delay(next ?? Timeout.InfiniteTimeSpan, _client.TimeProvider, other.Token)).ConfigureAwait(false);
-        await other.CancelAsync().ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        await any.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

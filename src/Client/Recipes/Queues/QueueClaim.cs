@@ -7,62 +7,100 @@ namespace Coordination.Client.Recipes;
 /// <remarks>In Curator's layout, all claims of an element have the same path, and callers can share a session. So neither the path
 /// nor the session identifies a claim. Random data does so until the caller knows the czxid. Curator does not read that
 /// data.</remarks>
-internal sealed class QueueClaim(ICoordinationClient client, string path, ClientSession session, long czxid)
+internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
 {
+    // The extension claim-first.
+    private static readonly CreateOptions _first = new() { Mode = (CreateMode)7000 };
+
+    private readonly ICoordinationClient _client = queue.Client;
+    private readonly string _path = $"{queue.ClaimPath}/{name}";
+
     /// <summary>Whether a deletion was sent without a response, so that the path may belong to another caller.</summary>
     internal bool MayBeDeleted { get; private set; }
 
-    internal ClientSession Session => session;
+    internal string Name => name;
 
-    internal long FencingToken => czxid;
+    internal string ElementPath => $"{queue.Path}/{name}";
+
+    internal ClientSession Session { get; } = EphemeralNode.SessionOf(queue.Client, $"{queue.ClaimPath}/{name}", stat);
+
+    internal long FencingToken => stat.Czxid;
 
     /// <summary>Creates a claim. There is no cancellation token, since an unknown claim would block the element.</summary>
     /// <returns>Null if another caller has one.</returns>
-    internal static async Task<QueueClaim?> TryCreateAsync(ICoordinationClient client, string path)
+    internal static Task<QueueClaim?> TryCreateAsync(DistributedQueue queue, string name)
     {
-        byte[] id = Encoding.ASCII.GetBytes(Guid.NewGuid().ToString("d"));
-        Stat stat;
+        byte[] id = NewId();
+        string path = $"{queue.ClaimPath}/{name}";
+        return TryCreateAsync(
+            queue, id, queue.Client.CreateAsync(path, id, CreateOptions.Ephemeral),
+            () => new ValueTask<IReadOnlyList<string>>([path]));
+    }
+
+    /// <summary>Lets a silo claim the first free element whose name is between two others.</summary>
+    /// <returns>Null if there is none.</returns>
+    internal static Task<QueueClaim?> TryCreateFirstAsync(DistributedQueue queue, string after, string before)
+    {
+        // The path of the queue is relative to that of the claims, so it needs no root of the connection string.
+        byte[] id = NewId();
+        string[] from = queue.ClaimPath.Split('/'), to = queue.Path.Split('/');
+        int common = from.AsSpan().CommonPrefixLength(to);
+        using var record = new JuteBuffer();
+        record.WriteInt(from.Length - common);
+        record.WriteString(string.Concat(to[common..].Select(static part => $"/{part}")));
+        record.WriteString(after);
+        record.WriteString(before);
+        record.WriteBuffer(id);
+        return TryCreateAsync(
+            queue, id, queue.Client.CreateAsync(queue.ClaimPath, record.WrittenSpan.ToArray(), _first),
+            () => queue.Client.GetEphemeralsAsync(queue.ClaimPath));
+    }
+
+    /// <summary>Raises the version of the element, which counts its attempts even if the consumer dies.</summary>
+    /// <returns>False if the claim is lost, or another client has changed the element.</returns>
+    internal async Task<bool> TryCountAttemptAsync(Znode element)
+    {
+        var transaction = _client.BeginTransaction().In(Session).CheckHeld(_path, FencingToken)
+            .SetData(ElementPath, element.Data, element.Version);
         try
         {
-            stat = (await client.CreateAsync(path, id, CreateOptions.Ephemeral).ConfigureAwait(false)).Stat;
+            await Attempts.RunAsync(_client, () => transaction.CommitAsync(Session.Ended).AsTask(), Session.Ended)
+                .ConfigureAwait(false);
+            return true;
         }
-        catch (NodeExistsException)
+        catch (TransactionFailedException failure) when (
+            failure.Reason is BadVersionException or NoNodeException or LockLostException)
         {
-            return null;
+            // Only the holder of the claim counts, so another version is that of an earlier try without a response.
+            return failure.Reason is BadVersionException;
         }
-        catch (CoordinationException exception) when (Retry.IsUnknown(exception))
+        catch (OperationCanceledException)
         {
-            var finding = EphemeralNode.FindAsync(
-                client, path, () => OptionalRead.DataAsync(client, path, CancellationToken.None).AsTask());
-            if (await finding.ConfigureAwait(false) is not { } found)
-                throw;
-            if (!found.Data.Span.SequenceEqual(id))
-                return null;
-            stat = found.Stat;
+            return false;
         }
-        return new QueueClaim(client, path, EphemeralNode.SessionOf(client, path, stat), stat.Czxid);
     }
 
     /// <summary>Returns the element to the queue.</summary>
     internal Task ReleaseAsync() =>
-        EphemeralNode.ReleaseAsync(client, path, session, cancellationToken => TryDeleteAsync(null, cancellationToken));
+        EphemeralNode.ReleaseAsync(_client, _path, Session, cancellationToken => TryDeleteAsync(null, cancellationToken));
 
-    /// <summary>Makes one attempt to delete the claim, together with the element if its path is given.</summary>
+    /// <summary>Makes one attempt to delete the claim, together with the element if further operations are given.</summary>
+    /// <param name="along">Adds what replaces the element; null to keep the element.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the claim does not exist.</returns>
-    internal async Task<bool> TryDeleteAsync(string? element, CancellationToken cancellationToken)
+    internal async Task<bool> TryDeleteAsync(Action<Transaction>? along, CancellationToken cancellationToken)
     {
         // Apache ZooKeeper cannot make a deletion depend on the czxid, so the client compares it first. After the sync, no earlier
         // attempt can still be applied. Only the end of the session can then free the path, and the transaction is bound to it.
         if (MayBeDeleted)
-            await client.SyncAsync(path, cancellationToken).ConfigureAwait(false);
-        if ((MayBeDeleted || !session.Extensions.Has(Extension.CheckHeld))
-            && (await client.ExistsAsync(path, cancellationToken).ConfigureAwait(false))?.Czxid != czxid)
+            await _client.SyncAsync(_path, cancellationToken).ConfigureAwait(false);
+        if ((MayBeDeleted || !Session.Extensions.Has(Extension.CheckHeld))
+            && (await _client.ExistsAsync(_path, cancellationToken).ConfigureAwait(false))?.Czxid != FencingToken)
         {
             return false;
         }
-        var transaction = client.BeginTransaction().In(session).CheckHeld(path, czxid).Delete(path);
-        if (element is not null)
-            transaction.Delete(element);
+        var transaction = _client.BeginTransaction().In(Session).CheckHeld(_path, FencingToken).Delete(_path);
+        along?.Invoke(transaction.Delete(ElementPath));
         MayBeDeleted = true;
         try
         {
@@ -75,6 +113,42 @@ internal sealed class QueueClaim(ICoordinationClient client, string path, Client
             if (exception is TransactionFailedException { Reason: LockLostException })
                 return false;
             throw;
+        }
+    }
+
+    private static byte[] NewId() => Encoding.ASCII.GetBytes(Guid.NewGuid().ToString("d"));
+
+    private static async Task<QueueClaim?> TryCreateAsync(
+        DistributedQueue queue, byte[] id, ValueTask<CreatedZnode> creating, Func<ValueTask<IReadOnlyList<string>>> listCandidates)
+    {
+        CreatedZnode created;
+        try
+        {
+            created = await creating.ConfigureAwait(false);
+        }
+        catch (NodeExistsException)
+        {
+            return null;
+        }
+        catch (CoordinationException exception) when (Retry.IsUnknown(exception))
+        {
+            if (await EphemeralNode.FindAsync(queue.Client, queue.ClaimPath, FindAsync).ConfigureAwait(false) is not { } found)
+                throw;
+            created = found;
+        }
+        return new QueueClaim(queue, created.Path[(created.Path.LastIndexOf('/') + 1)..], created.Stat);
+
+        async Task<CreatedZnode?> FindAsync()
+        {
+            foreach (string path in await listCandidates().ConfigureAwait(false))
+            {
+                if (await OptionalRead.DataAsync(queue.Client, path, CancellationToken.None).ConfigureAwait(false) is { } znode
+                    && znode.Data.Span.SequenceEqual(id))
+                {
+                    return new CreatedZnode(path, znode.Stat);
+                }
+            }
+            return null;
         }
     }
 }

@@ -5,6 +5,8 @@ namespace Coordination.Client.Recipes;
 /// <summary>Encodes elements in Curator's format: a version, a type, the length, the element, and an end mark.</summary>
 internal static class QueueElement
 {
+    internal const string NotFramed = "the znode is not a single element of a queue";
+
     private const int Version = 0x00010001;
     private const byte Item = 1;
     private const byte End = 2;
@@ -22,14 +24,13 @@ internal static class QueueElement
     }
 
     /// <exception cref="FormatException">The data has another format, or contains several elements.</exception>
-    internal static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> encoded)
-    {
-        var bytes = encoded.Span;
-        if (bytes.Length <= HeaderLength || BinaryPrimitives.ReadInt32BigEndian(bytes) != Version || bytes[4] != Item
-            || BinaryPrimitives.ReadInt32BigEndian(bytes[5..]) != bytes.Length - HeaderLength - 1 || bytes[^1] != End)
-        {
-            throw new FormatException("the znode is not a single element of a queue");
-        }
-        return encoded[HeaderLength..^1];
-    }
+    internal static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> encoded) =>
+        IsFramed(encoded.Span) ? encoded[HeaderLength..^1] : throw new FormatException(NotFramed);
+
+    /// <summary>Returns other data unchanged. Only our queues and Curator's frame their elements.</summary>
+    internal static ReadOnlyMemory<byte> DecodeIfFramed(ReadOnlyMemory<byte> data) => IsFramed(data.Span) ? Decode(data) : data;
+
+    internal static bool IsFramed(ReadOnlySpan<byte> bytes) =>
+        bytes.Length > HeaderLength && BinaryPrimitives.ReadInt32BigEndian(bytes) == Version && bytes[4] == Item
+        && BinaryPrimitives.ReadInt32BigEndian(bytes[5..]) == bytes.Length - HeaderLength - 1 && bytes[^1] == End;
 }

@@ -13,31 +13,56 @@ namespace Coordination.Tool.Commands.Coordinating;
 /// <summary><c>jobs</c> and <c>partitions</c>.</summary>
 internal static class SchedulingCommands
 {
-    public static Command CreateJobs() => Create(
-        "jobs", "Show recurring jobs: their last and next tick, owner and result.", JobReader.ReadAsync, ToJson, WriteTable);
+    public static Command CreateJobs()
+    {
+        var check = new Option<bool>("--check")
+        {
+            Description = "show only jobs that have failed, hang or are overdue, and return the exit code 4 if there are any",
+        };
+        return Create(
+            "jobs", "Show recurring jobs: their last and next tick, owner and result.", JobReader.ReadAsync, ToJson, WriteTable,
+            (check, static job => job.NeedsAttention));
+    }
 
     public static Command CreatePartitions() => Create(
         "partitions", "Show which members own the partitions of groups.", PartitionReader.ReadAsync, ToJson, WriteTable);
 
+    public static JobResultJson ToJson(JobResult result) => new(
+        Time(result.Tick), result.Outcome.ToString().ToLowerInvariant(), result.Owner, result.Attempts,
+        result.Started is { } started ? Time(started) : null, Time(result.Finished), result.Message, Time(result.FirstTick),
+        result.Run);
+
+    public static string Describe(RequestedJson range) =>
+        $"requested {range.First}{(range.Last == range.First ? "" : $" to {range.Last}")}";
+
+    public static string Time(DateTimeOffset time) => ZnodeText.Time(time.ToUnixTimeMilliseconds());
+
     private static Command Create<TStatus, TJson>(
         string name, string description,
         Func<ICoordinationClient, IAsyncEnumerable<TreeZnode>, CancellationToken, Task<List<TStatus>>> read,
-        Func<TStatus, TJson> toJson, Action<IEnumerable<TJson>> writeTable)
+        Func<TStatus, TJson> toJson, Action<IEnumerable<TJson>> writeTable,
+        (Option<bool> Option, Func<TStatus, bool> IsProblem)? check = null)
         where TJson : JsonRecord
     {
         var path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
         var command = new Command(name, description) { path };
+        if (check is { Option: var option })
+            command.Options.Add(option);
         CommandScope.SetAction(command, async scope =>
         {
             var client = await scope.ConnectAsync(isReadOnly: true);
             var unreadable = new UnreadableZnodes();
             var found = await read(
                 client, ReadTreeAsync(client, scope.Arguments.GetValue(path)!, unreadable), scope.CancellationToken);
+            bool isChecked = check is not null && scope.Arguments.GetValue(check.Value.Option);
+            if (isChecked)
+                found = [.. found.Where(check!.Value.IsProblem)];
             if (scope.IsJson)
                 JsonOutput.WriteList(found.Select(toJson));
             else
                 writeTable(found.Select(toJson));
-            return unreadable.Report();
+            int exitCode = unreadable.Report();
+            return isChecked && found.Count > 0 ? ExitCode.ConditionFailed : exitCode;
         });
         return command;
     }
@@ -63,10 +88,19 @@ internal static class SchedulingCommands
         {
             // A running tick is more recent than any result.
             var (tick, owner, result) = job.Running.LastOrDefault() is { } running
-                ? (running.Tick, running.Owner, running.Owner is null ? "waits for a takeover" : "running")
+                ? (running.Tick, running.Owner, Describe(running))
                 : (job.Last?.Tick, job.Last?.Owner,
                     job.Last?.Message is { } message ? $"{job.Last.Outcome}: {message}" : job.Last?.Outcome);
-            table.Add(job.Path, job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-", result ?? "-");
+            string?[] states =
+            [
+                result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
+                job.IsHanging ? "delays its next tick" : null,
+                .. job.Waiting.Select(static wait => $"{wait.Tick} waits for {wait.Reason}"),
+                .. job.Requested.Take(1).Select(Describe),
+            ];
+            table.Add(
+                job.Path, job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-",
+                string.Join("; ", states.OfType<string>().DefaultIfEmpty("-")));
         }
         table.Write();
     }
@@ -83,18 +117,19 @@ internal static class SchedulingCommands
         table.Write();
     }
 
-    private static JobJson ToJson(JobStatus job) => new(
+    private static JobJson ToJson(DistributedJobStatus job) => new(
         job.Path, job.Schedule, job.Next is { } next ? Time(next) : null,
-        job.Running.Select(static tick => new RunningTickJson(Time(tick.Tick), tick.Owner, tick.Attempt, Time(tick.Started))),
-        job.Last is { } last ? ToJson(last) : null);
+        job.Running.Select(static tick => new RunningTickJson(
+            Time(tick.Tick), tick.Owner, tick.Attempt, Time(tick.Started), tick.RetryAt is { } at ? Time(at) : null, tick.Message)),
+        job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
+        job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
+        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))));
 
-    private static JobResultJson ToJson(JobResult result) => new(
-        Time(result.Tick), result.Outcome.ToString().ToLowerInvariant(), result.Owner, result.Attempts,
-        result.Started is { } started ? Time(started) : null, Time(result.Finished), result.Message);
+    private static string Describe(RunningTickJson tick) => tick.Owner is not null ? "running"
+        : tick.RetryAt is null ? "waits for a takeover"
+        : $"retry at {tick.RetryAt} after: {tick.Message}";
 
     private static PartitionJson ToJson(PartitionStatus partition) => new(
         partition.Group, partition.Index, partition.Owner, partition.FencingToken is { } token ? ZnodeText.Hex(token) : null,
         partition.Assigned, partition.Standbys);
-
-    private static string Time(DateTimeOffset time) => ZnodeText.Time(time.ToUnixTimeMilliseconds());
 }

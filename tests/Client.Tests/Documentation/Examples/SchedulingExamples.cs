@@ -2,6 +2,7 @@ using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Jobs;
 using Hangfire;
+using Hangfire.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -10,7 +11,7 @@ using static Coordination.Client.Tests.Documentation.Examples.ExampleWork;
 
 namespace Coordination.Client.Tests.Documentation.Examples;
 
-/// <summary>The examples of docs/develop/jobs.md and partitions.md.</summary>
+/// <summary>The examples of the pages on jobs, adapters, queue workers and partitions.</summary>
 [Trait("Length", "long")]
 public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
 {
@@ -58,6 +59,47 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
+    public async Task Job_with_a_dependency_is_operated()
+    {
+        await using var client = await ConnectAsync(Options(InRoot));
+        var builder = CreateBuilder();
+        // example: dependency
+        builder.Services.AddRecurringJob<DailyClean>("extract", "0 1 * * *");
+        builder.Services.AddRecurringJob<DailyClean>(
+            "report", CronSchedule.Parse("0 2 * * *"),
+            new DistributedJobOptions { DependsOn = ["extract"], Slots = "warehouse", InitialSlots = 4, Retries = 3 });
+        // end
+        using var host = builder.Build();
+        await host.StartAsync();
+        foreach (string name in (string[])["extract", "report"])
+            await Wait.UntilAsync(async () => await client.ExistsAsync($"/recurring-jobs/{name}") is { DataLength: > 0 });
+        var cancellationToken = CancellationToken.None;
+        // example: controller
+        var report = new DistributedJobController(client, "/recurring-jobs/report");
+        await report.FillAsync(DateTimeOffset.UtcNow.AddDays(-7), DateTimeOffset.UtcNow, cancellationToken);
+        foreach (var (tick, reason) in (await report.GetStatusAsync(cancellationToken)).Waiting)
+            Console.WriteLine($"{tick} waits for {reason}");
+        // end
+        await new DistributedJobController(client, "/recurring-jobs/extract")
+            .FillAsync(DateTimeOffset.UtcNow.AddDays(-9), DateTimeOffset.UtcNow);
+        await Wait.UntilAsync(async () => await SuccessesAsync(client, "/recurring-jobs/report") >= 6);
+        Assert.Equal("4", (await client.GetDataAsync("/job-slots/warehouse")).Text);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Queue_worker_adds_a_successor()
+    {
+        await using var client = await ConnectAsync(Options(InRoot));
+        await new DistributedQueue(client, "/queues/orders/queue", "/queues/orders/claims").PutAsync(new byte[1]);
+        var builder = CreateBuilder();
+        // example: queueworker
+        builder.Services.AddQueueWorker<OrderWorker>("orders", concurrency: 4).AddQueue("invoices");
+        // end
+        await RunAsync(builder, async () => await client.ExistsAsync("/queues/invoices/queue") is { NumChildren: 1 });
+    }
+
+    [Fact]
     public async Task Quartz_job_runs()
     {
         await using var client = await ConnectAsync(Options(InRoot));
@@ -76,7 +118,7 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
-    public async Task Hangfire_servers_run_each_tick_once()
+    public async Task Hangfire_reports_a_success_only_for_work_that_has_run()
     {
         await using var client = await ConnectAsync(Options(InRoot));
         var services = new ServiceActivator(client);
@@ -90,16 +132,24 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
         foreach (var recurringJobs in new[] { new RecurringJobManager(one), new RecurringJobManager(two) })
         {
             // example: hangfire
-            recurringJobs.AddOrUpdate<HangfireClean>("clean", job => job.RunAsync(CancellationToken.None), HangfireClean.Cron);
+            recurringJobs.AddOrUpdate<HangfireClean>("clean", job => job.RunAsync(null!, default), HangfireClean.Cron);
             // end
         }
-        using (new BackgroundJobServer(options, one))
-        using (new BackgroundJobServer(options, two))
-            await Wait.UntilAsync(() => one.GetMonitoringApi().SucceededListCount() >= 2
-                && two.GetMonitoringApi().SucceededListCount() >= 2);
-        var results = await new DistributedJob(client, "/hangfire/clean", CronSchedule.Parse(HangfireClean.Cron)).GetResultsAsync();
-        Assert.True(results.Count(static result => result.Outcome == JobOutcome.Succeeded) >= 2);
-        Assert.All(results, static result => Assert.Equal(0, result.Tick.Second % 2));
+        var clean = new DistributedJobController(client, "/hangfire/clean");
+        using var first = new BackgroundJobServer(options, one);
+        using var second = new BackgroundJobServer(options, two);
+        await Wait.UntilAsync(() => Count(static api => api.DeletedListCount()) >= 2);
+        new RecurringJobManager(one).TriggerJob("clean");
+        var storage = one.GetMonitoringApi().DeletedListCount() > 0 ? one : two;
+        new BackgroundJobClient(storage).Requeue(storage.GetMonitoringApi().DeletedJobs(0, 1)[0].Key);
+        await Wait.UntilAsync(async () => (await clean.GetResultsAsync()).Count(static result => result.Run > 0) == 2);
+        await clean.PauseAsync();
+        await Wait.UntilAsync(
+            async () => Count(static api => api.SucceededListCount()) == await SuccessesAsync(client, "/hangfire/clean"));
+        Assert.Equal(0, Count(static api => api.FailedCount()));
+
+        long Count(Func<Hangfire.Storage.IMonitoringApi, long> count) =>
+            count(one.GetMonitoringApi()) + count(two.GetMonitoringApi());
     }
 
     [Fact]
@@ -148,6 +198,17 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     }
     // end
 
+    // example: orderworker
+    public sealed class OrderWorker([FromKeyedServices("invoices")] DistributedQueue invoices) : IQueueWorker
+    {
+        public async Task ProcessAsync(QueueItem item, CancellationToken cancellationToken)
+        {
+            await CleanAsync(item.FencingToken, cancellationToken);
+            item.AddSuccessor(invoices, item.Data);
+        }
+    }
+    // end
+
     // example: quartzclean
     public sealed class QuartzClean : IJob
     {
@@ -161,9 +222,20 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     {
         public const string Cron = "*/2 * * * * *";
 
-        [AutomaticRetry(Attempts = 0)]
-        public Task RunAsync(CancellationToken stopping) => new DistributedJob(client, "/hangfire/clean", CronSchedule.Parse(Cron))
-            .RunTickAsync(DateTimeOffset.UtcNow, (tick, token) => CleanAsync(tick.FencingToken, token), stopping);
+        [AutomaticRetry(Attempts = 0, OnlyOn = [typeof(NotRunHere)], OnAttemptsExceeded = AttemptsExceededAction.Delete)]
+        public async Task RunAsync(PerformContext context, CancellationToken stopping)
+        {
+            var job = new DistributedJob(client, "/hangfire/clean", CronSchedule.Parse(Cron));
+            var details = context.Storage.GetMonitoringApi().JobDetails(context.BackgroundJob.Id);
+            if (details.History.First(state => state.StateName == "Enqueued").Reason != "Triggered by recurring job scheduler")
+                await job.RunNowAsync(WorkAsync, stopping); // Requeue, or Trigger now.
+            else if (!await job.RunTickAsync(context.BackgroundJob.CreatedAt, WorkAsync, stopping))
+                throw new NotRunHere();
+        }
+
+        private static Task WorkAsync(JobTick tick, CancellationToken token) => CleanAsync(tick.FencingToken, token);
+
+        public sealed class NotRunHere() : Exception("another instance has run this tick, or the job is paused");
     }
     // end
 

@@ -53,6 +53,42 @@ internal static class DataRows
                 trial.Observer.BeginTransaction()),
             Check = static async trial => trial.AssertEffects(Elements - await CountAsync(trial, "/queue")),
         },
+        new("attempts", "QueueItem.FailAsync QueueItem.ReleaseAsync DistributedQueue.RunAsync", static (trial, caller) =>
+            trial.RunUntilWorkStopsAsync(async stop =>
+            {
+                var queue = Retrying(trial, trial.Client, caller);
+                await (await queue.TakeAsync()).ReleaseAsync();
+                await (await queue.TakeAsync()).FailAsync("first");
+                await (await queue.TakeAsync()).FailAsync("second");
+                await queue.RunAsync((_, _) => stop.CancelAsync(), stop.Token);
+            }))
+        {
+            Prepare = static trial =>
+                Task.WhenAll(Enumerable.Range(0, trial.Callers).Select(caller => Retrying(trial, trial.Observer, caller)
+                .PutAllAsync(Enumerable.Repeat<ReadOnlyMemory<byte>>(_data, Elements), trial.Observer.BeginTransaction())
+                .AsTask())),
+            Check = static async trial =>
+                Assert.InRange(
+                    await CountAsync(trial, "/queue0") + await CountAsync(trial, "/queue0-dead"), Elements - 1, Elements),
+        },
+        new("dead letters", "DeadLetters.ReadAsync DeadLetters.PutBackAsync", static async (trial, _) =>
+        {
+            var letters = Retrying(trial, trial.Client, 0).DeadLetters;
+            await foreach (var letter in letters.ReadAsync())
+                await letters.PutBackAsync(letter.Name);
+        })
+        {
+            Prepare = static async trial =>
+            {
+                var queue = Retrying(trial, trial.Observer, 0);
+                await queue.PutAsync(_data);
+                await (await queue.TakeAsync()).DisposeAsync();
+                await (await queue.TakeAsync()).DisposeAsync();
+            },
+            MayReport = RecipeRow.Always,
+            Check = static async trial =>
+                Assert.Equal(1, await CountAsync(trial, "/queue0") + await CountAsync(trial, "/queue0-dead")),
+        },
         new("protected create", "ProtectedCreate.CreateProtectedAsync", static async (trial, _) =>
         {
             await trial.Client.CreateProtectedAsync(trial.Path, "name-", _data, CreateOptions.PersistentSequential);
@@ -213,6 +249,10 @@ internal static class DataRows
 
     private static DistributedQueue Queue(Trial trial, ICoordinationClient client) =>
         new(client, trial.Path + "/queue", trial.Path + "/claims");
+
+    private static DistributedQueue Retrying(Trial trial, ICoordinationClient client, int number) => new(
+        client, $"{trial.Path}/queue{number}", $"{trial.Path}/claims{number}",
+        new() { MaxAttempts = 2, RetryDelay = TimeSpan.Zero });
 
     private static DistributedJob Job(Trial trial, ICoordinationClient client) =>
         new(client, trial.Path + "/job", JobSchedule.Every(TimeSpan.FromHours(1)));

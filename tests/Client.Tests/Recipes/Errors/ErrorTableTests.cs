@@ -19,13 +19,15 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
         "LockHandle.Reenter", "PartitionGroup.GetPartition", "ZnodeCache.TryGet", "ZnodeCache.GetChildren", "JobSchedule.Every",
         "JobSchedule.GetNextTick", "CronSchedule.Parse", "CronSchedule.GetNextTick", "DistributedLockFactory.Get",
         "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick", "CronSchedule.FindTimeZone",
+        "QueueItem.AddSuccessor",
     ];
 
     // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.
     private static readonly Type[] _localTypes =
     [
         typeof(CoordinationServiceCollectionExtensions), typeof(CoordinationHostApplicationBuilderExtensions),
-        typeof(CoordinationHealthChecksBuilderExtensions), typeof(IRecurringJob), typeof(PartitionedService),
+        typeof(CoordinationHealthChecksBuilderExtensions), typeof(IRecurringJob), typeof(PartitionedService), typeof(IQueueWorker),
+        typeof(QueueServiceCollectionExtensions),
     ];
 
     public static TheoryData<string> Rows => [.. _rows.Keys];

@@ -91,6 +91,33 @@ internal static class LockRows
         {
             Prepare = OneTick.PrepareAsync,
         },
+        new("extra run with a dependency and a slot", "DistributedJob.RunNowAsync", static (trial, caller) => new DistributedJob(
+            trial.Client, $"{trial.Path}/{caller}", _hourly,
+            new() { Logger = trial.Logger, DependsOn = ["first"], Slots = $"{trial.Path}/slots" })
+            .RunNowAsync((tick, _) => trial.HoldAsync(tick.FencingToken, () => tick.IsHeld, maxHolders: 2)))
+        {
+            Prepare = static trial => new DistributedJob(trial.Observer, $"{trial.Path}/first", new OneTick())
+                .RunTickAsync(DateTimeOffset.UtcNow, static (_, _) => Task.CompletedTask),
+        },
+        new("operator", string.Join(' ', "Pause Resume RunNow RunAgain Fill Cancel GetStatus GetResults".Split(' ')
+                .Select(static name => $"DistributedJobController.{name}Async")),
+            static async (trial, _) =>
+            {
+                var job = new DistributedJobController(trial.Client, trial.Path);
+                await job.PauseAsync();
+                await job.RunAgainAsync((await job.GetResultsAsync())[0].Tick);
+                await job.FillAsync(_tick.AddDays(-1), _tick);
+                await job.RunNowAsync();
+                await job.ResumeAsync();
+                Assert.NotEmpty((await job.GetStatusAsync()).Requested);
+                if (trial.Callers == 1)
+                    await job.CancelAsync();
+            })
+        {
+            Prepare = static trial =>
+                new DistributedJob(trial.Observer, trial.Path, _hourly).RunTickAsync(_tick, static (_, _) => Task.CompletedTask),
+            MayReport = RecipeRow.Always,
+        },
         new("partitions", "PartitionGroup.RunAsync", static (trial, _) => UntilStoppedAsync(stop =>
             new PartitionGroup(trial.Client, trial.Path, 1, new() { Standbys = 1, Logger = trial.Logger }).RunAsync(
                 async (partition, _) =>

@@ -19,7 +19,7 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
         await Queue(observer, path).PutAllAsync(
             Enumerable.Range(0, Consumers).Select(static i => (ReadOnlyMemory<byte>)new[] { (byte)i }),
             observer.BeginTransaction());
-        // All consumers have read the lists, and claim the first element.
+        // All consumers claim at once, on ZooKeeper the same element.
         var faulty = FaultyClient.Around(client);
         using var together = new Barrier(Consumers, _ => network.SilenceAnswers());
         int creates = 0;

@@ -1,0 +1,71 @@
+using Coordination.Client.Recipes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Client.Hosting;
+
+/// <summary>Adds queues and their workers. They use the application's <see cref="ICoordinationClient"/>.</summary>
+public static class QueueServiceCollectionExtensions
+{
+    private const string Root = "/queues";
+    private const int DefaultAttempts = 5;
+    private const int MaxConcurrency = 1000;
+
+    /// <summary>Adds a <see cref="DistributedQueue"/> as a service whose key is its name.</summary>
+    /// <param name="services">The services.</param>
+    /// <param name="name">A name below <c>/queues</c>, or a path that starts with a slash. Its children <c>queue</c> and
+    /// <c>claims</c> have the elements and the claims.</param>
+    /// <param name="options">The options; null for the defaults, or for those of another call with this name. Without
+    /// <see cref="DistributedQueueOptions.MaxAttempts"/>, an element has 5 attempts.</param>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public static IServiceCollection AddQueue(
+        this IServiceCollection services, string name, DistributedQueueOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        string path = RecurringJobServiceCollectionExtensions.PathOf(Root, name);
+        var queue = ServiceDescriptor.KeyedSingleton(name, (provider, _) => new DistributedQueue(
+            provider.GetRequiredService<ICoordinationClient>(), $"{path}/queue", $"{path}/claims",
+            (options ?? new DistributedQueueOptions()) with
+            {
+                MaxAttempts = options?.MaxAttempts ?? DefaultAttempts,
+                Logger = options?.Logger ?? provider.GetService<ILogger<DistributedQueue>>(),
+            }));
+        if (options is not null)
+            return services.Replace(queue);
+        services.TryAdd(queue);
+        return services;
+    }
+
+    /// <summary>Adds a queue as <see cref="AddQueue"/> does, and a worker that processes its elements.</summary>
+    /// <typeparam name="TWorker">The work. It is added as a scoped service, unless it is a service already.</typeparam>
+    /// <param name="services">The services.</param>
+    /// <param name="name">The name of the queue.</param>
+    /// <param name="concurrency">How many elements this instance processes at once, from 1 to 1,000.</param>
+    /// <param name="options">The options of the queue.</param>
+    /// <exception cref="ArgumentException">The name or the concurrency is invalid.</exception>
+    public static IServiceCollection AddQueueWorker<TWorker>(
+        this IServiceCollection services, string name, int concurrency = 1, DistributedQueueOptions? options = null)
+        where TWorker : class, IQueueWorker
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(concurrency, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(concurrency, MaxConcurrency);
+        services.AddQueue(name, options).TryAddScoped<TWorker>();
+        return services.AddSingleton<IHostedService>(provider => new QueueWorkerService<TWorker>(
+            provider.GetRequiredKeyedService<DistributedQueue>(name), concurrency,
+            provider.GetRequiredService<IServiceScopeFactory>(), provider.GetService<IHostApplicationLifetime>()));
+    }
+
+    private sealed class QueueWorkerService<TWorker>(
+        DistributedQueue queue, int concurrency, IServiceScopeFactory scopes, IHostApplicationLifetime? lifetime)
+        : LoopService(scopes, lifetime)
+        where TWorker : class, IQueueWorker
+    {
+        protected override IEnumerable<Func<CancellationToken, Task>> Loops => Enumerable.Repeat(
+            (CancellationToken stopping) => queue.RunAsync(
+                (item, token) => InScopeAsync(services => services.GetRequiredService<TWorker>().ProcessAsync(item, token)),
+                stopping),
+            concurrency);
+    }
+}

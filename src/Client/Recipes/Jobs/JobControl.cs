@@ -1,0 +1,95 @@
+namespace Coordination.Client.Recipes;
+
+/// <summary>The data of the znode <c>control</c> of a job: what operators have asked for, and what the runs need beyond the
+/// <see cref="JobState"/>.</summary>
+/// <remarks>It is a separate znode because instances of version 0.2.0 rewrite the state without the properties that they do not
+/// know. Each change also sets the job's znode with its version, so that one version guards both.</remarks>
+/// <param name="IsPaused">Whether the ticks of the schedule must not start.</param>
+/// <param name="LastRun">The highest <see cref="JobResult.Run"/> so far.</param>
+/// <param name="Requests">The runs that operators have requested and that have not started, oldest first.</param>
+/// <param name="Runs">The running ticks that differ from <see cref="OpenRun.Scheduled"/>.</param>
+/// <param name="Waits">The ticks that cannot start yet.</param>
+/// <param name="Gaps">The periods before the cursor whose ticks were never claimed, in order.</param>
+internal sealed record JobControl(
+    bool IsPaused, long LastRun, IReadOnlyList<RunRequest> Requests, IReadOnlyList<OpenRun> Runs, IReadOnlyList<TickWait> Waits,
+    IReadOnlyList<TickGap> Gaps)
+{
+    /// <summary>The limit of each list.</summary>
+    internal const int MaxEntries = 100;
+
+    internal const string CancelledMessage = "cancelled by an operator";
+
+    /// <summary>That of a job without the znode.</summary>
+    internal static JobControl None { get; } = new(false, 0, [], [], [], []);
+
+    /// <returns>Null if the data is something else.</returns>
+    internal static JobControl? TryParse(ReadOnlySpan<byte> data) =>
+        SchedulingJson.TryParse(data, SchedulingJson.Default.JobControl) is { } control
+        && ((object?[])[.. control.Requests, .. control.Runs, .. control.Waits, .. control.Gaps]).All(static one => one is not null)
+            ? control
+            : null;
+
+    internal OpenRun RunOf(DateTimeOffset tick) => Runs.FirstOrDefault(run => run.Tick == tick) ?? OpenRun.Scheduled(tick);
+
+    internal TickWait? WaitOf(DateTimeOffset tick) => Waits.FirstOrDefault(wait => wait.Tick == tick);
+
+    internal JobControl With(OpenRun run) => this with { Runs = [.. Runs.Where(other => other.Tick != run.Tick), run] };
+
+    internal JobControl With(TickWait wait) =>
+        this with { Waits = [.. WithoutWait(wait.Tick).Waits.TakeLast(MaxEntries - 1), wait] };
+
+    internal JobControl WithoutWait(DateTimeOffset tick) => this with { Waits = [.. Waits.Where(wait => wait.Tick != tick)] };
+
+    /// <summary>Gives a tick the next number of a run outside the schedule.</summary>
+    internal JobControl WithRequestedRun(DateTimeOffset tick) =>
+        With(OpenRun.Scheduled(tick) with { Number = LastRun + 1 }) with { LastRun = LastRun + 1 };
+
+    /// <summary>Removes what a state makes obsolete.</summary>
+    internal JobControl For(JobState state) => this with
+    {
+        Runs = [.. Runs.Where(run => run != OpenRun.Scheduled(run.Tick) && state.IsRunning(run.Tick))],
+        Waits =
+        [
+            .. Waits.Where(wait =>
+                wait.Tick > state.Cursor || state.IsRunning(wait.Tick) || Requests.Any(request => request.Contains(wait.Tick))),
+        ],
+    };
+}
+
+/// <summary>Runs that an operator has requested.</summary>
+/// <param name="First">The earliest time that has not run yet.</param>
+/// <param name="Last">The latest time.</param>
+/// <param name="IsRange">Whether it asks for the ticks of the schedule between the two times. Otherwise both are the time of one
+/// run, which need not be a tick.</param>
+internal sealed record RunRequest(DateTimeOffset First, DateTimeOffset Last, bool IsRange)
+{
+    internal bool Contains(DateTimeOffset tick) => First <= tick && tick <= Last;
+}
+
+/// <summary>What a <see cref="RunningTick"/> does not record.</summary>
+/// <param name="Tick">The tick.</param>
+/// <param name="Number">The <see cref="JobResult.Run"/>.</param>
+/// <param name="Failures">How many attempts have failed.</param>
+/// <param name="RetryAt">When the next attempt may start; null unless the last one has failed.</param>
+/// <param name="Message">Why it has failed.</param>
+/// <param name="IsCancelled">Whether an operator has cancelled the run.</param>
+internal sealed record OpenRun(
+    DateTimeOffset Tick, long Number, int Failures, DateTimeOffset? RetryAt, string? Message, bool IsCancelled)
+{
+    internal static OpenRun Scheduled(DateTimeOffset tick) => new(tick, 0, 0, null, null, false);
+}
+
+/// <summary>A tick that waits for a dependency or a slot. It does not count as missed meanwhile.</summary>
+/// <param name="Tick">The tick.</param>
+/// <param name="Reason">What it waits for, in words.</param>
+/// <param name="Dependency">The job that it waits for; null for a slot.</param>
+/// <param name="IsStuck">Whether only an operator can end the wait.</param>
+/// <param name="Met">The dependencies that have succeeded. Their results can be deleted while the tick waits for others.</param>
+/// <param name="NextTick">The tick after it; null if there is none.</param>
+/// <param name="IsCancelled">Whether an operator has cancelled the tick.</param>
+internal sealed record TickWait(
+    DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, IReadOnlyList<string> Met, DateTimeOffset? NextTick,
+    bool IsCancelled);
+
+/// <summary>The times between two bounds, without them.</summary>
+internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before);

@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Client.Recipes;
+
+/// <summary>Configures a <see cref="DistributedQueue"/>. All consumers of a queue should use the same values. A value outside its
+/// range causes an <see cref="ArgumentException"/>.</summary>
+public sealed record DistributedQueueOptions
+{
+    /// <summary>How often an element is taken before it becomes a dead letter, at least 1. Each take counts, even if its consumer
+    /// dies. With the default of null, an element that is not completed returns to its place at once, without a limit.</summary>
+    public int? MaxAttempts { get; init => field = CheckPositive(value, nameof(MaxAttempts)); }
+
+    /// <summary>With <see cref="MaxAttempts"/>, how long an element waits after its first failure. The time doubles with each
+    /// attempt. Up to 30 days; a second by default.</summary>
+    public TimeSpan RetryDelay
+    {
+        get;
+        init => field = DistributedJobOptions.CheckDelay(value, nameof(RetryDelay));
+    } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The time at which the delay of retries stops growing. Up to 30 days; an hour by default.</summary>
+    public TimeSpan MaxRetryDelay
+    {
+        get;
+        init => field = DistributedJobOptions.CheckDelay(value, nameof(MaxRetryDelay));
+    } = TimeSpan.FromHours(1);
+
+    /// <summary>The number of elements, including the claimed ones, beyond which a put fails with a
+    /// <see cref="QueueFullException"/>; null for no limit. Puts of other processes at the same time can exceed it.</summary>
+    public int? MaxBacklog { get; init => field = CheckPositive(value, nameof(MaxBacklog)); }
+
+    /// <summary>Receives failed and dead elements; null for the log of the client.</summary>
+    public ILogger? Logger { get; init; }
+
+    private static int? CheckPositive(int? value, string name) =>
+        value is { } number ? SchedulingRules.CheckRange(number, 1, int.MaxValue, name) : null;
+}
+
+/// <summary>A put would exceed <see cref="DistributedQueueOptions.MaxBacklog"/>. Nothing was added.</summary>
+/// <param name="message">The message.</param>
+public sealed class QueueFullException(string message) : InvalidOperationException(message);

@@ -1,0 +1,135 @@
+using Coordination.Client.Requests;
+using Coordination.Protocol;
+
+namespace Coordination.Client.Recipes;
+
+/// <summary>Claims the first element of a queue that is due and free. A silo chooses it; on Apache ZooKeeper, the client lists
+/// all elements and tries them in order.</summary>
+internal sealed class ElementFinder(DistributedQueue queue)
+{
+    // Less than the number of claimed elements that a silo skips in one request.
+    private const int MaxSkipped = 2000;
+    private const int DelayedPerPage = 16;
+
+    // Retries sort after all other elements, so a backlog would starve them. Looking for them costs a request.
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly ICoordinationClient _client = queue.Client;
+    private long _lastWithoutRetry;
+    private volatile bool _isListing;
+
+    private long Now => _client.TimeProvider.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Makes one attempt.</summary>
+    /// <param name="wait">Receives the watches and the time for which the caller waits next; null if it does not wait.</param>
+    /// <param name="cancellationToken">Cancels the wait. A claim that is created nevertheless is released.</param>
+    /// <exception cref="NoNodeException">The queue or the parent of its claims does not exist.</exception>
+    internal async Task<QueueClaim?> ClaimAsync(QueueWait? wait, CancellationToken cancellationToken)
+    {
+        var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
+        if (session.Extensions.Has(Extension.ChildrenPages))
+        {
+            try
+            {
+                if (wait is not null)
+                    await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
+                var claim = await ClaimOnSiloAsync(wait, cancellationToken).ConfigureAwait(false);
+                _isListing = false;
+                return claim;
+            }
+            catch (CoordinationException exception) when (exception.Code == ErrorCode.BadArguments)
+            {
+                // Each take asks again, because the silos may be in the middle of an upgrade.
+                if (!Interlocked.Exchange(ref _isListing, true))
+                    queue.Log.QueueIsListed(queue.Path);
+            }
+        }
+        var taken = await ListAsync(queue.ClaimPath, wait, cancellationToken).ConfigureAwait(false);
+        var elements = await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false);
+        return await ClaimDueAsync(elements.Except(taken, StringComparer.Ordinal), wait, cancellationToken).ConfigureAwait(false);
+    }
+
+    private static Task<QueueClaim?> WaitOrReleaseAsync(Task<QueueClaim?> claiming, CancellationToken cancellationToken) =>
+        EphemeralNode.WaitOrReleaseAsync(claiming, static claim => claim?.ReleaseAsync() ?? Task.CompletedTask, cancellationToken);
+
+    private async Task<QueueClaim?> ClaimOnSiloAsync(QueueWait? wait, CancellationToken cancellationToken)
+    {
+        var time = _client.TimeProvider;
+        string due = ElementName.Delayed(time.GetUtcNow()) + '~';
+        if (queue.Options.MaxAttempts is not null && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
+        {
+            if (await ClaimBetweenAsync(ElementName.FirstDelayed, due, cancellationToken).ConfigureAwait(false) is { } retry)
+                return retry;
+            Volatile.Write(ref _lastWithoutRetry, time.GetTimestamp());
+        }
+        var claim = await ClaimBetweenAsync(ElementName.Prefix, due, cancellationToken).ConfigureAwait(false);
+        return claim is not null || wait is null ? claim : await ClaimDueAsync(
+            await ListAfterAsync(due, cancellationToken).ConfigureAwait(false), wait, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<QueueClaim?> ClaimBetweenAsync(string after, string before, CancellationToken cancellationToken)
+    {
+        for (int failures = 0; ;)
+        {
+            try
+            {
+                var claim = await WaitOrReleaseAsync(QueueClaim.TryCreateFirstAsync(queue, after, before), cancellationToken)
+                    .ConfigureAwait(false);
+                if (claim is null || ElementName.TimeOf(claim.Name) <= Now)
+                    return claim;
+                // A time after 2527 from another producer has more digits, and can sort before the present.
+                await claim.ReleaseAsync().ConfigureAwait(false);
+                after = claim.Name;
+            }
+            catch (CoordinationException exception) when (
+                exception.Code == ErrorCode.LimitExceeded && ++failures <= Retry.MaxContradictions)
+            {
+                var claims = await ListAsync(queue.ClaimPath, null, cancellationToken).ConfigureAwait(false);
+                after = claims.Where(name => string.CompareOrdinal(name, after) > 0).Order(StringComparer.Ordinal)
+                    .ElementAtOrDefault(MaxSkipped) ?? after;
+            }
+        }
+    }
+
+    private async Task<QueueClaim?> ClaimDueAsync(IEnumerable<string> names, QueueWait? wait, CancellationToken cancellationToken)
+    {
+        bool retriesFirst = queue.Options.MaxAttempts is not null;
+        long now = Now;
+        var elements = names.Where(static name => name.StartsWith(ElementName.Prefix, StringComparison.Ordinal))
+            .Select(static name => (Name: name, Time: ElementName.TimeOf(name))).ToList();
+        var due = elements.Where(element => element.Time <= now)
+            .OrderBy(element => retriesFirst && element.Time == 0 ? long.MaxValue : element.Time)
+            .ThenBy(static element => element.Name, StringComparer.Ordinal);
+        foreach (var (name, _) in due)
+        {
+            await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
+            if (await WaitOrReleaseAsync(QueueClaim.TryCreateAsync(queue, name), cancellationToken)
+                .ConfigureAwait(false) is { } claim)
+            {
+                return claim;
+            }
+        }
+        wait?.Until = elements.Where(element => element.Time > now).Min(static element => (long?)element.Time);
+        return null;
+    }
+
+    private async Task<IReadOnlyList<string>> ListAsync(string path, QueueWait? wait, CancellationToken cancellationToken) =>
+        (await (wait is null
+            ? _client.GetChildrenAsync(path, cancellationToken)
+            : _client.GetChildrenAsync(path, wait.Watcher, cancellationToken)).ConfigureAwait(false)).Names;
+
+    // The interface of the client has no pages that begin after a name, so a wrapper around the client lists all elements.
+    private async Task<IEnumerable<string>> ListAfterAsync(string after, CancellationToken cancellationToken)
+    {
+        if (_client is not CoordinationClient own)
+        {
+            var names = await ListAsync(queue.Path, null, cancellationToken).ConfigureAwait(false);
+            return names.Where(name => string.CompareOrdinal(name, after) > 0);
+        }
+        var request = new ChildrenPageRequest(own.Chroot, queue.Path, after, DelayedPerPage, ChildrenPageRequest.Now)
+        {
+            HasOnlyNames = true,
+        };
+        return (await own.SendAsync(request, cancellationToken).ConfigureAwait(false)).Children.Select(static child => child.Name);
+    }
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+using static System.FormattableString;
+
+namespace Coordination.Client.Recipes;
+
+/// <summary>The names of elements, which are Curator's. Their byte order is the order of the queue.</summary>
+/// <remarks>An element that waits for a retry has the name of a delayed one, with its attempts and its priority before the
+/// counter: <c>queue-|TIME|ATTEMPTS~PRIORITY~COUNTER</c>.</remarks>
+internal static class ElementName
+{
+    internal const string Prefix = "queue-";
+
+    /// <summary>Follows the names of all elements without a delay, and precedes the others.</summary>
+    internal const string FirstDelayed = Prefix + "|";
+
+    /// <summary>Follows the names of all elements.</summary>
+    internal const string End = Prefix + "}";
+
+    private const int CounterLength = 10;
+    private const int PriorityLength = 9;
+
+    // Times from 2004 to 2527 have eleven digits. Others are padded or limited, so that they sort correctly.
+    private const long MaxTime = 0xFFF_FFFF_FFFF;
+
+    /// <summary>The part of a name for a priority.</summary>
+    internal static string Priority(int priority) => Invariant($"{(priority >= 0 ? 1 : 0)}{(uint)priority:X8}");
+
+    internal static string Delayed(DateTimeOffset time) =>
+        Invariant($"{FirstDelayed}{Math.Clamp(time.ToUnixTimeMilliseconds(), 0, MaxTime):X11}|");
+
+    internal static string Retry(string name, DateTimeOffset time, int attempts) =>
+        Invariant($"{Delayed(time)}{attempts}~{PriorityOf(name)}~");
+
+    /// <summary>The result of <see cref="Priority"/> in a name; empty if it has none.</summary>
+    internal static string PriorityOf(string name) => name.Split('~') is [_, var kept, _] ? kept
+        : name.Length == Prefix.Length + PriorityLength + CounterLength && name[Prefix.Length] != '|'
+            ? name.Substring(Prefix.Length, PriorityLength)
+            : "";
+
+    /// <summary>The attempts before the element got this name.</summary>
+    internal static int AttemptsOf(string name) => name[(name.LastIndexOf('|') + 1)..].Split('~') is [var number, _, _]
+        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int attempts) ? attempts : 0;
+
+    /// <summary>When the element can be taken, in milliseconds since 1970.</summary>
+    internal static long TimeOf(string name) => name.Split('|') is [_, var digits, _]
+        && long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long time) ? time : 0;
+}

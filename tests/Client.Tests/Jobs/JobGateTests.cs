@@ -1,0 +1,174 @@
+using Coordination.Client.Recipes;
+using static Coordination.Client.Tests.Jobs.ShiftedClock;
+
+namespace Coordination.Client.Tests.Jobs;
+
+/// <summary>Dependencies and slots.</summary>
+public sealed class JobGateTests(Servers servers) : JobTest(servers)
+{
+    private DistributedJobOptions Dependent => Named("a") with { DependsOn = ["other"] };
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Tick_waits_for_its_dependency_and_is_not_missed(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var end = new TaskCompletionSource();
+        await using var other = await StartOtherAsync(client, "other", Named("b"), (_, token) => end.Task.WaitAsync(token));
+        await using var running = await StartAsync(client, Dependent with { MissedTicks = MissedTickPolicy.Skip });
+        Clock.Set("01:00");
+        await WaitsAsync(client, $"tick 2026-01-01 01:00:00Z of {Sibling("other")}");
+        Clock.Set("01:50");
+        await Wait.AssertPendingAsync(running.Task);
+        Assert.Empty(Started);
+        end.SetResult();
+        await ExpectAsync(client, "01:00 Succeeded");
+        Assert.Empty((await new DistributedJobController(client, JobPath).GetStatusAsync()).Waiting);
+    }
+
+    [Fact]
+    public async Task Failed_dependency_needs_a_rerun_before_the_next_tick()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var other = await StartOtherAsync(
+            client, "other", Named("b"), static (tick, _) => tick.Run == 0 ? throw new IOException() : Task.CompletedTask);
+        await using var running = await StartAsync(client, Dependent);
+        Clock.Set("01:00");
+        await WaitsAsync(client, "01:00:00Z of", "which has failed");
+        await new DistributedJobController(client, Sibling("other")).RunAgainAsync(At("01:00"));
+        await ExpectAsync(client, "01:00 Succeeded");
+        Clock.Set("02:00");
+        await WaitsAsync(client, "02:00:00Z of", "which has failed");
+        Clock.Set("03:00");
+        Assert.StartsWith("it waited for tick", (await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped"))[1].Message);
+        await WaitsAsync(client, "03:00:00Z of", "which has failed");
+        await new DistributedJobController(client, JobPath).CancelAsync();
+        await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped", "03:00 Skipped");
+        Assert.Single(Started);
+    }
+
+    [Fact]
+    public async Task Filled_tick_needs_the_same_tick_of_its_dependency()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var other = await StartOtherAsync(client, "other", Named("b"));
+        await using var running = await StartAsync(client, Dependent);
+        var dependency = new DistributedJobController(client, Sibling("other"));
+        await dependency.FillAsync(At("2025-12-31 22:00"), At("2025-12-31 22:00"));
+        await new DistributedJobController(client, JobPath).FillAsync(At("2025-12-31 22:00"), At("00:00"));
+        await WaitsAsync(client, "has no result for its last tick up to 2025-12-31 23:00:00Z");
+        await ExpectAsync(client, "22:00 Succeeded");
+        await dependency.FillAsync(At("2025-12-31 23:00"), At("00:00"));
+        await ExpectAsync(client, "22:00 Succeeded", "23:00 Succeeded", "00:00 Succeeded");
+    }
+
+    [Fact]
+    public async Task Met_dependency_stays_met_after_its_result_is_deleted()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var end = new TaskCompletionSource();
+        await using var fast = await StartOtherAsync(client, "fast", Named("b") with { KeptResults = 1 });
+        await using var slow = await StartOtherAsync(client, "slow", Named("b"), (_, token) => end.Task.WaitAsync(token));
+        await using var running = await StartAsync(client, Named("a") with { DependsOn = ["fast", "slow"] });
+        Clock.Set("01:00");
+        await WaitsAsync(client, Sibling("slow"));
+        Clock.Set("02:00");
+        await Wait.UntilAsync(async () => await client.ExistsAsync($"{Sibling("fast")}/result-2026-01-01T01:00:00.000Z") is null);
+        end.SetResult();
+        await ExpectAsync(client, "01:00 Succeeded", "02:00 Succeeded");
+    }
+
+    [Fact]
+    public async Task Missing_job_and_cycle_are_reported()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var log = new RecordedLog();
+        var options = Dependent with { Logger = log, MissedTicks = MissedTickPolicy.RunAll };
+        await using var running = await StartAsync(client, options);
+        Clock.Set("01:00");
+        await WaitsAsync(client, $"the job {Sibling("other")}, which does not exist");
+        await Wait.UntilAsync(() => log.Warnings.Count == 1);
+        var earlier = new ShiftedClock("00:30");
+        await using var other = await StartOtherAsync(
+            client, "other", options with { DependsOn = ["job"], TimeProvider = earlier });
+        earlier.Set("01:00");
+        await WaitsAsync(client, $"cycle of dependencies: {JobPath} -> {Sibling("other")} -> {JobPath}");
+        Assert.Throws<ArgumentException>(() => new DistributedJob(client, JobPath, Hourly, new() { DependsOn = ["job"] }));
+    }
+
+    [Fact]
+    public async Task Instances_with_different_dependencies_come_to_rest()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var a = await StartAsync(client, Dependent);
+        await using var b = await StartAsync(client, Named("b") with { DependsOn = ["third"] });
+        Clock.Set("01:00");
+        await WaitsAsync(client, "does not exist");
+        await Task.Delay(Wait.Short * 6);
+        Assert.InRange((await client.GetDataAsync(JobPath)).Version, 2, 4);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Jobs_share_slots_whose_number_changes(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await using var second = await ConnectAsync(kind);
+        string slots = Sibling("slots");
+        var options = Named("a") with { Slots = slots, InitialSlots = 2 };
+        using var ends = new SemaphoreSlim(0);
+        var jobs = await Task.WhenAll(Enumerable.Range(0, 6).Select(number => StartOtherAsync(
+            number % 2 == 0 ? client : second, $"{number}", options, (tick, token) =>
+            {
+                Started.Enqueue(tick);
+                return ends.WaitAsync(token);
+            })));
+        Clock.Set("01:00");
+        await StartsAsync(2);
+        await client.SetDataAsync(slots, "\uFEFF3\r\n");
+        await StartsAsync(3);
+        await client.SetDataAsync(slots, "1");
+        ends.Release(2);
+        await Wait.UntilAsync(async () => (await client.GetChildrenAsync($"{slots}/leases")).Names.Count == 1);
+        await StartsAsync(3);
+        await client.SetDataAsync(slots, "many");
+        await using var last = await StartAsync(client, options);
+        await new DistributedJobController(client, JobPath).RunNowAsync();
+        await WaitsAsync(client, $"a slot of {slots}");
+        await client.SetDataAsync(slots, "1");
+        ends.Release(4);
+        await StartsAsync(7);
+        foreach (var job in jobs)
+            await job.DisposeAsync();
+
+        async Task StartsAsync(int count)
+        {
+            await AttemptAsync(count);
+            await Task.Delay(Wait.Short);
+            Assert.Equal(count, Started.Count);
+        }
+    }
+
+    private string Sibling(string name) => JobPath[..^"job".Length] + name;
+
+    private async Task WaitsAsync(ICoordinationClient client, params string[] parts)
+    {
+        string reasons = "";
+        await Wait.UntilAsync(
+            async () => parts.All((reasons = string.Concat(
+                (await new DistributedJobController(client, JobPath).GetStatusAsync()).Waiting.Select(static wait => wait.Reason)))
+                    .Contains),
+            () => $"the job waits for '{reasons}'");
+    }
+
+    private async Task<Running> StartOtherAsync(
+        ICoordinationClient client, string name, DistributedJobOptions options, Func<JobTick, CancellationToken, Task>? work = null)
+    {
+        var job = new DistributedJob(client, Sibling(name), Hourly, options);
+        var running = new Running(stop => job.RunAsync(work ?? (static (_, _) => Task.CompletedTask), stop));
+        await Wait.UntilAsync(async () => await client.ExistsAsync(job.Path) is { DataLength: > 0 });
+        return running;
+    }
+}

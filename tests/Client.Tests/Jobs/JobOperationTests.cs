@@ -1,0 +1,231 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Coordination.Client.Recipes;
+using Coordination.Protocol;
+using static Coordination.Client.Tests.Jobs.ShiftedClock;
+
+namespace Coordination.Client.Tests.Jobs;
+
+/// <summary>The commands of an operator, retries, time limits and dates.</summary>
+public sealed class JobOperationTests(Servers servers) : JobTest(servers)
+{
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Paused_job_runs_only_what_is_requested(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await using var running = await StartAsync(client, Named("a"));
+        var job = new DistributedJobController(client, JobPath);
+        await job.PauseAsync();
+        Clock.Set("03:30");
+        await Wait.AssertPendingAsync(running.Task);
+        Assert.Empty(Started);
+        var status = await job.GetStatusAsync();
+        Assert.Equal((true, false, At("01:00")), (status.IsPaused, status.IsOverdue, status.Next));
+
+        var now = await job.RunNowAsync();
+        Assert.Equal((now, 1), ((await AttemptAsync(1)).Time, Started.First().Run));
+        await job.ResumeAsync();
+        await ExpectAsync(client, "01:00-02:00 Skipped", "03:00 Succeeded", FormattableString.Invariant($"{now:HH:mm} Succeeded"));
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Rerun_and_fill_add_results_and_keep_the_schedule(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await using var running = await StartAsync(
+            client, Named("a") with { KeptResults = 1 },
+            static (tick, _) => tick.Run == 0 ? throw new IOException() : Task.CompletedTask);
+        var job = new DistributedJobController(client, JobPath);
+        Clock.Set("01:00");
+        await ExpectAsync(client, "01:00 Failed");
+        await job.RunAgainAsync(At("01:00"));
+        await ExpectAsync(client, "01:00 Failed", "01:00 Succeeded");
+        Assert.False((await job.GetStatusAsync()).HasFailed);
+
+        Assert.Equal(At("01:00"), await job.FillAsync(At("2025-12-31 22:30"), At("09:00")));
+        var results = await ExpectAsync(
+            client, "23:00 Succeeded", "00:00 Succeeded", "01:00 Failed", "01:00 Succeeded", "01:00 Succeeded");
+        Assert.Equal([2, 3, 0, 1, 4], results.Select(static result => result.Run));
+        Assert.Equal(At("02:00"), (await job.GetStatusAsync()).Next);
+        await job.FillAsync(At("00:10"), At("00:20"));
+        await Wait.UntilAsync(
+            async () => (await job.GetResultsAsync()).Any(static one => one.Message == "the requested range has no tick"));
+    }
+
+    [Fact]
+    public async Task Impossible_commands_name_their_cause_and_change_nothing()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var job = new DistributedJobController(client, JobPath);
+        await Assert.ThrowsAsync<NoNodeException>(() => job.PauseAsync());
+        await client.EnsurePathAsync(JobPath);
+        await Assert.ThrowsAsync<InvalidDataException>(() => job.PauseAsync());
+        await (await StartAsync(client, Named("a"))).DisposeAsync();
+        var before = await client.ExistsAsync(JobPath);
+        await RejectsAsync("no result", () => job.RunAgainAsync(At("00:00")));
+        await RejectsAsync("ends before", () => job.FillAsync(At("00:20"), At("00:10")));
+        await RejectsAsync("has reached only", () => job.FillAsync(At("05:00"), At("06:00")));
+        await RejectsAsync("no run to cancel", () => job.CancelAsync());
+        Assert.Equal(before, await client.ExistsAsync(JobPath));
+        for (int day = 1; day <= 100; day++)
+            await job.FillAsync(At("00:00").AddDays(-day), At("00:00"));
+        await RejectsAsync("100 requests", () => job.RunNowAsync());
+        await job.CancelAsync();
+        Assert.Empty((await job.GetStatusAsync()).Requested);
+
+        static async Task RejectsAsync(string cause, Func<Task> command) =>
+            Assert.Contains(cause, (await Assert.ThrowsAsync<InvalidOperationException>(command)).Message);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task ACL_of_the_job_guards_an_earlier_control(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await (await StartAsync(client, Named("a"))).DisposeAsync();
+        var job = new DistributedJobController(client, JobPath);
+        await job.PauseAsync();
+        await client.SetAclAsync(JobPath, [Acl.ReadOnly]);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => job.ResumeAsync());
+        await Assert.ThrowsAsync<AccessDeniedException>(async () => await client.SetDataAsync($"{JobPath}/control", "{}"));
+        await Assert.ThrowsAsync<AccessDeniedException>(async () => await client.DeleteAsync($"{JobPath}/control"));
+        Assert.True((await job.GetStatusAsync()).IsPaused);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Cancelled_run_fails_without_a_retry(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        await using var running = await StartAsync(client, Named("a") with { Retries = 3, RetryDelay = TimeSpan.Zero }, BlockAsync);
+        Clock.Set("01:00");
+        await AttemptAsync(1);
+        await new DistributedJobController(client, JobPath).CancelAsync(At("01:00"));
+        var result = (await ExpectAsync(client, "01:00 Failed"))[0];
+        Assert.Equal(("cancelled by an operator", 1), (result.Message, result.Attempts));
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Retries_back_off_and_survive_restarts(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var options = Named("a") with { Retries = 2, RetryDelay = TimeSpan.FromMinutes(10), MaxTakeovers = 0 };
+        var job = new DistributedJobController(client, JobPath);
+        await (await StartAsync(client, options)).DisposeAsync();
+        foreach (var (now, retryAt, attempts) in new[] { ("01:00", "01:10", 1), ("01:05", "01:10", 1), ("01:15", "01:35", 2) })
+        {
+            Clock.Set(now);
+            await using var running = await StartAsync(client, options, FailAsync);
+            await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ RetryAt: { } at, Message: "down" }]
+                && at >= At(retryAt) && at < At(retryAt).AddMinutes(4));
+            await Wait.AssertPendingAsync(running.Task);
+            Assert.Equal(attempts, Started.Count);
+        }
+        // Version 0.2.0 keeps only these properties when it writes the znode.
+        using var state = System.Text.Json.JsonDocument.Parse((await client.GetDataAsync(JobPath)).Data);
+        Assert.Equal(
+            "type schedule cursor next running last tick claim owner started attempt takeovers takeoverDelay".Split(' '),
+            state.RootElement.EnumerateObject().Concat(state.RootElement.GetProperty("running")[0].EnumerateObject())
+                .Select(static property => property.Name));
+        Clock.Set("01:45");
+        await using var last = await StartAsync(client, options, FailAsync);
+        Assert.Equal(3, (await ExpectAsync(client, "01:00 Failed"))[0].Attempts);
+    }
+
+    [Fact]
+    public async Task Tick_that_waits_for_a_retry_can_be_cancelled()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var running = await StartAsync(
+            client, Named("a") with { Retries = 1, RetryDelay = TimeSpan.FromDays(1) }, FailAsync);
+        var job = new DistributedJobController(client, JobPath);
+        Clock.Set("01:00");
+        await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ RetryAt: not null }]);
+        await job.CancelAsync();
+        await ExpectAsync(client, "01:00 Failed");
+        Assert.Single(Started);
+    }
+
+    [Fact]
+    public async Task Time_limit_fails_each_attempt_and_is_counted()
+    {
+        var outcomes = new ConcurrentQueue<object?>();
+        using var listener = new MeterListener
+        {
+            InstrumentPublished = static (instrument, listener) =>
+            {
+                if (instrument.Name == "coordination.client.job.runs")
+                    listener.EnableMeasurementEvents(instrument);
+            },
+        };
+        listener.SetMeasurementEventCallback<long>((_, _, tags, _) =>
+        {
+            if (JobPath.Equals(tags[0].Value))
+                outcomes.Enqueue(tags[1].Value);
+        });
+        listener.Start();
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var options = Named("a") with { TimeLimit = TimeSpan.FromMilliseconds(20), Retries = 1, RetryDelay = TimeSpan.Zero };
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => new DistributedJob(client, JobPath, Hourly, options).RunTickAsync(At("01:00"), BlockAsync));
+        var result = (await ExpectAsync(client, "01:00 Failed"))[0];
+        Assert.Equal((2, "the time limit of 00:00:00.0200000 is exceeded"), (result.Attempts, result.Message));
+        Assert.Equal(["retried", "failed"], outcomes);
+    }
+
+    [Fact]
+    public async Task Run_that_delays_a_tick_is_logged()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var log = new RecordedLog();
+        await using var running = await StartAsync(
+            client, Named("a") with { MissedAfter = TimeSpan.FromSeconds(1), Logger = log }, BlockAsync,
+            JobSchedule.Every(TimeSpan.FromMilliseconds(10)));
+        await Wait.UntilAsync(() => log.Warnings.Any(static line => line.EndsWith("it may hang", StringComparison.Ordinal)));
+        // The job's clock is far behind that of the controller.
+        var status = await new DistributedJobController(client, JobPath).GetStatusAsync();
+        Assert.Equal((true, false), (status.IsHanging, status.IsOverdue));
+    }
+
+    [Fact]
+    public async Task Ticks_lie_between_the_dates()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var options = Named("a") with { StartAt = At("02:00"), EndAt = At("03:00"), MissedTicks = MissedTickPolicy.RunAll };
+        await using (await StartAsync(client, options))
+        {
+            Clock.Set("05:30");
+            await ExpectAsync(client, "02:00 Succeeded", "03:00 Succeeded");
+        }
+        Assert.Null((await new DistributedJobController(client, JobPath).GetStatusAsync()).Next);
+        Assert.False(await new DistributedJob(client, JobPath, Hourly, options).RunTickAsync(At("04:00"), BlockAsync));
+        await using var extended = await StartAsync(client, options with { EndAt = At("04:59") });
+        await ExpectAsync(client, "02:00 Succeeded", "03:00 Succeeded", "04:00 Succeeded");
+    }
+
+    [Fact]
+    public async Task Calls_of_another_scheduler_obey_a_pause_and_drop_requests()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var (job, controller) =
+            (new DistributedJob(client, JobPath, Hourly, Named("a")), new DistributedJobController(client, JobPath));
+        Assert.True(await job.RunTickAsync(At("00:00"), static (_, _) => Task.CompletedTask));
+        await controller.PauseAsync();
+        await controller.RunAgainAsync(At("00:00"));
+        Assert.False(await job.RunTickAsync(At("01:00"), BlockAsync));
+        await job.RunNowAsync(static (_, _) => Task.CompletedTask);
+        Assert.Equal(
+            [(JobOutcome.Succeeded, 0), (JobOutcome.Skipped, 1), (JobOutcome.Succeeded, 2L)],
+            (await job.GetResultsAsync()).Select(static result => (result.Outcome, result.Run)));
+    }
+
+    private static Task FailAsync(JobTick tick, CancellationToken cancellationToken) => throw new IOException("down");
+}

@@ -1,0 +1,150 @@
+using System.Text;
+using Coordination.Client.Hosting;
+using Coordination.Client.Recipes;
+using Coordination.Protocol;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Coordination.Client.Tests.Recipes;
+
+/// <summary>Attempts, dead letters, the limit of the backlog, successors and workers.</summary>
+public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
+{
+    private static readonly DistributedQueueOptions _twice = new() { MaxAttempts = 2, RetryDelay = TimeSpan.Zero };
+
+    private readonly string _path = NewPath();
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Failed_element_waits_while_later_ones_run(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var delay = TimeSpan.FromMilliseconds(300);
+        var queue = Queue(client, _twice with { RetryDelay = delay });
+        await queue.PutWithPriorityAsync("bad"u8.ToArray(), 1);
+        var first = await TakeAsync(queue, "bad", 1);
+        var failed = DateTimeOffset.UtcNow;
+        await first.DisposeAsync();
+        await (await TakeAsync(queue, "bad", 2)).FailAsync("<still bad>");
+        Assert.True(DateTimeOffset.UtcNow - failed >= delay - TimeSpan.FromMilliseconds(1));
+
+        var letter = Assert.Single(await queue.DeadLetters.ReadAsync().ToListAsync());
+        Assert.Equal(("bad", 2, "<still bad>"), (Encoding.UTF8.GetString(letter.Data.Span), letter.Attempts, letter.Reason));
+        await queue.PutWithPriorityAsync("later"u8.ToArray(), 2);
+        await queue.PutWithPriorityAsync("sooner"u8.ToArray(), 0);
+        Assert.True(await queue.DeadLetters.PutBackAsync(letter.Name));
+        Assert.False(await queue.DeadLetters.PutBackAsync(letter.Name));
+        var patient = Queue(client, _twice with { RetryDelay = TimeSpan.FromDays(1) });
+        foreach (string text in (string[])["sooner", "bad", "later"])
+            await (await TakeAsync(patient, text, 1)).DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Crashes_count_as_attempts_and_releases_do_not(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var queue = Queue(client, _twice);
+        await queue.PutAsync("killer"u8.ToArray());
+        for (int attempt = 1; attempt <= 2; attempt++)
+        {
+            await using var victim = await ConnectAsync(kind);
+            await (await TakeAsync(Queue(victim, _twice), "killer", attempt)).ReleaseAsync();
+            await TakeAsync(Queue(victim, _twice), "killer", attempt);
+        }
+        await client.CreateAsync($"{_path}/queue/queue-", "not framed", CreateOptions.PersistentSequential);
+        await queue.PutAsync("good"u8.ToArray());
+        await TakeAsync(queue, "good", 1);
+        Assert.Equal(
+            ["its consumer was lost, and the limit of attempts is reached", "the znode is not a single element of a queue"],
+            await queue.DeadLetters.ReadAsync().Select(static letter => letter.Reason).ToListAsync());
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Successors_are_added_only_with_the_claim(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var (queue, next) = (Queue(client, new()), new DistributedQueue(client, $"{_path}/next", $"{_path}/next-claims"));
+        await queue.PutAsync("one"u8.ToArray());
+        var lost = await TakeAsync(queue, "one", 1);
+        await client.DeleteAsync($"{_path}/claims/queue-0000000000");
+        var item = await TakeAsync(queue, "one", 1);
+        lost.AddSuccessor(next, "lost"u8.ToArray());
+        item.AddSuccessor(next, "two"u8.ToArray());
+        Assert.Equal((false, true), (await lost.CompleteAsync(), await item.CompleteAsync()));
+        Assert.Single((await client.GetChildrenAsync($"{_path}/next")).Names);
+        await TakeAsync(next, "two", 1);
+        Assert.Throws<InvalidOperationException>(() => item.AddSuccessor(next, default));
+    }
+
+    [Fact]
+    public async Task Puts_at_the_same_time_stay_within_the_backlog()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var queue = Queue(client, new() { MaxBacklog = 5 });
+        var errors = await Task.WhenAll(
+            Enumerable.Range(0, 50).Select(_ => Record.ExceptionAsync(() => queue.PutAsync(new byte[1]).AsTask())));
+        int added = errors.Count(static error => error is null);
+        Assert.InRange(added, 1, 5);
+        Assert.Equal(50 - added, errors.OfType<QueueFullException>().Count());
+        await queue.PutAllAsync(new ReadOnlyMemory<byte>[5 - added], client.BeginTransaction());
+        await Assert.ThrowsAsync<QueueFullException>(async () => await queue.PutDelayedAsync(default, DateTimeOffset.UtcNow));
+        await (await queue.TakeAsync()).CompleteAsync();
+        await queue.PutAsync(default);
+    }
+
+    [Fact]
+    public async Task Hosted_worker_completes_buries_and_releases()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var blocked = new TaskCompletionSource();
+        builder.Services.AddSingleton(blocked).AddCoordination(HostAndPort(ServerKind.Silo));
+        builder.Services.AddQueue(_path).AddQueueWorker<Worker>(_path, concurrency: 2, _twice).AddQueue(_path);
+        using var host = builder.Build();
+        await host.StartAsync();
+        var queue = host.Services.GetRequiredKeyedService<DistributedQueue>(_path);
+        foreach (byte element in "bfg"u8.ToArray())
+            await queue.PutAsync(new[] { element });
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await Wait.UntilAsync(async () => blocked.Task.IsCompleted
+            && await client.ExistsAsync($"{_path}/queue") is { NumChildren: 1 });
+        Assert.Equal("down", (await queue.DeadLetters.ReadAsync().SingleAsync()).Reason);
+        await host.StopAsync();
+        await TakeAsync(Queue(client, _twice), "b", 1);
+    }
+
+    [Fact]
+    public async Task Worker_ends_if_it_must_not_read_the_queue()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var queue = Queue(client, _twice);
+        await queue.PutAsync(default);
+        await client.SetAclAsync($"{_path}/queue", [new Acl(Permissions.All & ~Permissions.Read, Identity.Anyone)]);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => queue.RunAsync(static (_, _) => Task.CompletedTask, default));
+        Assert.Empty((await client.GetChildrenAsync($"{_path}/claims")).Names);
+    }
+
+    private static async Task<QueueItem> TakeAsync(DistributedQueue queue, string text, int attempt)
+    {
+        var item = await queue.TakeAsync().WaitAsync(Soon);
+        Assert.Equal((text, attempt), (Encoding.UTF8.GetString(item.Data.Span), item.Attempt));
+        return item;
+    }
+
+    private DistributedQueue Queue(ICoordinationClient client, DistributedQueueOptions options) =>
+        new(client, $"{_path}/queue", $"{_path}/claims", options);
+
+    private sealed class Worker(TaskCompletionSource blocked) : IQueueWorker
+    {
+        public Task ProcessAsync(QueueItem item, CancellationToken cancellationToken) => (char)item.Data.Span[0] switch
+        {
+            'b' when blocked.TrySetResult() => Task.Delay(Timeout.Infinite, cancellationToken),
+            'f' => throw new IOException("down"),
+            _ => Task.CompletedTask,
+        };
+    }
+}
