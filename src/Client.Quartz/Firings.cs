@@ -101,6 +101,8 @@ internal sealed class Firings(TriggerJobs jobs)
         try
         {
             using var either = CancellationTokenSource.CreateLinkedTokenSource(firing.Stop.Token, tick.Interrupted);
+            if (await StandIn.IsWithdrawnAsync(original, either.Token).ConfigureAwait(false))
+                throw new OperationCanceledException("the trigger was paused or removed");
             await StandIn.ScheduleAsync(original, trigger, either.Token).ConfigureAwait(false);
             await firing.Started.Task.WaitAsync(_maxWaitForThread, either.Token).ConfigureAwait(false);
         }

@@ -30,6 +30,16 @@ internal static class StandIn
         return standIn;
     }
 
+    /// <summary>Whether the application has paused or removed the trigger since it fired. One that is missing may also have ended
+    /// by itself, unless it has times left.</summary>
+    internal static async Task<bool> IsWithdrawnAsync(IJobExecutionContext original, CancellationToken cancellationToken)
+    {
+        var state = await original.Scheduler.GetTriggerState(original.Trigger.Key, cancellationToken).ConfigureAwait(false);
+        // Quartz.NET can fire a little early.
+        return state == TriggerState.Paused || (state == TriggerState.None && original.NextFireTimeUtc is not null
+            && original.Trigger.GetFireTimeAfter(DateTimeOffset.UtcNow.AddSeconds(1)) is not null);
+    }
+
     /// <summary>Schedules it. Quartz.NET deletes a job that is not durable with its last trigger, which can happen at any
     /// time.</summary>
     internal static async Task ScheduleAsync(IJobExecutionContext original, ITrigger standIn, CancellationToken cancellationToken)

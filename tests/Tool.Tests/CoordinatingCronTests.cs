@@ -151,6 +151,7 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
     [InlineData(2, "--name", "/a", "@daily", "--name", "", "--", "true")]
     [InlineData(2, "--retries", "/a", "@daily", "--retries", "-1", "--", "true")]
     [InlineData(2, "--start needs a time", "/a", "@daily", "--start", "soon", "--", "true")]
+    [InlineData(2, "needs --slots", "/a", "@daily", "--initial-slots", "2", "--", "true")]
     [InlineData(2, "depends on itself", "/a", "@daily", "--depends-on", "a", "--", "true")]
     [InlineData(127, "no-such-program", "/a", "@daily", "--", "no-such-program")]
     public async Task Errors_name_their_cause(int exitCode, string cause, params string[] arguments)

@@ -25,7 +25,7 @@ internal sealed partial class SchedulingLog(ILogger? logger)
     [LoggerMessage(2, LogLevel.Error, "Job {Path}: tick {Tick:u} failed")]
     internal partial void TickFailed(string path, DateTimeOffset tick, Exception exception);
 
-    [LoggerMessage(3, LogLevel.Warning, "Job {Path}: lost the claim of tick {Tick:u}; the tick runs again")]
+    [LoggerMessage(3, LogLevel.Warning, "Job {Path}: lost the claim of tick {Tick:u}; the tick runs again unless it was cancelled")]
     internal partial void TickLost(string path, DateTimeOffset tick);
 
     [LoggerMessage(4, LogLevel.Warning, "Job {Path}: the ticks from {First:u} to {Last:u} are {Outcome}: {Reason}")]
@@ -79,4 +79,10 @@ internal sealed partial class SchedulingLog(ILogger? logger)
 
     [LoggerMessage(19, LogLevel.Warning, "Queue {Path}: cannot delay an element or make it a dead letter; releasing it. {Reason}")]
     internal partial void ElementNotMoved(string path, string reason);
+
+    [LoggerMessage(20, LogLevel.Error, "Queue {Path}: {Name} {Reason}, so it stays in the queue until it is deleted")]
+    internal partial void ElementIsSkipped(string path, string name, string reason);
+
+    [LoggerMessage(21, LogLevel.Warning, "Job {Path}: the schedule has no future tick")]
+    internal partial void ScheduleHasEnded(string path);
 }

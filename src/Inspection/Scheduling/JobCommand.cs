@@ -25,6 +25,8 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             throw new FormatException($"{Action} does not take this time");
         DateTimeOffset? tick = Action == "rerun" || Tick != "" ? TimeOf("the tick", Tick, LocalZone) : null;
         var (from, to) = Action == "fill" ? (TimeOf("the beginning", From, LocalZone), TimeOf("the end", To, LocalZone)) : default;
+        if (from > to)
+            throw new FormatException("the range ends before it begins");
         return async (job, cancellationToken) =>
         {
             switch (Action)

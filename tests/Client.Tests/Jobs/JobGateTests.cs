@@ -98,6 +98,16 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
     }
 
     [Fact]
+    public async Task Frequent_job_is_overdue_while_it_needs_an_operator()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var running = await StartAsync(
+            client, Dependent with { TimeProvider = TimeProvider.System }, schedule: JobSchedule.Every(TimeSpan.FromSeconds(1)));
+        await Wait.UntilAsync(async () => await new DistributedJobController(client, JobPath).GetStatusAsync() is var status
+            && status.IsOverdue && status.Next > DateTimeOffset.UtcNow.AddSeconds(-30));
+    }
+
+    [Fact]
     public async Task Instances_with_different_dependencies_come_to_rest()
     {
         await using var client = await ConnectAsync(ServerKind.Silo);

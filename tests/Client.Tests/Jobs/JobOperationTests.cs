@@ -57,6 +57,23 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
     }
 
     [Fact]
+    public async Task Cancelled_tick_leaves_the_rest_of_its_range()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await (await StartAsync(client, Named("a"))).DisposeAsync();
+        var job = new DistributedJobController(client, JobPath);
+        await job.FillAsync(At("2025-12-31 21:00"), At("00:00"));
+        await job.CancelAsync(At("2025-12-31 22:00"));
+        await job.CancelAsync(At("00:00"));
+        await using var running = await StartAsync(client, Named("a"));
+        await ExpectAsync(client, "21:00 Succeeded", "23:00 Succeeded");
+        Assert.Empty((await job.GetStatusAsync()).Requested);
+        // A forged success would start the jobs that depend on this one.
+        await Assert.ThrowsAsync<AccessDeniedException>(
+            async () => await client.SetDataAsync($"{JobPath}/run-0000000001-2025-12-31T21:00:00.000Z", "{}"));
+    }
+
+    [Fact]
     public async Task Impossible_commands_name_their_cause_and_change_nothing()
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
@@ -207,6 +224,9 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         }
         Assert.Null((await new DistributedJobController(client, JobPath).GetStatusAsync()).Next);
         Assert.False(await new DistributedJob(client, JobPath, Hourly, options).RunTickAsync(At("04:00"), BlockAsync));
+        var log = new RecordedLog();
+        await using (await StartAsync(client, options with { Logger = log }))
+            await Wait.UntilAsync(() => log.Warnings.Any(static line => line.EndsWith("no future tick", StringComparison.Ordinal)));
         await using var extended = await StartAsync(client, options with { EndAt = At("04:59") });
         await ExpectAsync(client, "02:00 Succeeded", "03:00 Succeeded", "04:00 Succeeded");
     }

@@ -81,6 +81,43 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         Assert.Throws<InvalidOperationException>(() => item.AddSuccessor(next, default));
     }
 
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Item_of_a_deleted_queue_leaves_a_new_element_with_its_name(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var queue = Queue(client, _twice);
+        await queue.PutAllAsync(["a"u8.ToArray(), "b"u8.ToArray()], client.BeginTransaction());
+        var (a, b) = (await TakeAsync(queue, "a", 1), await TakeAsync(queue, "b", 1));
+        await client.BeginTransaction().Delete($"{_path}/queue/queue-0000000000").Delete($"{_path}/queue/queue-0000000001")
+            .Delete($"{_path}/queue").CommitAsync();
+        await queue.PutAllAsync(["c"u8.ToArray(), "d"u8.ToArray()], client.BeginTransaction());
+        Assert.False(await a.CompleteAsync());
+        await b.FailAsync("down");
+        await TakeAsync(queue, "c", 1);
+        await TakeAsync(queue, "d", 1);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Elements_that_cannot_be_moved_are_passed_over(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var queue = Queue(client, _twice);
+        await Assert.ThrowsAsync<ArgumentException>(async () => await queue.PutAsync(new byte[1_000_001]));
+        await Queue(client, new()).PutAsync(new byte[1_048_400]);
+        await queue.PutAsync(default);
+        await client.CreateAsync($"{_path}/queue/queue-0000000001/child", "");
+        string largest = new('x', 1_000_000);
+        await queue.PutAsync(Encoding.UTF8.GetBytes(largest));
+        for (int attempt = 1; attempt <= 2; attempt++)
+            await (await TakeAsync(queue, largest, attempt)).FailAsync(new string('\u20ac', 600));
+        Assert.Equal(largest.Length, (await queue.DeadLetters.ReadAsync().SingleAsync()).Data.Length);
+        Assert.Equal(2, (await client.GetChildrenAsync($"{_path}/queue")).Names.Count);
+    }
+
     [Fact]
     public async Task Puts_at_the_same_time_stay_within_the_backlog()
     {

@@ -44,7 +44,10 @@ public sealed class AppearanceTests(SharedServers servers)
         await ExpandAsync("regions");
         await CheckAsync("tree");
         await using (await SampleSchedulers.StartAsync(console, ""))
+        {
             await VisitAsync("jobs", "/jobs");
+            await VisitAsync("job", "/job/jobs/invoices");
+        }
         await tab.GoAsync("/cluster");
         await ShowLoadAsync(tab, console.Client, TimeSpan.FromSeconds(s_pictures is null ? 0 : kind == ServerKind.Silo ? 60 : 5));
         await CheckAsync("cluster");

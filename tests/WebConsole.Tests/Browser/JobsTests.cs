@@ -119,11 +119,15 @@ public sealed class JobsTests(SharedServers servers)
         await tab.PressAsync("Resume");
         await Expect(tab["#results .tag"]).ToHaveTextAsync(["succeeded", "failed", "succeeded", "succeeded"]);
         Assert.False((await job.GetStatusAsync()).IsPaused);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        await tab.Field("From").FillAsync("2020-01-01");
+        await tab.PressAsync("Fill");
+        await tab.PressAsync("Cancel all");
+        await UntilAsync(static status => status.Requested.Count == 0);
         await tab.Field("From").FillAsync("<soon>");
         await tab.PressAsync("Fill");
         await tab.ShowsAsync("the beginning needs a time such as 2026-01-31T03:00:00Z, not '<soon>'");
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
 
         async Task UntilAsync(Func<DistributedJobStatus, bool> condition)
         {

@@ -82,6 +82,8 @@ public sealed class DistributedJob
         ArgumentNullException.ThrowIfNull(work);
         if (Schedule.Warning is { } warning)
             Log.ScheduleIsAmbiguous(Path, warning);
+        if (Schedule.Next(Time.GetUtcNow()) is null)
+            Log.ScheduleHasEnded(Path);
         using var claimer = new TickClaimer(this, request: null);
         using var aborted = new CancellationTokenSource();
         var runs = new List<Task>();

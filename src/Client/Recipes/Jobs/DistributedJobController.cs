@@ -44,7 +44,7 @@ public sealed class DistributedJobController
     public Task PauseAsync(CancellationToken cancellationToken = default) =>
         ChangeAsync("pause", "", static job => job.Control with { IsPaused = true }, cancellationToken);
 
-    /// <summary>Ends a pause. Its ticks count as missed.</summary>
+    /// <summary>Ends a pause. Its ticks run or are skipped like other late ones.</summary>
     public Task ResumeAsync(CancellationToken cancellationToken = default) =>
         ChangeAsync("resume", "", static job => job.Control with { IsPaused = false }, cancellationToken);
 
@@ -94,7 +94,7 @@ public sealed class DistributedJobController
 
     /// <summary>Cancels runs. One that has started fails without a retry, when its work has observed its token. A tick that waits
     /// is skipped, and a request is withdrawn.</summary>
-    /// <param name="tick">The tick; null for all runs. A requested range that contains it is withdrawn as a whole.</param>
+    /// <param name="tick">The tick; null for all runs. The other ticks of a requested range remain.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) =>
         ChangeAsync("cancel", Invariant($"{tick:O}"), job => Cancel(job.State!, job.Control, tick), cancellationToken);
@@ -107,7 +107,7 @@ public sealed class DistributedJobController
 
     private JobControl Cancel(JobState state, JobControl control, DateTimeOffset? tick)
     {
-        control = control.For(state);
+        (control, tick) = (control.For(state), tick is { } exact ? JobSchedule.Truncate(exact) : null);
         var running = state.Running.Where(entry => Matches(entry.Tick)).ToList();
         var withdrawn = control.Requests.Where(request => tick is null || request.Contains(tick.Value)).ToList();
         var waits = control.Waits.Where(wait => Matches(wait.Tick)).ToList();
@@ -120,7 +120,9 @@ public sealed class DistributedJobController
             control = withdrawn.Exists(request => request.Contains(wait.Tick))
                 ? control.WithoutWait(wait.Tick) : control.With(wait with { IsCancelled = true });
         }
-        return control with { Requests = [.. control.Requests.Except(withdrawn)] };
+        List<RunRequest> remaining = tick is { } only ? [.. control.Requests.SelectMany(request => request.Without(only))] : [];
+        return remaining.Count <= JobControl.MaxEntries ? control with { Requests = [.. remaining.Distinct()] }
+            : throw new InvalidOperationException(Invariant($"{_path} has too many requests to divide a range; cancel all"));
 
         bool Matches(DateTimeOffset time) => tick is null || time == tick;
     }

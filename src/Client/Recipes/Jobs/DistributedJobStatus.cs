@@ -19,8 +19,10 @@ public sealed class DistributedJobStatus
         var late = now - _tolerance;
         IsHanging = !IsPaused && Next < late && Running.Any(tick => tick.Owner is not null && tick.Started < late);
         // A wait counts for one period only, because its record stays if all instances die.
-        IsOverdue = !IsPaused && Next < late && !Running.Any(tick => tick.Owner is not null || tick.RetryAt >= late)
+        bool isLate = Next < late && !Running.Any(tick => tick.Owner is not null || tick.RetryAt >= late)
             && !control.Waits.Any(wait => wait.Tick == Next && !wait.IsStuck && !(wait.NextTick < late));
+        // A frequent job skips each such tick before it is late, and a requested run is never late.
+        IsOverdue = !IsPaused && (isLate || control.Waits.Any(static wait => wait is { IsStuck: true, IsCancelled: false }));
     }
 
     /// <summary>The znode of the job.</summary>
@@ -47,8 +49,8 @@ public sealed class DistributedJobStatus
     /// <summary>Whether the ticks of the schedule do not start.</summary>
     public bool IsPaused { get; }
 
-    /// <summary>Whether the next tick is a minute late although none runs. Either no instance runs, or the tick waits for something
-    /// that needs an operator or has taken a whole period.</summary>
+    /// <summary>Whether a tick waits for an operator, or the next tick is a minute late although none runs. Then no instance runs,
+    /// or the tick has waited for a whole period.</summary>
     public bool IsOverdue { get; }
 
     /// <summary>Whether the next tick is a minute late, while another one has been running for at least that time.</summary>

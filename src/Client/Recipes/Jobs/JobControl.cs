@@ -64,6 +64,11 @@ internal sealed record JobControl(
 internal sealed record RunRequest(DateTimeOffset First, DateTimeOffset Last, bool IsRange)
 {
     internal bool Contains(DateTimeOffset tick) => First <= tick && tick <= Last;
+
+    /// <summary>The parts before and after a tick.</summary>
+    internal IEnumerable<RunRequest> Without(DateTimeOffset tick) => !Contains(tick) ? [this]
+        : new[] { this with { Last = tick - JobSchedule.Precision }, this with { First = tick + JobSchedule.Precision } }
+            .Where(static part => part.First <= part.Last);
 }
 
 /// <summary>What a <see cref="RunningTick"/> does not record.</summary>

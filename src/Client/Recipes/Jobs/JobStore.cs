@@ -46,10 +46,9 @@ internal sealed class JobStore(DistributedJob job)
             var name = new ResultName(result.Tick, result.Run);
             byte[] data = JsonSerializer.SerializeToUtf8Bytes(result, SchedulingJson.Default.JobResult);
             // The result exists only if an operator has reset the state.
-            if (names.Add(name))
-                transaction.Create($"{job.Path}/{name}", data);
-            else
-                transaction.SetData($"{job.Path}/{name}", data);
+            if (!names.Add(name))
+                transaction.Delete($"{job.Path}/{name}");
+            transaction.Create($"{job.Path}/{name}", data, JobZnodes.ReadOnly);
         }
         var surplus = names.OrderBy(static name => (name.Run, name.Tick)).GroupBy(static name => name.Run == 0)
             .SelectMany(kind => kind.SkipLast(Math.Max(job.Options.KeptResults, kind.Key ? 0 : MinKeptRuns)));

@@ -47,8 +47,9 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
 {
     internal const string ControlName = "control";
 
-    // No client may set the control, so each change deletes and creates it. The job's ACL then decides, even if it was set later.
-    private static readonly CreateOptions _readOnly = new() { Acl = [Acl.ReadOnly] };
+    /// <summary>No client may set the control or a result, so each change deletes and creates it. The job's ACL then decides, even
+    /// if it was set later.</summary>
+    internal static CreateOptions ReadOnly { get; } = new() { Acl = [Acl.ReadOnly] };
 
     internal string ControlPath { get; } = $"{path}/{ControlName}";
 
@@ -95,7 +96,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             return transaction;
         if (snapshot.StoredControl is not null)
             transaction.Delete(ControlPath);
-        return transaction.Create(ControlPath, data, _readOnly);
+        return transaction.Create(ControlPath, data, ReadOnly);
     }
 
     internal async Task<IReadOnlyList<JobResult>> ReadResultsAsync(CancellationToken cancellationToken)

@@ -69,7 +69,7 @@ public sealed class DistributedQueue
         ArgumentNullException.ThrowIfNull(along);
         int first = along.Count;
         foreach (var element in elements)
-            along.Create($"{Path}/{ElementName.Prefix}", QueueElement.Encode(element.Span), CreateOptions.PersistentSequential);
+            along.Create($"{Path}/{ElementName.Prefix}", Encode(element), CreateOptions.PersistentSequential);
         await AddAsync(
             along.Count - first, () => along.CommitAsync(cancellationToken).AsTask(),
             failure => failure is TransactionFailedException { Reason: NoNodeException } failed && failed.Index >= first,
@@ -134,6 +134,14 @@ public sealed class DistributedQueue
         }
     }
 
+    /// <exception cref="ArgumentException">The queue counts attempts, and the element is too large for that.</exception>
+    internal byte[] Encode(ReadOnlyMemory<byte> element) =>
+        Options.MaxAttempts is null || element.Length <= QueueElement.MaxMovable ? QueueElement.Encode(element.Span)
+        : throw new ArgumentException(
+            FormattableString.Invariant(
+                $"the element has {element.Length} bytes, but a queue with MaxAttempts takes up to {QueueElement.MaxMovable}"),
+            nameof(element));
+
     internal async Task EnsureAsync(CancellationToken cancellationToken)
     {
         await Client.EnsurePathAsync(Path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
@@ -183,7 +191,7 @@ public sealed class DistributedQueue
 
     private async ValueTask PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)
     {
-        byte[] encoded = QueueElement.Encode(element.Span);
+        byte[] encoded = Encode(element);
         await AddAsync(
             1,
             () => Client.CreateAsync($"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).AsTask(),

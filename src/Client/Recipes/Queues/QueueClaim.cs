@@ -20,6 +20,10 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
 
     internal string Name => name;
 
+    /// <summary>The czxid of the element, when it has been read. Its name does not identify it: if the queue is deleted and created
+    /// again, the names start from 0.</summary>
+    internal long ElementCzxid { get; set; }
+
     internal string ElementPath => $"{queue.Path}/{name}";
 
     internal ClientSession Session { get; } = EphemeralNode.SessionOf(queue.Client, $"{queue.ClaimPath}/{name}", stat);
@@ -61,7 +65,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
     internal async Task<bool> TryCountAttemptAsync(Znode element)
     {
         var transaction = _client.BeginTransaction().In(Session).CheckHeld(_path, FencingToken)
-            .SetData(ElementPath, element.Data, element.Version);
+            .CheckHeld(ElementPath, ElementCzxid).SetData(ElementPath, element.Data, element.Version);
         try
         {
             await Attempts.RunAsync(_client, () => transaction.CommitAsync(Session.Ended).AsTask(), Session.Ended)
@@ -88,6 +92,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
     /// <param name="along">Adds what replaces the element; null to keep the element.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>False if the claim does not exist.</returns>
+    /// <exception cref="LockLostException">The claim exists, but its element does not.</exception>
     internal async Task<bool> TryDeleteAsync(Action<Transaction>? along, CancellationToken cancellationToken)
     {
         // Apache ZooKeeper cannot make a deletion depend on the czxid, so the client compares it first. After the sync, no earlier
@@ -99,8 +104,13 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         {
             return false;
         }
+        if (along is not null && !Session.Extensions.Has(Extension.CheckHeld)
+            && !await HasElementAsync(cancellationToken).ConfigureAwait(false))
+        {
+            throw new LockLostException(ElementPath, ElementCzxid);
+        }
         var transaction = _client.BeginTransaction().In(Session).CheckHeld(_path, FencingToken).Delete(_path);
-        along?.Invoke(transaction.Delete(ElementPath));
+        along?.Invoke(transaction.CheckHeld(ElementPath, ElementCzxid).Delete(ElementPath));
         MayBeDeleted = true;
         try
         {
@@ -110,11 +120,14 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         catch (CoordinationException exception) when (!Retry.MayBeApplied(exception))
         {
             MayBeDeleted = false;
-            if (exception is TransactionFailedException { Reason: LockLostException })
-                return false;
+            if (exception is TransactionFailedException { Reason: LockLostException lost } failure)
+                return failure.Index == 0 ? false : throw lost;
             throw;
         }
     }
+
+    internal async Task<bool> HasElementAsync(CancellationToken cancellationToken) =>
+        (await _client.ExistsAsync(ElementPath, cancellationToken).ConfigureAwait(false))?.Czxid == ElementCzxid;
 
     private static byte[] NewId() => Encoding.ASCII.GetBytes(Guid.NewGuid().ToString("d"));
 

@@ -72,8 +72,8 @@ internal sealed class QueueConsumer(DistributedQueue queue)
         }
     }
 
-    /// <returns>Null if another consumer has completed the element since it was listed, or if it has become a dead
-    /// letter.</returns>
+    /// <returns>Null if another consumer has completed the element since it was listed, or if it is not one that can be
+    /// processed.</returns>
     private async Task<QueueItem?> OpenAsync(QueueClaim claim)
     {
         bool keepsClaim = false;
@@ -82,10 +82,18 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             var reading = OptionalRead.DataAsync(_client, claim.ElementPath, CancellationToken.None);
             if (await reading.ConfigureAwait(false) is not { } znode)
                 return null;
+            claim.ElementCzxid = znode.Stat.Czxid;
             // Without dead letters, an element in another format keeps its claim. Otherwise each later call would fail on it.
             keepsClaim = queue.Options.MaxAttempts is null;
             if (keepsClaim)
                 return new QueueItem(queue, claim, znode.Data, QueueElement.Decode(znode.Data), attempt: 1);
+            if (znode.Stat.NumChildren > 0 || QueueElement.DecodeIfFramed(znode.Data).Length > QueueElement.MaxMovable)
+            {
+                // No transaction can move it, so the claim keeps it out of the way.
+                queue.Log.ElementIsSkipped(queue.Path, claim.Name, znode.Stat.NumChildren > 0 ? "has children" : "is too large");
+                keepsClaim = true;
+                return null;
+            }
             int before = (int)Math.Min((long)ElementName.AttemptsOf(claim.Name) + znode.Version, int.MaxValue - 1);
             string? problem = !QueueElement.IsFramed(znode.Data.Span) ? QueueElement.NotFramed
                 : before >= queue.Options.MaxAttempts ? "its consumer was lost, and the limit of attempts is reached"

@@ -7,6 +7,9 @@ internal static class QueueElement
 {
     internal const string NotFramed = "the znode is not a single element of a queue";
 
+    /// <summary>The bytes of an element that leave room for the other operations of a transaction that moves it.</summary>
+    internal const int MaxMovable = 1_000_000;
+
     private const int Version = 0x00010001;
     private const byte Item = 1;
     private const byte End = 2;

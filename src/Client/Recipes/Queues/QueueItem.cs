@@ -6,8 +6,8 @@ namespace Coordination.Client.Recipes;
 /// <see cref="DistributedQueueOptions.MaxAttempts"/>.</remarks>
 public sealed class QueueItem : IAsyncDisposable
 {
-    // The claim's check and deletion, and the deletion of the element.
-    private const int OwnOperations = 3;
+    // The check and the deletion of the claim, and of the element.
+    private const int OwnOperations = 4;
 
     private readonly DistributedQueue _queue;
     private readonly QueueClaim _claim;
@@ -47,7 +47,7 @@ public sealed class QueueItem : IAsyncDisposable
     /// backlog does not apply, so that a full queue cannot stop its own consumers.</summary>
     /// <param name="queue">A queue with the same client.</param>
     /// <param name="element">The element. All successors together must fit into one request.</param>
-    /// <exception cref="ArgumentException">The queue has another client.</exception>
+    /// <exception cref="ArgumentException">The queue has another client, or the element is too large for it.</exception>
     /// <exception cref="InvalidOperationException">The item was completed or returned.</exception>
     public void AddSuccessor(DistributedQueue queue, ReadOnlyMemory<byte> element)
     {
@@ -57,7 +57,7 @@ public sealed class QueueItem : IAsyncDisposable
         if (Volatile.Read(ref _isFinished))
             throw new InvalidOperationException("the item was completed or returned already");
         lock (_successors)
-            _successors.Add(($"{queue.Path}/{ElementName.Prefix}", QueueElement.Encode(element.Span)));
+            _successors.Add(($"{queue.Path}/{ElementName.Prefix}", queue.Encode(element)));
     }
 
     /// <summary>Removes the element from the queue, and adds its successors. If a response is lost, the request is repeated until
@@ -162,7 +162,7 @@ public sealed class QueueItem : IAsyncDisposable
         {
             return false;
         }
-        catch (TransactionFailedException failure) when (failure is { Reason: NoNodeException, Index: < OwnOperations })
+        catch (LockLostException)
         {
             // Another client has deleted the element without a claim.
             await _claim.ReleaseAsync().ConfigureAwait(false);
@@ -179,7 +179,7 @@ public sealed class QueueItem : IAsyncDisposable
             {
                 // If the claim has disappeared with the element while the session lives, an earlier attempt has succeeded.
                 return await _claim.TryDeleteAsync(along, cancellationToken).ConfigureAwait(false) || (_claim.MayBeDeleted
-                    && await Client.ExistsAsync(_claim.ElementPath, cancellationToken).ConfigureAwait(false) is null
+                    && !await _claim.HasElementAsync(cancellationToken).ConfigureAwait(false)
                     && _claim.Session.End == SessionEnd.None);
             }
             catch (TransactionFailedException failure) when (

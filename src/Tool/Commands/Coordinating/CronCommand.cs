@@ -42,7 +42,10 @@ internal sealed class CronCommand
             Logger = new WarningLogger(),
         };
         var program = UserProgram.Find(arguments.GetValue(_program)!);
-        var job = new DistributedJob(await WaitForServerAsync(scope), arguments.GetValue(_path)!, schedule, options);
+        string path = arguments.GetValue(_path)!;
+        if (options.DependsOn.Any(name => name == path || name == path[(path.LastIndexOf('/') + 1)..]))
+            throw new ToolException(ExitCode.Usage, $"the job {path} depends on itself");
+        var job = new DistributedJob(await WaitForServerAsync(scope), path, schedule, options);
         try
         {
             await job.RunAsync((tick, _) => RunTickAsync(tick, program, grace, scope.CancellationToken), scope.CancellationToken);

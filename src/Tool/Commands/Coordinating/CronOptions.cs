@@ -79,6 +79,8 @@ internal sealed class CronOptions
         };
         if (options.StartAt > options.EndAt)
             throw new ToolException(ExitCode.Usage, "--end is before --start");
+        if (arguments.GetResult(_initialSlots) is { Implicit: false } && arguments.GetValue(_slots) is null)
+            throw new ToolException(ExitCode.Usage, "--initial-slots needs --slots");
         Set(_name, "from 1 to 256 characters", name => options with { InstanceName = name ?? ClientNames.Instance });
         Set(_retries, "a number from 0", retries => options with { Retries = retries });
         Set(_dependsOn, "the path or the name of a job, up to 100 times", jobs => options with { DependsOn = jobs! });

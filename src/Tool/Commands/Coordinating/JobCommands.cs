@@ -12,7 +12,7 @@ internal static class JobCommands
     public static Command Create() => new("job", "Pause, run or cancel a recurring job, or list its results.")
     {
         Create("pause", "Start no further ticks of the schedule."),
-        Create("resume", "End a pause. Its ticks count as missed."),
+        Create("resume", "End a pause. Its ticks run or are skipped like other late ones."),
         Create("run", "Request a run now."),
         Create("rerun", "Request another run of a tick that has a result.", Time("TICK", "the tick, as 'job results' shows it")),
         Create(

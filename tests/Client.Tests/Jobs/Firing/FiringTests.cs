@@ -149,6 +149,30 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
             (run.RecoveringTriggerKey, run.ScheduledFireTimeUtc, run.MergedJobDataMap["order"])));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Waiting_firing_of_a_paused_or_deleted_job_is_passed_on(bool isDeleted)
+    {
+        var (instances, key) = (await StartAsync(2), new JobKey("a"));
+        instances[0].Work = static context => Task.Delay(Timeout.Infinite, context.CancellationToken);
+        foreach (var instance in instances)
+        {
+            var hourly = SimpleScheduleBuilder.Create().WithInterval(TimeSpan.FromHours(1)).RepeatForever();
+            await instance.Scheduler.ScheduleJob(Job("a"), Trigger("a", _past, hourly));
+            await Wait.UntilAsync(async () => Runs.Count == 1 && await instance.NextFiringAsync("a") > _past);
+        }
+        if (isDeleted)
+            await instances[1].Scheduler.DeleteJob(key);
+        else
+            await instances[1].Scheduler.PauseJob(key);
+        await instances[0].Client.DisposeAsync();
+        var job = new DistributedJobController(instances[1].Client, Runs[0].GetJobTick().JobPath);
+        await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ Attempt: 2, Owner: null }]);
+        Assert.Single(Runs);
+        Assert.Equal(isDeleted, await instances[1].Scheduler.GetJobDetail(key) is null);
+    }
+
     [Fact]
     public async Task Operator_interrupts_a_job()
     {
