@@ -3,21 +3,15 @@ using Coordination.Engine.Tree;
 namespace Coordination.Engine.Watches;
 
 /// <summary>The watches of one kind, by path. Guarded by its <see cref="WatchTable"/>.</summary>
-internal sealed class PathWatches
+internal sealed class PathWatches(WatchKind kind)
 {
-    private readonly WatchKind _kind;
+    private const int ShardBits = 6;
 
     // Each value is a Watcher, or a HashSet<Watcher> if the path has or had several. Most paths have one, and a set would waste
-    // memory.
-    private readonly Dictionary<byte[], object> _watchers = new(ByteSequenceComparer.Instance);
-    private readonly Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>> _byPath;
+    // memory. There are many dictionaries, because one grows in a single step, for which every client waits.
+    private readonly Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>>[] _shards =
+        new Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>>[1 << ShardBits];
     private readonly PathLengths _lengths = new();
-
-    public PathWatches(WatchKind kind)
-    {
-        _kind = kind;
-        _byPath = _watchers.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
 
     public int Count { get; private set; }
 
@@ -26,10 +20,11 @@ internal sealed class PathWatches
 
     public void Add(ReadOnlySpan<byte> path, Watcher watcher)
     {
-        if (!_byPath.TryGetValue(path, out byte[]? key, out object? watchers))
+        var shard = ShardOf(path);
+        if (!shard.TryGetValue(path, out byte[]? key, out object? watchers))
         {
             key = path.ToArray();
-            _watchers.Add(key, watcher);
+            shard.Dictionary.Add(key, watcher);
             _lengths.Add(key);
         }
         else if (watchers is HashSet<Watcher> several)
@@ -43,23 +38,23 @@ internal sealed class PathWatches
         }
         else
         {
-            _watchers[key] = new HashSet<Watcher> { (Watcher)watchers, watcher };
+            shard.Dictionary[key] = new HashSet<Watcher> { (Watcher)watchers, watcher };
         }
         Count++;
-        watcher.Watched.Add(new WatchedPath(_kind, key));
+        watcher.Watched.Add(new WatchedPath(kind, key));
     }
 
     public bool Contains(ReadOnlySpan<byte> path, Watcher watcher) =>
-        Count > 0 && _byPath.TryGetValue(path, out object? watchers) && Contains(watchers, watcher);
+        Count > 0 && ShardOf(path).TryGetValue(path, out object? watchers) && Contains(watchers, watcher);
 
     /// <summary>The array that is the dictionary's key for a path; null if the path has no watch.</summary>
     public byte[]? KeyOf(ReadOnlySpan<byte> path) =>
-        Count > 0 && _byPath.TryGetValue(path, out byte[]? key, out _) ? key : null;
+        Count > 0 && ShardOf(path).TryGetValue(path, out byte[]? key, out _) ? key : null;
 
     /// <summary>Lists the watchers of a path, except those that <paramref name="others"/> contain.</summary>
     public void List(List<KeyValuePair<byte[], Watcher>> watches, byte[] path, params ReadOnlySpan<PathWatches> others)
     {
-        if (Count == 0 || !_watchers.TryGetValue(path, out object? watchers))
+        if (Count == 0 || !ShardOf(path).TryGetValue(path, out object? watchers))
             return;
         if (watchers is not HashSet<Watcher> several)
         {
@@ -77,9 +72,9 @@ internal sealed class PathWatches
     /// <summary>Removes a watch. Returns whether it was set.</summary>
     public bool Remove(ReadOnlySpan<byte> path, Watcher watcher)
     {
-        if (!_byPath.TryGetValue(path, out byte[]? key, out object? watchers) || !Contains(watchers, watcher))
+        if (!ShardOf(path).TryGetValue(path, out byte[]? key, out object? watchers) || !Contains(watchers, watcher))
             return false;
-        watcher.Watched.Remove(new WatchedPath(_kind, key));
+        watcher.Watched.Remove(new WatchedPath(kind, key));
         RemoveFromTable(key, watcher);
         return true;
     }
@@ -87,23 +82,25 @@ internal sealed class PathWatches
     /// <summary>Removes a watch from the table only, not from <see cref="Watcher.Watched"/>.</summary>
     public void RemoveFromTable(byte[] path, Watcher watcher)
     {
-        if (!_watchers.TryGetValue(path, out object? watchers) || !Contains(watchers, watcher))
+        var shard = ShardOf(path);
+        if (!shard.TryGetValue(path, out object? watchers) || !Contains(watchers, watcher))
             return;
         Count--;
         if (watchers is HashSet<Watcher> several && several.Remove(watcher) && several.Count > 0)
             return;
-        _watchers.Remove(path);
+        shard.Remove(path);
         _lengths.Remove(path);
     }
 
     /// <summary>Notifies the watchers of the event's path, and removes their watches.</summary>
     public void FireOnce(scoped in WatchDispatcher dispatcher)
     {
-        if (Count == 0 || !_byPath.Remove(dispatcher.Event.Path, out byte[]? key, out object? watchers))
+        var path = dispatcher.Event.Path;
+        if (Count == 0 || !ShardOf(path).Remove(path, out byte[]? key, out object? watchers))
             return;
         _lengths.Remove(key);
         Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
-        var watched = new WatchedPath(_kind, key);
+        var watched = new WatchedPath(kind, key);
         if (watchers is HashSet<Watcher> several)
         {
             Count -= several.Count;
@@ -121,13 +118,21 @@ internal sealed class PathWatches
     /// <summary>Notifies the watchers of a path, whose watches stay set.</summary>
     public void Fire(ReadOnlySpan<byte> path, scoped in WatchDispatcher dispatcher)
     {
-        if (Count == 0 || !_lengths.MayContain(path) || !_byPath.TryGetValue(path, out object? watchers))
+        if (Count == 0 || !_lengths.MayContain(path) || !ShardOf(path).TryGetValue(path, out object? watchers))
             return;
         Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
         if (watchers is HashSet<Watcher> several)
             dispatcher.Dispatch(several, oneShot: null);
         else
             dispatcher.Dispatch((Watcher)watchers);
+    }
+
+    private Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>> ShardOf(ReadOnlySpan<byte> path)
+    {
+        ref var shard = ref _shards[PathHash.Of(path) >> (32 - ShardBits)];
+        if (shard.Dictionary is null)
+            shard = new Dictionary<byte[], object>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+        return shard;
     }
 
     private static bool IsIn(ReadOnlySpan<PathWatches> others, byte[] path, Watcher watcher)
