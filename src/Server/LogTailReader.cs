@@ -50,7 +50,7 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     public async ValueTask WaitForAsync(long zxid, CancellationToken cancellationToken)
     {
         if (log.IsShared && replica.LastZxid < zxid)
-            pipeline.RequestCatchUp(zxid);
+            pipeline.Batches.RequestCatchUp(zxid);
         while (replica.LastZxid < zxid)
             await Task.Delay(_poll, time, cancellationToken);
     }

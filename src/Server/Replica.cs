@@ -6,7 +6,7 @@ namespace Coordination.Server;
 
 /// <summary>A silo's copy of the state: the result of applying every row of the log in order. Reads are answered from it.</summary>
 /// <remarks>
-/// <para>This project keeps the replicas of all silos equal. A <see cref="Writing.WritePipeline"/> validates requests and collects
+/// <para>This project keeps the replicas of all silos equal. A <see cref="Writing.BatchQueue"/> validates requests and collects
 /// them in batches; a <see cref="Writing.CommitLoop"/> appends each batch to the log as one row, applies it and completes the
 /// requests. <see cref="Cluster.LogFollower"/> finds the rows of other silos. Sessions, the checkpoint, the removal of expired
 /// znodes and the membership of silos build on that.</para>

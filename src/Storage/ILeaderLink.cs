@@ -4,6 +4,9 @@ namespace Coordination.Storage;
 /// <remarks>One thread calls it. No call waits for another server or for a flush.</remarks>
 internal interface ILeaderLink
 {
+    /// <summary>A silo forwards no further request while this many bytes are sent and undecided.</summary>
+    const int MaxUndecidedBytes = 4 << 20;
+
     /// <summary>How long callers wait while no request of the silo is decided. An election takes a fraction of it.</summary>
     TimeSpan RequestTimeout { get; }
 

@@ -1,8 +1,9 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
-using Coordination.Protocol;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
+using Coordination.Ensemble.Turns;
+using Coordination.Protocol;
 
 namespace Coordination.Ensemble.Leading;
 

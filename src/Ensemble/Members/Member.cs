@@ -5,6 +5,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Turns;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;

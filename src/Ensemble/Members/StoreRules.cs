@@ -1,11 +1,13 @@
+using Coordination.Storage;
+
 namespace Coordination.Ensemble.Members;
 
 /// <summary>The decisions of the store that keep its promises. Tests replace one rule at a time and verify that the simulation
 /// detects the error.</summary>
 internal class StoreRules
 {
-    // Several times what a silo sends before a row decides its requests.
-    private const int MaxBytesPerMember = 16 << 20;
+    // The requests of a silo can be there several times, because it repeats them.
+    private const int MaxBytesPerMember = 4 * ILeaderLink.MaxUndecidedBytes;
     private const int MaxRowsBehind = 256;
 
     /// <summary>A leader whose silo cannot write hands over, because no other silo can write instead: at once while the silo loads,

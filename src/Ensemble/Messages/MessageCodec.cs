@@ -1,9 +1,10 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
-using Coordination.Protocol;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Turns;
+using Coordination.Protocol;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Messages;

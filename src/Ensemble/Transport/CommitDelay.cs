@@ -1,5 +1,6 @@
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Messages;
+using Coordination.Ensemble.Turns;
 
 namespace Coordination.Ensemble.Transport;
 

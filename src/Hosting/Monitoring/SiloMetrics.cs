@@ -57,7 +57,7 @@ internal sealed class SiloMetrics(
             Gauge("serving_clients", state.Mode == ServingMode.ReadWrite),
             Gauge("memory_hard_limit_exceeded", !state.HasRoomToGrow),
             Gauge("log_writable", state.IsLogWritable),
-            Gauge("write_batches_waiting", pipeline.WaitingBatches),
+            Gauge("write_batches_waiting", pipeline.Batches.Count),
             Gauge("connections_not_read", statistics.ConnectionsNotRead),
             Gauge("checkpoint_lag_rows", checkpointer.Lag),
             Gauge("write_window_bytes", admission.WindowSize),

@@ -34,7 +34,7 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
         try
         {
             Last = _translator.Translate(transaction);
-            pipeline.ApplyEntries(new LogRow(0, zxid, zxid, _translator.Entry.Body, 0));
+            pipeline.Applier.ApplyEntries(new LogRow(0, zxid, zxid, _translator.Entry.Body, 0));
         }
         catch (Exception e) when (e is MalformedRecordException or LogCorruptException)
         {
@@ -62,15 +62,15 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
         await FlushAsync();
         var row = NewLog.SkipTo(replica.Tail, Zxid.FirstOf(NewLog.NextEpoch(Zxid.EpochOf(replica.LastZxid), now)), now);
         await AppendAsync(row);
-        pipeline.ApplyForeign(row);
+        pipeline.Applier.ApplyRow(row);
         long next = row.LastZxid + 1;
         if (_translator.TryEndServer255(next, now))
         {
             row = replica.Tail.Next(next, next, _translator.Entry.Body.ToArray());
             await AppendAsync(row);
-            pipeline.ApplyForeign(row);
+            pipeline.Applier.ApplyRow(row);
         }
-        pipeline.Revalidate(null);
+        pipeline.Batches.Revalidate(null);
     }
 
     public void Dispose()

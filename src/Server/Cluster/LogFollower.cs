@@ -36,7 +36,7 @@ internal sealed partial class LogFollower(
                 long notified = await notices.WaitAsync(isIdle ? _idleWait : _maxWait, cancellationToken);
                 isIdle = false;
                 if (notified > replica.LastZxid)
-                    pipeline.RequestCatchUp(notified);
+                    pipeline.Batches.RequestCatchUp(notified);
                 // Before the next tail is read: while other silos write, it is always ahead of what is applied.
                 Confirm(ref unapplied);
                 long requested = permission.Now;
@@ -47,7 +47,7 @@ internal sealed partial class LogFollower(
                 permission.LogResponded(requested);
                 backlog?.Note(tail.Position, replica.Tail.Position);
                 if (tail.LastZxid > replica.LastZxid)
-                    pipeline.RequestCatchUp(tail.LastZxid);
+                    pipeline.Batches.RequestCatchUp(tail.LastZxid);
                 unapplied ??= new PendingTail(requested, tail.LastZxid);
                 Confirm(ref unapplied);
                 if (!isAvailable)

@@ -36,7 +36,7 @@ internal sealed partial class Forwarder(
     private long _firstSentAt;
 
     /// <summary>Whether all submitted requests are completed.</summary>
-    public bool IsIdle => _awaited == 0 && !pipeline.HasForwarded;
+    public bool IsIdle => _awaited == 0 && pipeline.Forwarded.IsEmpty;
 
     /// <summary>Does everything that is possible now.</summary>
     /// <returns>The time until the next call, unless the link or the pipeline wakes the caller earlier.</returns>
@@ -86,7 +86,7 @@ internal sealed partial class Forwarder(
         _awaited = 0;
         replica.RunCallbacks();
         var withdrawn = _stream.TakeWithdrawn();
-        pipeline.Release(withdrawn.Count, withdrawn.Sum(static write => (long)write.Encoded.Length));
+        pipeline.Forwarded.Release(withdrawn.Count, withdrawn.Sum(static write => (long)write.Encoded.Length));
     }
 
     public void Decided(in Decision decision, in Change change, List<ChangeResult> results)
@@ -116,7 +116,7 @@ internal sealed partial class Forwarder(
 
     private void TakeSubmitted()
     {
-        pipeline.TakeForwarded(_submitted);
+        pipeline.Forwarded.Take(_submitted);
         _awaited += _submitted.Count;
         foreach (var write in _submitted)
             _stream.Add(write);
@@ -126,7 +126,7 @@ internal sealed partial class Forwarder(
     private void Send()
     {
         _stream.Enter(rules.FindTerm(Zxid.EpochOf(replica.LastZxid), _route?.Term ?? 0));
-        _stream.Send(_route, pipeline.Settings, metrics.Now);
+        _stream.Send(_route, pipeline.Forwarded.Settings, metrics.Now);
     }
 
     // Returns whether this silo has a writer, and it is paused.
@@ -135,9 +135,7 @@ internal sealed partial class Forwarder(
         if (_writer?.Term != leading?.Term)
         {
             _writer?.Dispose();
-            _writer = leading is { Term: var term }
-                ? new LeaderWriter(term, replica, pipeline.CreateLeaderValidator(rules.BeginsEpoch), link, rules, time, logger)
-                : null;
+            _writer = leading is { Term: var term } ? CreateWriter(term) : null;
         }
         if (leading is not { } news)
             return false;
@@ -147,14 +145,17 @@ internal sealed partial class Forwarder(
         return _writer.IsPaused;
     }
 
+    private LeaderWriter CreateWriter(long term) =>
+        new(term, replica, pipeline.Forwarded.CreateLeaderValidator(rules.BeginsEpoch), link, rules, time, logger);
+
     private void Apply(LogRow row)
     {
         long committed = metrics.Now;
-        pipeline.ApplyForeign(row, this);
+        pipeline.Applier.ApplyRow(row, this);
         if (_decided == 0)
             return;
         _stall = TimeSpan.Zero;
-        pipeline.Release(_decided, _decidedBytes);
+        pipeline.Forwarded.Release(_decided, _decidedBytes);
         metrics.Queued(_firstSubmittedAt, _firstSentAt);
         metrics.Committed(_firstSentAt, _firstSentAt, committed, _decided, row.Body.Length);
         if (metrics.IsSlow(_firstSentAt, committed))

@@ -7,10 +7,6 @@ namespace Coordination.Server.Forwarding;
 /// verify that the simulation detects the error.</summary>
 internal class ForwardingRules
 {
-    public const int MaxRowBytes = 80 << 10;
-
-    private const int MaxSentBytes = 4 << 20;
-
     /// <summary>How many requests of a silo can be sent and undecided.</summary>
     public int MaxSentRequests { get; set; } = 8192;
 
@@ -34,13 +30,12 @@ internal class ForwardingRules
     /// there. The leader forces an election long before.</summary>
     public virtual bool IsEpochExhausted(long lastZxid) => (uint)lastZxid >= uint.MaxValue - 1;
 
-    /// <summary>A row is closed at this size even while the disk is busy. Readers of the log would allocate rows of 85,000 bytes in
-    /// the large object heap.</summary>
-    public virtual bool IsRowFull(int bytes) => bytes >= MaxRowBytes;
+    /// <summary>A row is closed at this size even while the disk is busy.</summary>
+    public virtual bool IsRowFull(int bytes) => bytes >= LogRow.FullBodyLength;
 
     /// <summary>A silo limits what is sent and undecided. That is the leader's memory for this silo, and what the requests of
     /// other silos and a heartbeat response can wait behind.</summary>
-    public virtual bool CanSend(int requests, long bytes) => requests < MaxSentRequests && bytes < MaxSentBytes;
+    public virtual bool CanSend(int requests, long bytes) => requests < MaxSentRequests && bytes < ILeaderLink.MaxUndecidedBytes;
 
     /// <summary>Rows decide rejected requests, too. A silo could otherwise not tell a rejected request from a lost one. It would
     /// forward it to the next leader, where it could succeed after a later request of its connection. The row is all

@@ -115,7 +115,7 @@ internal sealed partial class LeaderWriter(
         }
         catch (Exception e)
         {
-            WritePipeline.LogValidationFailed(logger, e);
+            BatchQueue.LogValidationFailed(logger, e);
             Reject(ErrorCode.SystemError);
             return;
         }

@@ -16,10 +16,15 @@ internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules
     private static readonly TimeSpan _firstRepeat = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan _lastRepeat = TimeSpan.FromMilliseconds(1600);
 
-    // The requests that have a number in this term, and those after them.
+    // The requests that have a number in _term. Invariant: the numbers are consecutive from _firstNumber on, and a request keeps
+    // its number until a row decides it or the term ends. So the leader recognizes a repeated request.
     private readonly Queue<ForwardedWrite> _sent = [];
+    // The requests without a number. Invariant: each follows all requests of its session in _sent.
     private Queue<ForwardedWrite> _unsent = [];
+    // Invariant: it never decreases, and the silo has applied all rows of earlier terms. So no leader of an earlier term can still
+    // decide a request of this stream.
     private long _term;
+    // Invariant: the applied rows of _term have decided exactly the requests with lower numbers.
     private long _firstNumber;
     private long _sentBytes;
     private long _sentLargeBytes;

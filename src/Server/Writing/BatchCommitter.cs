@@ -33,7 +33,7 @@ internal sealed partial class BatchCommitter(
     /// <summary>What the last call of <see cref="Process"/> has appended; the default if nothing.</summary>
     public CommittedBatch Committed { get; private set; }
 
-    /// <param name="batch">What <see cref="WritePipeline.TryTake"/> returned: the batch to commit, or null to apply the rows of
+    /// <param name="batch">What <see cref="BatchQueue.TryTake"/> returned: the batch to commit, or null to apply the rows of
     /// other writers.</param>
     public void Process(PipelineBatch? batch)
     {
@@ -43,7 +43,7 @@ internal sealed partial class BatchCommitter(
         else
             Commit(batch);
         // The lock is for what was in flight when it was taken, not for requests that may arrive.
-        if (_hasLock && !pipeline.HasWork)
+        if (_hasLock && !pipeline.Batches.HasWork)
             ReleaseLock();
     }
 
@@ -63,14 +63,14 @@ internal sealed partial class BatchCommitter(
             // The next read of the tail requests this again, and the next append waits for it.
         }
         if (replica.LastZxid != before)
-            pipeline.Revalidate(null);
+            pipeline.Batches.Revalidate(null);
     }
 
     private void Commit(PipelineBatch batch)
     {
         if (batch.Writer.Count == 0 && !log.IsShared)
         {
-            pipeline.Apply(batch, null);
+            pipeline.Applier.ApplyBatch(batch, null);
             return;
         }
         long started = metrics.Now;
@@ -81,7 +81,7 @@ internal sealed partial class BatchCommitter(
             // makes the request valid.
             if (batch.Writer.Count > 0 ? !TryAppend(batch, ref row) : !Append(null, replica.Tail))
             {
-                pipeline.Revalidate(batch);
+                pipeline.Batches.Revalidate(batch);
                 return;
             }
         }
@@ -91,7 +91,7 @@ internal sealed partial class BatchCommitter(
             if (_lastFailure == 0)
                 LogUnavailable(e);
             _lastFailure = metrics.Now;
-            pipeline.FailAll(batch, ErrorCode.SystemError);
+            pipeline.Batches.FailAll(batch, ErrorCode.SystemError);
             return;
         }
         long committed = metrics.Now;
@@ -108,7 +108,7 @@ internal sealed partial class BatchCommitter(
             notices.Announce(committedRow.LastZxid);
             Committed = new(Stopwatch.GetElapsedTime(_appendStarted, committed), requests, pipeline.RequestsInFlight);
         }
-        pipeline.Apply(batch, row);
+        pipeline.Applier.ApplyBatch(batch, row);
         if (row is not { } appended)
             return;
         metrics.Queued(submitted, _appendStarted);
@@ -222,7 +222,7 @@ internal sealed partial class BatchCommitter(
     private void Apply(in LogRange range)
     {
         foreach (var row in range.Rows)
-            pipeline.ApplyForeign(row);
+            pipeline.Applier.ApplyRow(row);
     }
 
     private static T Wait<T>(ValueTask<T> task) =>

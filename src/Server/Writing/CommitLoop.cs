@@ -98,7 +98,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         _link?.Attach(_signal.Set);
         try
         {
-            while (!CanForward && _pipeline.TryTake(out var batch))
+            while (!CanForward && _pipeline.Batches.TryTake(out var batch))
             {
                 _committer.Process(batch);
                 AwaitAnsweredClients(_committer.Committed);
@@ -114,7 +114,8 @@ internal sealed partial class CommitLoop : IAsyncDisposable
 
     private void AwaitAnsweredClients(CommittedBatch last)
     {
-        if (_pacing.FindWait(last.Flush) is var wait && wait > TimeSpan.Zero && _pipeline.TryAwaitRequests(last.InFlight, wait))
+        var wait = _pacing.FindWait(last.Flush);
+        if (wait > TimeSpan.Zero && _pipeline.Batches.TryAwaitRequests(last.InFlight, wait))
             _pacing.Waited(last.Answered, _pipeline.RequestsInFlight - (last.InFlight - last.Answered));
     }
 

@@ -58,7 +58,7 @@ internal sealed class WriterInProcess : IAsyncDisposable
     public async Task CatchUpAsync()
     {
         await foreach (var row in Log.ReadAsync(Replica.Tail, default))
-            Pipeline.ApplyForeign(row);
+            Pipeline.Applier.ApplyRow(row);
     }
 
     public async ValueTask DisposeAsync()

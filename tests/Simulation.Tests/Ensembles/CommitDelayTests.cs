@@ -5,6 +5,7 @@ using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Transport;
+using Coordination.Ensemble.Turns;
 
 namespace Coordination.Simulation.Tests.Ensembles;
 

@@ -1,12 +1,13 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
-using Coordination.Protocol;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
+using Coordination.Ensemble.Turns;
+using Coordination.Protocol;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
 using Coordination.Storage;
 

@@ -36,7 +36,7 @@ public sealed class CommitPacingTests
     {
         await using var writer = new WriterInProcess(new MemoryLog());
         var waiting = Task.Factory.StartNew(
-            () => writer.Pipeline.TryAwaitRequests(4, TimeSpan.FromHours(1)),
+            () => writer.Pipeline.Batches.TryAwaitRequests(4, TimeSpan.FromHours(1)),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         writer.Submit(Writes.Create("/a"));
         await Wait.AssertPendingAsync(waiting);

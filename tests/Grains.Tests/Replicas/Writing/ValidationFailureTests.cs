@@ -33,10 +33,10 @@ public sealed class ValidationFailureTests : IDisposable
         // It throws after it has recorded its first create.
         var failing = Writes.Multi(Writes.Create("/b"), new CreateOperation(Writes.Utf8("/c"), null, null!, 0, false));
         var first = Submit(Writes.Create("/a"));
-        _pipeline.TryTake(out var taken);
+        _pipeline.Batches.TryTake(out var taken);
         var later = Submit(Writes.Create("/a/1"), failing, Writes.Create("/a"), Writes.Create("/b"), failing, Writes.Delete("/b"));
         if (isValidatedAgain)
-            _pipeline.Revalidate(taken);
+            _pipeline.Batches.Revalidate(taken);
         else
             Commit(taken!);
         CommitAll();
@@ -63,7 +63,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         OpenOversizedSession();
         Submit(new CloseSessionOperation(1, null), Writes.Create("/after"));
-        _pipeline.Revalidate(null);
+        _pipeline.Batches.Revalidate(null);
         CommitAll();
         Assert.Equal([ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok], await ErrorsAsync());
         Assert.Empty(_replica.State.Sessions);
@@ -75,7 +75,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         OpenOversizedSession();
         var close = Submit(new CloseSessionOperation(1, null))[0];
-        Assert.True(_pipeline.TryTake(out var first));
+        Assert.True(_pipeline.Batches.TryTake(out var first));
         Commit(first!);
         Assert.False(close.Reply.IsCompleted);
 
@@ -83,8 +83,8 @@ public sealed class ValidationFailureTests : IDisposable
         _pipeline.Dispose();
         _replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
-        _rows.ForEach(row => _pipeline.ApplyForeign(row));
-        _pipeline.Revalidate(null);
+        _rows.ForEach(row => _pipeline.Applier.ApplyRow(row));
+        _pipeline.Batches.Revalidate(null);
         Assert.Equal([1], _replica.State.Sessions.Keys);
         Assert.InRange(_replica.State.EphemeralCount, 1, Ephemerals - 1);
 
@@ -106,9 +106,9 @@ public sealed class ValidationFailureTests : IDisposable
             batch.BeginEntry(new EntryHeader(zxid, 0, 1, i));
             batch.WriteCreate(Writes.Utf8($"/{i}".PadRight(1 << 20, 'x')), null, [], owner: 1, i + 2);
             batch.EndEntry(zxid);
-            _pipeline.ApplyForeign(Append(zxid, zxid, batch));
+            _pipeline.Applier.ApplyRow(Append(zxid, zxid, batch));
         }
-        _pipeline.Revalidate(null);
+        _pipeline.Batches.Revalidate(null);
     }
 
     private LogRow Append(long firstZxid, long lastZxid, BatchWriter batch)
@@ -126,7 +126,7 @@ public sealed class ValidationFailureTests : IDisposable
 
     private void CommitAll()
     {
-        while (_pipeline.HasWork && _pipeline.TryTake(out var batch))
+        while (_pipeline.Batches.HasWork && _pipeline.Batches.TryTake(out var batch))
             Commit(batch!);
         Assert.Equal(0, _pipeline.RequestsInFlight);
     }
@@ -135,7 +135,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         var writer = batch.Writer;
         Assert.InRange(writer.Length, 1, LogRow.MaxBodyLength);
-        _pipeline.Apply(batch, writer.Count == 0 ? null : Append(writer.FirstZxid, writer.LastZxid, writer));
+        _pipeline.Applier.ApplyBatch(batch, writer.Count == 0 ? null : Append(writer.FirstZxid, writer.LastZxid, writer));
     }
 
     private async Task<IEnumerable<ErrorCode>> ErrorsAsync() =>

@@ -254,10 +254,10 @@ internal sealed class SimulatedSilo
                     _log, notices, Replica, Pipeline, World.Metrics, NullLogger.Instance, thread.Sleep, default);
                 while (true)
                 {
-                    thread.WaitUntil(() => Pipeline.HasWork);
+                    thread.WaitUntil(() => Pipeline.Batches.HasWork);
                     while (World.Network.Has(FaultKind.StallApply, Index))
                         thread.Sleep(_maxChunkTime);
-                    Pipeline.TryTake(out var batch);
+                    Pipeline.Batches.TryTake(out var batch);
                     committer.Process(batch);
                 }
             },

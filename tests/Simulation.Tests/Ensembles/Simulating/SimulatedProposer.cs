@@ -38,18 +38,18 @@ internal sealed class SimulatedProposer(
             }
             _proposal = null;
             if (append.Result)
-                pipeline.Apply(batch, entry.Row);
+                pipeline.Applier.ApplyBatch(batch, entry.Row);
             else
-                pipeline.Revalidate(batch);
+                pipeline.Batches.Revalidate(batch);
         }
         CatchUp(null);
         if (IsLevelRaised)
             return true;
-        if (!pipeline.HasWork || !pipeline.TryTake(out var next))
+        if (!pipeline.Batches.HasWork || !pipeline.Batches.TryTake(out var next))
             return false;
         var writer = next!.Writer;
         if (writer.Count == 0)
-            pipeline.Apply(next, null);
+            pipeline.Applier.ApplyBatch(next, null);
         else
             Propose(next, new RowEntry(replica.Tail.Next(writer.FirstZxid, writer.LastZxid, writer.Body.ToArray())));
         return false;
@@ -70,9 +70,9 @@ internal sealed class SimulatedProposer(
         while (readNext(replica.Tail) is { Count: > 0 } rows)
         {
             foreach (var row in rows)
-                pipeline.ApplyForeign(row);
+                pipeline.Applier.ApplyRow(row);
         }
         if (replica.Tail != before)
-            pipeline.Revalidate(taken);
+            pipeline.Batches.Revalidate(taken);
     }
 }

@@ -1,6 +1,6 @@
-using Coordination.Ensemble.Messages;
+using Coordination.Ensemble.Members;
 
-namespace Coordination.Ensemble.Members;
+namespace Coordination.Ensemble.Turns;
 
 /// <summary>Waits for the silo's turn, and for the rows before it. The result is false if that takes too long.</summary>
 internal sealed class PendingTurn(RaftDriver raft) : LeaderRequest<bool>(raft)

@@ -1,6 +1,6 @@
 using Coordination.Consensus.Messages;
 
-namespace Coordination.Ensemble.Messages;
+namespace Coordination.Ensemble.Turns;
 
 /// <summary>Asks the leader for the right to append the next row.</summary>
 internal sealed record TurnRequest(Header Header, long Number) : Message(Header);

@@ -1,13 +1,13 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Members;
-using Coordination.Ensemble.Messages;
 
-namespace Coordination.Ensemble.Leading;
+namespace Coordination.Ensemble.Turns;
 
 /// <summary>Lets busy silos append one after the other. Otherwise the leader's own silo would always be first.</summary>
 /// <remarks>Turns affect only speed. The next one is granted as soon as a row is accepted, so that its holder can begin when that
-/// row is committed.</remarks>
+/// row is committed. Silos take turns only below format level 6: during an upgrade, and for the first rows of a new
+/// ensemble.</remarks>
 internal sealed class TurnQueue(RaftDriver raft)
 {
     private readonly List<TurnRequest> _waiting = [];

@@ -1,8 +1,9 @@
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
 
-namespace Coordination.Ensemble.Members;
+namespace Coordination.Ensemble.Turns;
 
 /// <summary>Proposes a row. The outcome is known when its position is committed: the row there is this one or another.</summary>
 internal sealed class PendingAppend(RaftDriver raft, RowEntry entry, LogTail previous) : LeaderRequest<bool>(raft)
