@@ -13,10 +13,12 @@ CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
 DEFAULT_LOADS = """idle 20, get 1x1, get 50x1, get 50x16, set 1x1, set 1x1 leader, set 3x1, set 50x1, set 50x16, mix 50x1,
     mix 50x16, locks 1x50, handoff 50x1, queue 10x1, register 50x1, multi 50x1, missing 50x1, duplicate 50x1, fanout 1000,
-    create 50x16, orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000"""
+    set 50x4 10kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
+    orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000"""
 NUMBER = "[1-9][0-9]*"
 FORMS = (
     rf"(get|exists|children|set|mix|create|delete|missing|duplicate|multi|locks|queue) ({NUMBER})x({NUMBER})( leader)?",
+    rf"(get|set|create) ({NUMBER})x({NUMBER})() ({NUMBER})kB",
     rf"(handoff|register) ({NUMBER})x(1)( leader)?",
     rf"(orleans-get|orleans-set|orleans-lock) ({NUMBER})x({NUMBER})()",
     rf"(fanout|idle|restart|crash) ({NUMBER})()()",
@@ -26,10 +28,13 @@ RAMP_SECONDS = 0.5
 # In addition to the length of a load.
 MAX_EXTRA_SECONDS = 180
 MIN_CREATES_PER_SECOND = 1000
+# Of loads with their own size of values: the data of all znodes that are read or set, and of those that are created.
+VALUES_BYTES = 10_000_000
+CREATED_BYTES = 300_000_000
 
 
-class Load(collections.namedtuple("Load", "name kind size depth is_at_leader")):
-    """size: the sessions, the seconds of idle, or the znodes of restart and crash."""
+class Load(collections.namedtuple("Load", "name kind size depth is_at_leader value_bytes")):
+    """size: the sessions, the seconds of idle, or the znodes of restart and crash. value_bytes: 0 for the default."""
 
     @property
     def is_orleans(self):
@@ -46,7 +51,8 @@ def parse_loads(text):
         match = next(filter(None, (re.fullmatch(form, name) for form in FORMS)), None)
         if not match:
             raise argparse.ArgumentTypeError(f"unknown load '{name}': bench/README.md lists the loads")
-        loads.append(Load(name, match[1], int(match[2]), int(match[3] or 1), bool(match[4])))
+        value_bytes = 1000 * int(match[5]) if match.re.groups > 4 else 0
+        loads.append(Load(name, match[1], int(match[2]), int(match[3] or 1), bool(match[4]), value_bytes))
     return loads
 
 
@@ -87,6 +93,8 @@ class Series:
             yield load.name, "", self.measure_idle(load.size)
         elif load.kind == "fanout":
             yield load.name, "", self.measure_fanout(load.size)
+        elif load.value_bytes:
+            yield load.name, "", self.measure_values(load)
         else:
             command = self.zkload(load.kind, load.size, load.depth, load.name.replace(" ", "-"), "-w", RAMP_SECONDS,
                                   "-t", self.options.seconds, leader_only=load.is_at_leader)
@@ -115,10 +123,27 @@ class Series:
             timeout.cancel()
 
     def measure_operations(self, command, extra_seconds=0, waits=False):
-        result, cpu = self.run(command, extra_seconds)
+        return self.figures_of(*self.run(command, extra_seconds), waits)
+
+    def figures_of(self, result, cpu, waits):
         figures = {"per second": result["ops_per_s"], "p50 ms": result["p50_ms"], "p99 ms": result["p99_ms"]}
         busy = {"idle after s": self.servers.wait_until_idle()} if waits or not self.options.quick else {}
         return {**figures, "CPU us/op": 1e6 * (self.servers.cpu_seconds() - cpu) / result["all_ops"], **busy}
+
+    def measure_values(self, load):
+        keys = max(1, min(100, VALUES_BYTES // (load.size * load.value_bytes)))
+        is_create = load.kind == "create"
+        extent = ("-n", max(1, CREATED_BYTES // load.value_bytes)) if is_create else ("-w", 0, "-t", self.options.seconds)
+        command = self.zkload(load.kind, load.size, load.depth, load.name.replace(" ", "-"), "-s", load.value_bytes, "-k", keys,
+                              *extent)
+        before = self.servers.usages()
+        result, cpu = self.run(command)
+        figures = self.figures_of(result, cpu, waits=True)
+        if load.kind == "get":
+            return figures
+        written = max(new.written_bytes - old.written_bytes for old, new in zip(before, self.servers.usages()))
+        values = result["all_ops"] + (0 if is_create else load.size * keys)
+        return {**figures, "disk B/B": written / (values * load.value_bytes)}
 
     def measure_fanout(self, sessions):
         # zkload measures the CPU time, because closing the sessions can take more of it than the events.
