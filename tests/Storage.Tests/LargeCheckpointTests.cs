@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Sqlite;
@@ -119,6 +120,44 @@ public sealed class LargeCheckpointTests : IDisposable
         var scattered = Enumerable.Range(0, 80).Select(static number => Changes.Add($"{PathOf(number * 100)}/child"));
         Assert.True(await checkpoint.AdvanceAsync(Changes.Delta(checkpoint.ReadState(), [.. scattered]), default));
         Assert.Equal(ICheckpoint.MinCreatesPerAdvance, checkpoint.CreatesPerAdvance);
+    }
+
+    [Theory]
+    [InlineData("/", "/")]
+    [InlineData("/parent", "/parent/")]
+    [InlineData("/parent", "/parent/nested-", "/x")]
+    public async Task Large_znode_does_not_slow_the_changes_below_it(string parent, string prefix, string suffix = "")
+    {
+        var large = Changes.Put(parent, new string('x', 10_000_000));
+        string[] paths = [.. Enumerable.Range(0, 20 * Range).Select(number => $"{prefix}{number:d5}{suffix}")];
+        await CreateAsync([large, .. paths.Select(static path => Changes.Add(path))]);
+        await using var checkpoint = SqliteCheckpoint.Open(CheckpointPath);
+        var patch = Changes.Patch(parent);
+        (patch.PzxidSet, patch.Pzxid, large.Pzxid) = (true, 7, 7);
+
+        // Each deletion would read the 10 MB, which takes minutes in all.
+        var clock = Stopwatch.StartNew();
+        foreach (string[] step in paths.Chunk(2 * Range))
+        {
+            var delta = Changes.Delta(checkpoint.ReadState(), [patch, .. step.Select(Changes.Delete)]);
+            Assert.True(await checkpoint.AdvanceAsync(delta, default));
+            Assert.InRange(clock.Elapsed.TotalSeconds, 0, 30);
+        }
+        Assert.Equal([ZnodeRow.Of(large)], (await checkpoint.LoadAsync()).Znodes);
+    }
+
+    [Theory]
+    [InlineData("small")]
+    [InlineData(null)]
+    public async Task Large_znode_is_replaced_or_deleted_together_with_its_children(string? data)
+    {
+        string[] paths = [.. Enumerable.Range(0, 100).Select(static number => $"/parent{PathOf(number)}")];
+        await CreateAsync([Changes.Add("/parent", new string('x', 100_000)), .. paths.Select(static path => Changes.Add(path))]);
+        await using var checkpoint = SqliteCheckpoint.Open(CheckpointPath);
+        var change = data is null ? Changes.Delete("/parent") : Changes.Put("/parent", data);
+        var delta = Changes.Delta(checkpoint.ReadState(), [change, .. paths.Select(Changes.Delete)]);
+        Assert.True(await checkpoint.AdvanceAsync(delta, default));
+        Assert.Equal(data is null ? [] : [ZnodeRow.Of(change)], (await checkpoint.LoadAsync()).Znodes);
     }
 
     private static string PathOf(int number) => $"/n{number:d5}";

@@ -144,8 +144,7 @@ internal static class CheckpointFile
         int rows = 0;
         await foreach (var delta in content.Changes.WithCancellation(cancellationToken))
         {
-            foreach (var znode in delta.Znodes)
-                writer.Write(znode);
+            writer.WriteAll(delta.Znodes);
             foreach (var (id, session) in delta.Sessions)
                 writer.Write(id, session);
             foreach (var (name, next) in delta.Counters)

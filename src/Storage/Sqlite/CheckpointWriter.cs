@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 
@@ -6,8 +7,11 @@ namespace Coordination.Storage.Sqlite;
 /// <summary>Changes the checkpoint's rows in a transaction of the caller.</summary>
 internal sealed class CheckpointWriter
 {
+    private const int RowsBetweenPauses = 512;
+
     private readonly SqliteDatabase _database;
     private readonly ZnodeRowWriter _znodes;
+    private readonly ParkedData _parked;
     private readonly SqliteStatement _addSession;
     private readonly SqliteStatement _patchSession;
     private readonly SqliteStatement _deleteSession;
@@ -23,6 +27,7 @@ internal sealed class CheckpointWriter
     {
         _database = database;
         _znodes = new ZnodeRowWriter(database);
+        _parked = new ParkedData(database);
         _addSession = database.Prepare(
             """
             INSERT INTO session (id, timeout_ms, attach_zxid, silo, attachment_checksum, password, password_checksum)
@@ -81,6 +86,37 @@ internal sealed class CheckpointWriter
     }
 
     public void Write(params ReadOnlySpan<ZnodeChange> changes) => _znodes.Write(changes);
+
+    /// <summary>Writes the changes of a delta.</summary>
+    /// <param name="changes">At most one for each path.</param>
+    /// <param name="pause">Called after every few hundred changes.</param>
+    public void WriteAll(IReadOnlyCollection<ZnodeChange> changes, Action? pause = null)
+    {
+        // Pooled, since the allocation of large arrays causes full garbage collections.
+        var pooled = ArrayPool<ZnodeChange>.Shared.Rent(changes.Count);
+        try
+        {
+            int count = 0;
+            foreach (var change in changes)
+                pooled[count++] = change;
+            // In the order of the primary key, each page changes once.
+            var sorted = pooled.AsSpan(0, count);
+            sorted.Sort(static (one, other) => one.Path.Span.SequenceCompareTo(other.Path.Span));
+            _parked.WriteAround(sorted, part =>
+            {
+                for (int i = 0; i < part.Length; i += RowsBetweenPauses)
+                {
+                    if (i > 0)
+                        pause?.Invoke();
+                    _znodes.Write(part.Slice(i, Math.Min(RowsBetweenPauses, part.Length - i)));
+                }
+            });
+        }
+        finally
+        {
+            ArrayPool<ZnodeChange>.Shared.Return(pooled, clearArray: true);
+        }
+    }
 
     public void Write(long id, SessionRecord? session)
     {

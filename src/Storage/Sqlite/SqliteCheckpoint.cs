@@ -1,4 +1,3 @@
-using System.Buffers;
 using Coordination.Engine.Checkpoint;
 
 namespace Coordination.Storage.Sqlite;
@@ -11,7 +10,6 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     private const int WriterCacheKilobytes = 4096;
     private const int ReaderCacheKilobytes = 1024;
     private const int WalLimitPages = 4096;
-    private const int RowsBetweenPauses = 512;
     private const int MaxCreatesPerAdvance = 16 << 10;
 
     private readonly string _path;
@@ -99,27 +97,10 @@ internal sealed class SqliteCheckpoint : ICheckpoint
         }
     }
 
-    public ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
-    {
-        // Pooled, since the allocation of large arrays causes full garbage collections.
-        var pooled = ArrayPool<ZnodeChange>.Shared.Rent(delta.Znodes.Count);
-        try
-        {
-            int count = 0;
-            foreach (var znode in delta.Znodes)
-                pooled[count++] = znode;
-            // In the order of the primary key, each page changes once.
-            var znodes = pooled.AsSpan(0, count);
-            znodes.Sort(static (one, other) => one.Path.Span.SequenceCompareTo(other.Path.Span));
-            return ValueTask.FromResult(Advance(delta, znodes, cancellationToken));
-        }
-        finally
-        {
-            ArrayPool<ZnodeChange>.Shared.Return(pooled, clearArray: true);
-        }
-    }
+    public ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken) =>
+        ValueTask.FromResult(Advance(delta, cancellationToken));
 
-    private bool Advance(CheckpointDelta delta, ReadOnlySpan<ZnodeChange> znodes, CancellationToken cancellationToken)
+    private bool Advance(CheckpointDelta delta, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         lock (_writeGate)
@@ -136,13 +117,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                     return false;
                 }
                 writer.Begin(row);
-                for (int i = 0; i < znodes.Length; i += RowsBetweenPauses)
-                {
-                    // No client waits for the checkpoint, so it leaves CPU time to requests.
-                    if (i > 0)
-                        Thread.Sleep(1);
-                    writer.Write(znodes.Slice(i, Math.Min(RowsBetweenPauses, znodes.Length - i)));
-                }
+                // No client waits for the checkpoint, so it leaves CPU time to requests.
+                writer.WriteAll(delta.Znodes, pause: static () => Thread.Sleep(1));
                 foreach (var (id, session) in delta.Sessions)
                     writer.Write(id, session);
                 foreach (var (id, answers) in delta.Answers)
@@ -163,7 +139,7 @@ internal sealed class SqliteCheckpoint : ICheckpoint
             _walPages += pages;
             // Neighbouring znodes share pages, so a large transaction writes fewer for each. Scattered ones need a page each, and
             // the sync of a long WAL would delay the log.
-            long fitting = (long)znodes.Length * (WalLimitPages / 2) / Math.Max(1, pages);
+            long fitting = (long)delta.Znodes.Count * (WalLimitPages / 2) / Math.Max(1, pages);
             CreatesPerAdvance = (int)Math.Clamp(fitting, ICheckpoint.MinCreatesPerAdvance, MaxCreatesPerAdvance);
             CopyWalIfLong();
             return true;
