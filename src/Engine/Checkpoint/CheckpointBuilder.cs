@@ -39,6 +39,9 @@ internal sealed class CheckpointBuilder
     /// <summary>The number of created znodes, whose data this object holds.</summary>
     public int CreatedCount { get; private set; }
 
+    /// <summary>About how many bytes of paths, names, data and ACLs the delta has. Replaced data does not count.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Starts the next delta, and invalidates the previous one. It keeps the capacity of the tables, since the allocation
     /// of large arrays causes full garbage collections.</summary>
     public void Reset(CheckpointState start)
@@ -49,6 +52,7 @@ internal sealed class CheckpointBuilder
         _answered.Clear();
         _counters.Clear();
         CreatedCount = 0;
+        Bytes = 0;
     }
 
     /// <summary>Adds the next log row.</summary>
@@ -107,6 +111,7 @@ internal sealed class CheckpointBuilder
             case EntryKind.SetData:
                 var node = Patch(change.Path.Span);
                 node.DataSet = true;
+                Bytes += change.Data.Length - (node.Data?.Length ?? 0);
                 // A busy znode is set many times in one delta, usually with data of the same length.
                 if (change.HasData && node.Data is { } copy && copy.Length == change.Data.Length)
                     change.Data.CopyTo(MemoryMarshal.AsMemory(copy));
@@ -119,6 +124,7 @@ internal sealed class CheckpointBuilder
             case EntryKind.SetAcl:
                 node = Patch(change.Path.Span);
                 node.AclSet = true;
+                Bytes += change.Acl.Length - node.Acl.Length;
                 node.Acl = change.Acl.ToArray();
                 node.Aversion = change.Number;
                 break;
@@ -143,7 +149,9 @@ internal sealed class CheckpointBuilder
                 _answered.Remove(change.SessionId);
                 break;
             case EntryKind.Counter:
+                int names = _counters.Count;
                 _counters[Encoding.UTF8.GetString(change.Data.Span)] = change.LongNumber;
+                Bytes += _counters.Count > names ? change.Data.Length : 0;
                 break;
             case EntryKind.Epoch:
                 _target = _target with { Epoch = change.Number };
@@ -185,6 +193,7 @@ internal sealed class CheckpointBuilder
             EphemeralOwner = change.SessionId,
         };
         CreatedCount++;
+        Bytes += path.Length + change.Data.Length + change.Acl.Length;
         var parent = Parent(path, header.Zxid);
         parent.CreatedChildrenSet = true;
         parent.CreatedChildren = change.Number;
@@ -194,6 +203,7 @@ internal sealed class CheckpointBuilder
     {
         byte[] key = path.ToArray();
         _znodes[key] = new ZnodeChange { Path = key, Kind = ZnodeChangeKind.Delete };
+        Bytes += key.Length;
         Parent(key, zxid);
     }
 
@@ -217,6 +227,7 @@ internal sealed class CheckpointBuilder
         byte[] key = path.ToArray();
         change = new ZnodeChange { Path = key, Kind = ZnodeChangeKind.Patch };
         _znodes.Add(key, change);
+        Bytes += key.Length;
         return change;
     }
 }

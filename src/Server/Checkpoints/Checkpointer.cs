@@ -25,6 +25,10 @@ internal sealed partial class Checkpointer(
     private const int MaxRows = 8192;
     private const int MaxSpareRows = 32 << 10;
     private const long MaxBytes = 16 << 20;
+    // The checkpoint writes each byte twice, and so does the log. So a step waits for this many times the bytes that it writes: a
+    // large znode that is set all the time then costs the disk little more than its log. Few large entries are quickly applied at a
+    // restart.
+    private const int LogPerWrittenByte = 8;
     private const long MinRetention = 1 << 20;
     private const long NoStep = long.MinValue;
 
@@ -42,6 +46,7 @@ internal sealed partial class Checkpointer(
     // When the checkpoint began the step that it has not completed, including failed attempts; NoStep if there is none.
     private long _stepStarted = NoStep;
     private long _foldedBytes;
+    private long _lastStepBytes;
     private long _lastTrim;
     // So that the first check after a start trims what the previous incarnation has left.
     private long _bytesAtTrim = -options.LogRetention;
@@ -57,6 +62,11 @@ internal sealed partial class Checkpointer(
 
     /// <summary>Where the log begins, if a lack of disk space has caused its latest trim.</summary>
     public HistoryReach? ShortenedReach => _shortenedReach;
+
+    // Only the owner knows the size of its steps, so other silos assume the largest.
+    private long MaxLagBytes => Math.Max(
+        options.MaxLagBytes,
+        LogPerWrittenByte * (cluster.OwnsCheckpoint ? Math.Min(_lastStepBytes, options.MaxLagBytes) : options.MaxLagBytes));
 
     private bool IsDiskAlmostFull => disk?.Latest is { IsAlmostFull: true };
 
@@ -121,7 +131,7 @@ internal sealed partial class Checkpointer(
             await TrimAsync(cancellationToken);
         int factor = cluster.OwnsCheckpoint ? 1 : 2;
         // Only rows that the checkpoint contains can be trimmed.
-        long maxLag = IsDiskAlmostFull ? Math.Min(options.MaxLagBytes, Retention / 4) : options.MaxLagBytes;
+        long maxLag = IsDiskAlmostFull ? Math.Min(options.MaxLagBytes, Retention / 4) : MaxLagBytes;
         bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * maxLag;
         bool isQuiet = cluster.OwnsCheckpoint && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
         // After a failure, the checkpoint remains due.
@@ -231,10 +241,12 @@ internal sealed partial class Checkpointer(
             builder.Fold(row.Position, row.Checksum, row.Body);
             bytes += row.Body.Length;
             int created = builder.CreatedCount;
-            if (row.Position >= through || builder.RowCount - created >= MaxRows || created >= maxCreated || bytes >= MaxBytes)
+            bool isFull = builder.RowCount - created >= MaxRows || created >= maxCreated || builder.Bytes >= MaxBytes;
+            if (row.Position >= through || isFull || bytes >= Math.Max(MaxBytes, LogPerWrittenByte * builder.Bytes))
                 break;
         }
         _foldedBytes += bytes;
+        _lastStepBytes = builder.Bytes;
         // Read before the tail, so that the log up to the tail contains the entry that raised the level.
         int formatLevel = ReadFormatLevel();
         var applied = replica.Tail;
@@ -347,7 +359,8 @@ internal sealed record CheckpointOptions
     /// <summary>How often to check whether the checkpoint is due.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How many bytes of log the checkpoint may be behind: a restart has to apply them.</summary>
+    /// <summary>How many bytes of log the checkpoint may be behind: a restart has to apply them. With large znodes, it is up to
+    /// eight times as many.</summary>
     public long MaxLagBytes { get; init; } = 16 << 20;
 
     /// <summary>From how many bytes of log behind on the checkpoint advances without pauses, which slows down writes.</summary>

@@ -114,6 +114,28 @@ public sealed class CheckpointerTests : CheckpointTest
         Assert.True(FirstPosition() >= await _silo.Log.FindFirstOfLastAsync(Kept * 3 / 2, default));
     }
 
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(8, 1)]
+    [InlineData(40, 3)]
+    public async Task Steps_are_long_enough_to_write_a_busy_large_znode_rarely(int znodes, int steps)
+    {
+        byte[] data = new byte[1_000_000];
+        for (int i = 0; i < 40; i++)
+        {
+            var znode = _silo.Znode($"/large-{i % znodes}");
+            await (i < znodes ? znode.CreateAsync(new ZnodeCreation(data)) : (Task)znode.SetAsync(data));
+        }
+        var counted = new FlushedCheckpoint(_silo.Checkpoint);
+        var checkpointer = new Checkpointer(
+            _silo.Log, counted, _silo.Replica, _silo.Cluster, new() { StopTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System,
+            NullLogger<Checkpointer>.Instance);
+        await Wait.UntilAsync(() => _silo.Replica.Tail.Position == TailPosition(), "the last row is applied");
+        await checkpointer.FinishAsync(default);
+        Assert.Equal(steps, counted.Advances);
+        Assert.Equal(Describe(), await DescribeCheckpointAsync());
+    }
+
     [Fact]
     public async Task Rows_of_previous_incarnation_are_trimmed()
     {
