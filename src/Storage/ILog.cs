@@ -42,6 +42,10 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// write succeeds. Always true for a shared log, whose appends wait for the database.</summary>
     bool IsWritable => true;
 
+    /// <summary>An append takes a further row only while its rows have fewer bytes than this. Later writes wait for the whole
+    /// append, and the time of a flush hardly counts beside that of writing this much.</summary>
+    int FullAppendLength => 4 << 20;
+
     /// <summary>Updates <see cref="IsWritable"/> with a write that adds no row.</summary>
     /// <exception cref="LogCorruptException">The content of the log is uncertain; the silo must stop.</exception>
     void CheckWritable()
@@ -58,22 +62,22 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <exception cref="LogUnavailableException">The database cannot be reached; a retry may succeed.</exception>
     ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken);
 
-    /// <summary>Appends a row if the tail of the log is still <paramref name="expected"/>. It cannot be cancelled, since the row
-    /// could be durable nevertheless.</summary>
-    /// <param name="row">The row, from <see cref="LogTail.Next"/> of <paramref name="expected"/>.</param>
+    /// <summary>Appends all rows with one flush, or none, if the tail of the log is still <paramref name="expected"/>. It cannot be
+    /// cancelled, since the rows could be durable nevertheless.</summary>
+    /// <param name="rows">Consecutive rows, the first from <see cref="LogTail.Next"/> of <paramref name="expected"/>.</param>
     /// <param name="expected">The expected tail.</param>
-    /// <returns>True if the row is committed and durable, also if an earlier call with the same row has committed it. False if
-    /// the tail is another, or if another silo has the append lock.</returns>
-    /// <exception cref="LogUnavailableException">The row was not appended, and a retry may succeed: the disk is full, or the
+    /// <returns>True if the rows are committed and durable, also if an earlier call with the same rows has committed them. False
+    /// if the tail is another, or if another silo has the append lock.</returns>
+    /// <exception cref="LogUnavailableException">No row was appended, and a retry may succeed: the disk is full, or the
     /// database cannot be reached.</exception>
-    /// <exception cref="LogOutcomeUnknownException">The row may be committed. The caller must append the same row
+    /// <exception cref="LogOutcomeUnknownException">The rows may be committed. The caller must append the same rows
     /// again.</exception>
-    /// <exception cref="LogCorruptException">The content of the log is uncertain; the silo must stop. The row may be
+    /// <exception cref="LogCorruptException">The content of the log is uncertain; the silo must stop. The rows may be
     /// committed.</exception>
-    /// <exception cref="LogHistoryChangedException">The row's position was trimmed, so the outcome of an earlier call with the same
-    /// row cannot be determined. The caller must load the state again.</exception>
-    /// <exception cref="ArgumentException">The row cannot follow the tail.</exception>
-    ValueTask<bool> AppendAsync(LogRow row, LogTail expected);
+    /// <exception cref="LogHistoryChangedException">The last position was trimmed, so the outcome of an earlier call with the same
+    /// rows cannot be determined. The caller must load the state again.</exception>
+    /// <exception cref="ArgumentException">A row cannot follow its predecessor.</exception>
+    ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected);
 
     /// <summary>Finds the first position from which the bodies of all rows together have at most a number of bytes.</summary>
     /// <returns>The position of the last row if that row alone is larger; 1 for an empty log.</returns>

@@ -12,8 +12,8 @@ internal readonly record struct LogRow(
     public const int MaxBodyLength = 64 << 20;
 
     /// <summary>The length at which a writer begins the next row. Readers of the log would allocate rows of 85,000 bytes in the
-    /// large object heap.</summary>
-    public const int FullBodyLength = 80 << 10;
+    /// large object heap, and the last request of a row ends beyond this length.</summary>
+    public const int FullBodyLength = 64 << 10;
 
     /// <summary>The tail of a log that ends with this row.</summary>
     public LogTail AsTail() => new(Position, LastZxid, Checksum);

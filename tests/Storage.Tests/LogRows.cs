@@ -13,6 +13,15 @@ internal static class LogRows
 
     public static LogRow After(LogTail tail, string body) => After(tail, Body(body));
 
+    /// <summary>Creates consecutive rows.</summary>
+    public static LogRow[] Chain(LogTail tail, params string[] bodies)
+    {
+        var rows = new LogRow[bodies.Length];
+        for (int i = 0; i < rows.Length; i++)
+            rows[i] = After(i == 0 ? tail : rows[i - 1].AsTail(), bodies[i]);
+        return rows;
+    }
+
     public static async Task<LogTail> AppendAsync(this ILog log, LogTail tail, params string[] bodies)
     {
         foreach (string body in bodies)

@@ -30,24 +30,26 @@ public class WalTests
             throw new TimingException($"a copy of the WAL took until it had {frames} frames");
     });
 
-    [Fact]
-    public async Task Append_succeeds_after_a_full_disk_has_space()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task Append_succeeds_after_a_full_disk_has_space(int fittingRows)
     {
         using var folder = new TempFolder();
         SqliteLog.Create(folder.File("log.db"), Guid.NewGuid());
         await using var log = SqliteLog.Open(folder.File("log.db"));
         var tail = await log.AppendRowsAsync(default, 10);
         log.LimitPages(20);
-        var row = LogRows.After(tail, new byte[100_000]);
+        var rows = LogRows.Chain(tail, [.. Enumerable.Repeat("small", fittingRows), new string('x', 100_000)]);
         for (int attempt = 0; attempt < 3; attempt++)
         {
-            await Assert.ThrowsAsync<LogUnavailableException>(async () => await log.AppendAsync(row, tail));
+            await Assert.ThrowsAsync<LogUnavailableException>(async () => await log.AppendAsync(rows, tail));
             Assert.Equal(tail, await log.ReadTailAsync(default));
         }
 
         log.LimitPages(1_000_000);
-        Assert.True(await log.AppendAsync(row, tail));
-        Assert.Equal(11, (await log.ReadAllAsync()).Count);
+        Assert.True(await log.AppendAsync(rows, tail));
+        Assert.Equal(11 + fittingRows, (await log.ReadAllAsync()).Count);
     }
 
     [Fact]

@@ -23,6 +23,9 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public bool IsCutOff => gate.Read(static member => member.HasLostMajority);
 
+    /// <remarks>A proposal is one row, because Raft can commit a part of several.</remarks>
+    public int FullAppendLength => 0;
+
     public IAppendLock AppendLock => this;
 
     public ILeaderLink LeaderLink => this;
@@ -77,9 +80,10 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
         return Local.TrimAsync(_rules.FindFirstKept(Math.Min(firstKept, folder.Retained.First), folder.Commit), cancellationToken);
     }
 
-    public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
-        SqliteLog.CheckArguments(row, expected);
+        LogAppends.Check(rows, expected);
+        var row = rows.Single();
         // The caller reuses the body, but other members may need the row later.
         var entry = new RowEntry(row with { Body = row.Body.ToArray() });
         gate.Notices.Appending(row);

@@ -70,7 +70,7 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
             await AppendAsync(row);
             pipeline.Applier.ApplyRow(row);
         }
-        pipeline.Batches.Revalidate(null);
+        pipeline.Batches.Revalidate([]);
     }
 
     public void Dispose()

@@ -25,26 +25,35 @@ internal sealed partial class BatchCommitter(
 
     private readonly IAppendLock _appendLock = log.AppendLock;
     private readonly WriterContention _contention = new();
+    // The batches of one append, and the rows of those that have entries.
+    private readonly List<PipelineBatch> _batches = [];
+    private readonly List<LogRow> _rows = [];
     private bool _hasLock;
     // When an append last failed; 0 if the log is available.
     private long _lastFailure;
     private long _appendStarted;
 
-    /// <summary>What the last call of <see cref="Process"/> has appended; the default if nothing.</summary>
+    /// <summary>What the last call of <see cref="TryProcessNext"/> has appended; the default if nothing.</summary>
     public CommittedBatch Committed { get; private set; }
 
-    /// <param name="batch">What <see cref="BatchQueue.TryTake"/> returned: the batch to commit, or null to apply the rows of
-    /// other writers.</param>
-    public void Process(PipelineBatch? batch)
+    /// <summary>Waits for work. Then it commits the batches that wait, or applies the rows of other writers.</summary>
+    /// <inheritdoc cref="BatchQueue.TryTake" path="/returns"/>
+    public bool TryProcessNext()
     {
         Committed = default;
-        if (batch is null)
+        if (!pipeline.Batches.TryTake(_batches, log.FullAppendLength))
+            return false;
+        if (_batches.Count == 0)
             ApplyForeignRows();
         else
-            Commit(batch);
+            Commit();
+        // The bodies would stay in memory while the silo is idle.
+        _batches.Clear();
+        _rows.Clear();
         // The lock is for what was in flight when it was taken, not for requests that may arrive.
         if (_hasLock && !pipeline.Batches.HasWork)
             ReleaseLock();
+        return true;
     }
 
     private void ApplyForeignRows()
@@ -63,25 +72,25 @@ internal sealed partial class BatchCommitter(
             // The next read of the tail requests this again, and the next append waits for it.
         }
         if (replica.LastZxid != before)
-            pipeline.Batches.Revalidate(null);
+            pipeline.Batches.Revalidate([]);
     }
 
-    private void Commit(PipelineBatch batch)
+    private void Commit()
     {
-        if (batch.Writer.Count == 0 && !log.IsShared)
+        bool hasEntries = _batches.Exists(static batch => batch.Writer.Count > 0);
+        if (!hasEntries && !log.IsShared)
         {
-            pipeline.Applier.ApplyBatch(batch, null);
+            ApplyBatches();
             return;
         }
         long started = metrics.Now;
-        LogRow? row = null;
         try
         {
             // Before sending an error, check that this silo has applied the whole log: another silo may have committed a write that
             // makes the request valid.
-            if (batch.Writer.Count > 0 ? !TryAppend(batch, ref row) : !Append(null, replica.Tail))
+            if (hasEntries ? !TryAppend() : !Append(replica.Tail))
             {
-                pipeline.Batches.Revalidate(batch);
+                pipeline.Batches.Revalidate(_batches);
                 return;
             }
         }
@@ -91,7 +100,7 @@ internal sealed partial class BatchCommitter(
             if (_lastFailure == 0)
                 LogUnavailable(e);
             _lastFailure = metrics.Now;
-            pipeline.Batches.FailAll(batch, ErrorCode.SystemError);
+            pipeline.Batches.FailAll(_batches, ErrorCode.SystemError);
             return;
         }
         long committed = metrics.Now;
@@ -101,24 +110,32 @@ internal sealed partial class BatchCommitter(
             _lastFailure = 0;
             LogAvailable();
         }
-        var (requests, submitted) = (batch.Items.Count, batch.FirstSubmitted);
-        // Before the row is applied here, which ends with sending all watch events.
-        if (row is { } committedRow)
+        var (requests, submitted) = (_batches.Sum(static batch => batch.Items.Count), _batches[0].FirstSubmitted);
+        // Before the rows are applied here, which ends with sending all watch events.
+        if (hasEntries)
         {
-            notices.Announce(committedRow.LastZxid);
+            notices.Announce(_rows[^1].LastZxid);
             Committed = new(Stopwatch.GetElapsedTime(_appendStarted, committed), requests, pipeline.RequestsInFlight);
         }
-        pipeline.Applier.ApplyBatch(batch, row);
-        if (row is not { } appended)
+        ApplyBatches();
+        if (!hasEntries)
             return;
+        int bytes = _rows.Sum(static row => row.Body.Length);
         metrics.Queued(submitted, _appendStarted);
-        metrics.Committed(started, _appendStarted, committed, requests, appended.Body.Length);
+        metrics.Committed(started, _appendStarted, committed, requests, bytes);
         if (metrics.IsSlow(_appendStarted, committed))
-            LogSlow((long)Stopwatch.GetElapsedTime(_appendStarted, committed).TotalMilliseconds, requests, appended.Body.Length);
+            LogSlow((long)Stopwatch.GetElapsedTime(_appendStarted, committed).TotalMilliseconds, requests, bytes);
+    }
+
+    private void ApplyBatches()
+    {
+        int next = 0;
+        foreach (var batch in _batches)
+            pipeline.Applier.ApplyBatch(batch, batch.Writer.Count > 0 ? _rows[next++] : null);
     }
 
     // Returns false if other writers have appended rows, which are applied then.
-    private bool TryAppend(PipelineBatch batch, ref LogRow? row)
+    private bool TryAppend()
     {
         long before = replica.LastZxid;
         while (true)
@@ -128,12 +145,24 @@ internal sealed partial class BatchCommitter(
             if (replica.LastZxid != before)
                 return false;
             var tail = replica.Tail;
-            row = tail.Next(batch.Writer.FirstZxid, batch.Writer.LastZxid, batch.Writer.Body);
-            bool isAppended = Append(row, tail);
+            CreateRows(tail);
+            bool isAppended = Append(tail);
             _hasLock = false;
             if (isAppended)
                 return true;
             _contention.Conflicted();
+        }
+    }
+
+    private void CreateRows(LogTail tail)
+    {
+        _rows.Clear();
+        foreach (var batch in _batches)
+        {
+            if (batch.Writer is not { Count: > 0 } writer)
+                continue;
+            _rows.Add(tail.Next(writer.FirstZxid, writer.LastZxid, writer.Body));
+            tail = _rows[^1].AsTail();
         }
     }
 
@@ -168,9 +197,9 @@ internal sealed partial class BatchCommitter(
         _appendLock.ReleaseAsync().AsTask().GetAwaiter().GetResult();
     }
 
-    // An append is never cancelled: while its outcome is unknown, the same row is appended again. A failure to retry does not show
-    // that the earlier attempt failed.
-    private bool Append(LogRow? row, LogTail tail)
+    // An append is never cancelled: while its outcome is unknown, the same rows are appended again. A failure to retry does not
+    // show that the earlier attempt failed. Without rows, it only checks the tail.
+    private bool Append(LogTail tail)
     {
         bool isUnknown = false;
         var retryDelay = TimeSpan.FromMilliseconds(10);
@@ -179,10 +208,10 @@ internal sealed partial class BatchCommitter(
         {
             try
             {
-                if (row is { } next)
+                if (_rows.Count > 0)
                 {
                     _appendStarted = metrics.BeginAppend();
-                    return Wait(log.AppendAsync(next, tail));
+                    return Wait(log.AppendAsync(_rows, tail));
                 }
                 CatchUp();
                 return replica.Tail == tail;

@@ -29,6 +29,9 @@ internal sealed partial class BatchQueue(
     // batch is being committed. Until then, the open batch collects requests without validating them.
     private bool _needsRestart;
 
+    /// <summary>The length at which the next batch begins.</summary>
+    public int FullLength { get; set; } = LogRow.FullBodyLength;
+
     /// <summary>The number of batches that wait to be committed.</summary>
     public int Count
     {
@@ -71,13 +74,14 @@ internal sealed partial class BatchQueue(
     }
 
     /// <summary>Waits for work and takes it.</summary>
-    /// <param name="batch">The batch to commit; null if rows of other writers have to be applied.</param>
+    /// <param name="taken">Receives the batches to commit together; none if rows of other writers have to be applied.</param>
+    /// <param name="fullLength">No further batch is taken once they have this many bytes.</param>
     /// <returns>False if the pipeline was stopped and all requests are completed.</returns>
-    public bool TryTake(out PipelineBatch? batch)
+    public bool TryTake(List<PipelineBatch> taken, int fullLength)
     {
         lock (gate)
         {
-            batch = null;
+            taken.Clear();
             while (!HasWorkInGate)
             {
                 if (gate.IsStopped)
@@ -86,10 +90,17 @@ internal sealed partial class BatchQueue(
             }
             bool isBehind = _catchUpTo > replica.LastZxid;
             _catchUpTo = 0;
-            if (!isBehind && _needsRestart && _full.Count == 0)
-                Revalidate(null);
-            if (!isBehind && !_full.TryDequeue(out batch))
-                batch = CloseOpen();
+            if (isBehind)
+                return true;
+            if (_needsRestart && _full.Count == 0)
+                Revalidate([]);
+            long length = 0;
+            do
+            {
+                taken.Add(_full.TryDequeue(out var batch) ? batch : CloseOpen());
+                length += taken[^1].Writer.Length;
+            }
+            while (length < fullLength && (_full.Count > 0 || (_open.Items.Count > 0 && !_needsRestart)));
             return true;
         }
     }
@@ -111,8 +122,8 @@ internal sealed partial class BatchQueue(
 
     /// <summary>Validates all requests in flight again, in order, after rows of other writers were applied or validation
     /// has thrown.</summary>
-    /// <param name="taken">The batch that was taken but not committed; null if there is none.</param>
-    public void Revalidate(PipelineBatch? taken)
+    /// <param name="taken">The batches that were taken but not committed.</param>
+    public void Revalidate(IEnumerable<PipelineBatch> taken)
     {
         lock (gate)
         {
@@ -123,12 +134,12 @@ internal sealed partial class BatchQueue(
             }
             long submitted = AllInFlight(taken).First().FirstSubmitted;
             Validate(CollectionsMarshal.AsSpan(TakeBack(taken)));
-            AllInFlight(null).First().FirstSubmitted = submitted;
+            AllInFlight([]).First().FirstSubmitted = submitted;
         }
     }
 
     /// <summary>Completes all requests in flight with an error. None of them is in the log.</summary>
-    public void FailAll(PipelineBatch taken, ErrorCode error)
+    public void FailAll(IEnumerable<PipelineBatch> taken, ErrorCode error)
     {
         List<WriteRequest> failed;
         lock (gate)
@@ -142,8 +153,8 @@ internal sealed partial class BatchQueue(
     }
 
     /// <summary>Removes all requests in flight, and forgets their validation. The caller holds the gate.</summary>
-    /// <param name="taken">The batch that was taken but not committed; null if there is none.</param>
-    public List<WriteRequest> TakeBack(PipelineBatch? taken = null)
+    /// <param name="taken">The batches that were taken but not committed.</param>
+    public List<WriteRequest> TakeBack(IEnumerable<PipelineBatch> taken)
     {
         var requests = new List<WriteRequest>(capacity.Requests);
         foreach (var batch in AllInFlight(taken))
@@ -197,7 +208,7 @@ internal sealed partial class BatchQueue(
 
     private bool TryAdd(WriteRequest request, long now)
     {
-        if (!_needsRestart && (_open.Writer.Length >= LogRow.FullBodyLength || _open.Items.Count >= MaxRowRequests))
+        if (!_needsRestart && (_open.Writer.Length >= FullLength || _open.Items.Count >= MaxRowRequests))
             _full.Enqueue(CloseOpen());
         bool isLong = capacity.IsOpen && IsLong(request.Operation);
         if (isLong)
@@ -255,8 +266,7 @@ internal sealed partial class BatchQueue(
         return closed;
     }
 
-    private IEnumerable<PipelineBatch> AllInFlight(PipelineBatch? first) =>
-        first is null ? [.. _full, _open] : [first, .. _full, _open];
+    private IEnumerable<PipelineBatch> AllInFlight(IEnumerable<PipelineBatch> taken) => [.. taken, .. _full, _open];
 
     // Stands for an entry that does not complete its request. If it is validated again, it is rejected and changes nothing.
     private sealed class Placeholder() : WriteRequest(Caller.Service, new CheckOperation([], -1), null)

@@ -98,11 +98,8 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         _link?.Attach(_signal.Set);
         try
         {
-            while (!CanForward && _pipeline.Batches.TryTake(out var batch))
-            {
-                _committer.Process(batch);
+            while (!CanForward && _committer.TryProcessNext())
                 AwaitAnsweredClients(_committer.Committed);
-            }
             if (CanForward)
                 Forward(_link!);
         }

@@ -92,7 +92,7 @@ internal sealed class WritePipeline : IDisposable
         {
             Forwarded.Wake = wake;
             _role = WriteRole.Forwarding;
-            Forwarded.Add(ForwardedWrite.Encode([.. Batches.TakeBack()]));
+            Forwarded.Add(ForwardedWrite.Encode([.. Batches.TakeBack([])]));
         }
     }
 

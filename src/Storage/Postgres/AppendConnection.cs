@@ -16,6 +16,14 @@ internal sealed class AppendConnection : IDisposable
     private const int MaxBytes = 1 << 20;
     private const int BytesPerSecond = 1 << 20;
 
+    // It has the parameters of InsertText, and ignores the last two.
+    private const string InsertFirstText =
+        """
+        INSERT INTO log (position, first_zxid, last_zxid, checksum, body)
+        SELECT $1, $2, $3, $4, $5 WHERE NOT EXISTS (SELECT FROM log) AND EXISTS (SELECT FROM log_state WHERE forgotten_position = 0)
+        ON CONFLICT (position) DO NOTHING
+        """;
+
     private readonly NpgsqlConnection _connection;
     private readonly CommitWarnings _warnings;
     private readonly NpgsqlCommand _insert;
@@ -84,17 +92,17 @@ internal sealed class AppendConnection : IDisposable
         }
     }
 
-    /// <summary>Inserts a row after its predecessor, and releases the append lock. The row is durable when this returns.</summary>
-    /// <param name="row">The row.</param>
+    /// <summary>Inserts rows after their predecessor, and releases the append lock. They are durable when this returns.</summary>
+    /// <param name="rows">Consecutive rows.</param>
     /// <param name="expected">The expected tail.</param>
     /// <param name="checksLock">Whether to insert nothing if another silo has the lock.</param>
     /// <returns>False if nothing was inserted.</returns>
     /// <exception cref="NpgsqlException">The statement failed, or was committed with a warning.</exception>
-    public bool Insert(in LogRow row, in LogTail expected, bool checksLock)
+    public bool Insert(IReadOnlyList<LogRow> rows, in LogTail expected, bool checksLock)
     {
-        bool isInserted = expected.Position == 0 ? InsertFirst(row)
-            : HoldsLock ? InsertWithLock(row, expected, checksLock)
-            : InsertWithoutLock(row, expected, checksLock);
+        bool isInserted = expected.Position == 0 || rows.Count > 1 ? InsertAll(rows, expected, checksLock)
+            : HoldsLock ? InsertWithLock(rows[0], expected, checksLock)
+            : InsertWithoutLock(rows[0], expected, checksLock);
         _warnings.ThrowIfAny();
         return isInserted;
     }
@@ -197,42 +205,43 @@ internal sealed class AppendConnection : IDisposable
     }
 
     // In seconds.
-    private int TimeoutOf(in LogRow row) => _connection.CommandTimeout + (row.Body.Length / BytesPerSecond);
+    private int TimeoutOf(int bytes) => _connection.CommandTimeout + (bytes / BytesPerSecond);
 
     private bool InsertWithoutLock(in LogRow row, in LogTail expected, bool checksLock)
     {
         _row.Set(row, expected, checksLock);
-        _insert.CommandTimeout = TimeoutOf(row);
+        _insert.CommandTimeout = TimeoutOf(row.Body.Length);
         return _insert.ExecuteNonQuery() == 1;
     }
 
     private bool InsertWithLock(in LogRow row, in LogTail expected, bool checksLock)
     {
         _rowWithLock.Set(row, expected, checksLock);
-        _insertWithLock.Timeout = TimeoutOf(row);
+        _insertWithLock.Timeout = TimeoutOf(row.Body.Length);
         _insertWithLock.ExecuteNonQuery();
         HoldsLock = false;
         return _insertWithLock.BatchCommands[0].RecordsAffected == 1;
     }
 
-    private bool InsertFirst(in LogRow row)
+    // One transaction in one round trip. It inserts all rows or none: each needs its predecessor, and no other silo can append to a
+    // row that is not committed.
+    private bool InsertAll(IReadOnlyList<LogRow> rows, LogTail expected, bool checksLock)
     {
-        ReleaseLock();
-        const string text =
-            """
-            INSERT INTO log (position, first_zxid, last_zxid, checksum, body)
-            SELECT $1, $2, $3, $4, $5 WHERE NOT EXISTS (SELECT FROM log)
-              AND EXISTS (SELECT FROM log_state WHERE forgotten_position = 0)
-            ON CONFLICT (position) DO NOTHING
-            """;
-        using var command = new NpgsqlCommand(text, _connection);
-        command.CommandTimeout = TimeoutOf(row);
-        command.Parameters.Add(PostgresValues.Number(row.Position));
-        command.Parameters.Add(PostgresValues.Number(row.FirstZxid));
-        command.Parameters.Add(PostgresValues.Number(row.LastZxid));
-        command.Parameters.Add(PostgresValues.Checksum(row.Checksum));
-        command.Parameters.Add(new NpgsqlParameter { Value = row.Body.ToArray(), NpgsqlDbType = NpgsqlDbType.Bytea });
-        return command.ExecuteNonQuery() == 1;
+        using var batch = new NpgsqlBatch(_connection) { Timeout = TimeoutOf(rows.Sum(static row => row.Body.Length)) };
+        foreach (var row in rows)
+        {
+            var command = new NpgsqlBatchCommand(expected.Position == 0 ? InsertFirstText : _insert.CommandText);
+            var parameters = new RowParameters();
+            parameters.Set(row, expected, checksLock && batch.BatchCommands.Count == 0);
+            parameters.AddTo(command.Parameters);
+            batch.BatchCommands.Add(command);
+            expected = row.AsTail();
+        }
+        if (HoldsLock)
+            batch.BatchCommands.Add(new NpgsqlBatchCommand("COMMIT"));
+        batch.ExecuteNonQuery();
+        HoldsLock = false;
+        return batch.BatchCommands[rows.Count - 1].RecordsAffected == 1;
     }
 
     private void Execute(string text)

@@ -15,11 +15,11 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
     // committed nevertheless.
     private bool _isOutcomeUnknown;
 
-    /// <summary>Inserts a row after its predecessor. The row is durable when this returns.</summary>
-    /// <returns>False if nothing was inserted: the tail is another, the row exists, or another silo has the append lock.</returns>
+    /// <summary>Inserts all rows after their predecessor, or none. They are durable when this returns.</summary>
+    /// <returns>False if nothing was inserted: the tail is another, the rows exist, or another silo has the append lock.</returns>
     /// <exception cref="LogUnavailableException">Nothing was inserted.</exception>
-    /// <exception cref="LogOutcomeUnknownException">The row may have been inserted.</exception>
-    public bool TryInsert(in LogRow row, in LogTail expected)
+    /// <exception cref="LogOutcomeUnknownException">The rows may have been inserted.</exception>
+    public bool TryInsert(IReadOnlyList<LogRow> rows, in LogTail expected)
     {
         lock (_gate)
         {
@@ -27,21 +27,21 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
             _appendsIgnoringLock = Math.Max(0, _appendsIgnoringLock - 1);
             bool isFresh = _connection is null;
             var connection = Open();
-            if (TryInsert(connection, row, expected, checksLock, out bool isInserted) is not { } failure)
+            if (TryInsert(connection, rows, expected, checksLock, out bool isInserted) is not { } failure)
                 return isInserted;
             // The connection may have been broken before the append. A retry over a new one is safe: it cannot insert the row
             // twice.
             if (isFresh || !PostgresFailures.IsLost(failure))
-                throw Unknown(row, failure);
+                throw Unknown(rows, failure);
             try
             {
-                failure = TryInsert(Open(), row, expected, checksLock: false, out isInserted);
+                failure = TryInsert(Open(), rows, expected, checksLock: false, out isInserted);
             }
             catch (LogUnavailableException unavailable)
             {
-                throw Unknown(row, unavailable);
+                throw Unknown(rows, unavailable);
             }
-            return failure is null ? isInserted : throw Unknown(row, failure);
+            return failure is null ? isInserted : throw Unknown(rows, failure);
         }
     }
 
@@ -83,17 +83,17 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
             Close();
     }
 
-    private static LogOutcomeUnknownException Unknown(in LogRow row, Exception failure) =>
-        new($"the append of row {row.Position} has an unknown outcome: {failure.Message}", failure);
+    private static LogOutcomeUnknownException Unknown(IReadOnlyList<LogRow> rows, Exception failure) =>
+        new($"the append of row {rows[0].Position} has an unknown outcome: {failure.Message}", failure);
 
     // Returns the failure if the outcome is unknown; otherwise null.
     private Exception? TryInsert(
-        AppendConnection connection, in LogRow row, in LogTail expected, bool checksLock, out bool isInserted)
+        AppendConnection connection, IReadOnlyList<LogRow> rows, in LogTail expected, bool checksLock, out bool isInserted)
     {
         isInserted = false;
         try
         {
-            isInserted = connection.Insert(row, expected, checksLock && !_isOutcomeUnknown);
+            isInserted = connection.Insert(rows, expected, checksLock && !_isOutcomeUnknown);
             _isOutcomeUnknown = false;
             return null;
         }
@@ -102,7 +102,7 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
             // After any failure: a server that has become a standby rejects all writes, and another is the primary.
             Close(failure);
             if (PostgresFailures.IsCertainlyNotDone(failure))
-                throw PostgresFailures.Of(failure, $"cannot append row {row.Position}");
+                throw PostgresFailures.Of(failure, $"cannot append row {rows[0].Position}");
             _isOutcomeUnknown = true;
             return failure;
         }

@@ -48,11 +48,13 @@ internal sealed class PostgresLog : ILog
         },
         cancellationToken);
 
-    public async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
-        Check(row, expected);
-        if (_appender.TryInsert(row, expected))
+        LogAppends.Check(rows, expected);
+        if (_appender.TryInsert(rows, expected))
             return true;
+        // Its checksum covers the others.
+        var row = rows[^1];
         try
         {
             return await _connections.RunAsync(
@@ -167,14 +169,5 @@ internal sealed class PostgresLog : ILog
         return row.Position > trimmed.Position
             ? false
             : throw new LogHistoryChangedException($"the row at position {row.Position} was trimmed");
-    }
-
-    private static void Check(in LogRow row, in LogTail expected)
-    {
-        if (row.Position != expected.Position + 1 || row.FirstZxid <= expected.LastZxid || row.LastZxid < row.FirstZxid
-            || row.Body.Length is < 1 or > LogRow.MaxBodyLength)
-        {
-            throw new ArgumentException($"row {row.Position} cannot follow the row at position {expected.Position}", nameof(row));
-        }
     }
 }

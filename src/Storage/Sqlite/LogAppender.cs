@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using static SQLitePCL.raw;
 
 namespace Coordination.Storage.Sqlite;
@@ -7,13 +8,12 @@ namespace Coordination.Storage.Sqlite;
 internal sealed class LogAppender : IDisposable
 {
     private const int CacheKilobytes = 2048;
+    // More than a full append. If SQLite writes a page before the commit and changes it again, it rewrites the WAL's checksums.
+    private const int MaxUnwrittenPages = 2048;
     private const int WalCheckpointerCacheKilobytes = 64;
     private const int CheckedRowsAtOpen = 16;
     private const int CheckedBytesAtOpen = 4 << 20;
     private const int CopyAttempts = 8;
-
-    // SQLite keeps a copy of a bound body until the next append, unless the body is larger than this.
-    private const int KeptBodyLength = 1 << 20;
 
     private readonly SqliteDatabase _database;
     private readonly FailureLatch _latch;
@@ -22,6 +22,7 @@ internal sealed class LogAppender : IDisposable
     private readonly SqliteStatement _appendNext;
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _commit;
+    private readonly SqliteStatement _rollBack;
     private readonly SqliteStatement _recordTrim;
     private readonly SqliteStatement _delete;
     private readonly SqliteStatement _confirm;
@@ -35,6 +36,7 @@ internal sealed class LogAppender : IDisposable
         try
         {
             LogFile.Format.Check(_database);
+            _database.Execute($"PRAGMA cache_spill = {MaxUnwrittenPages}");
             _reader = new LogReader(_database);
             const string append = "INSERT INTO log SELECT ?1, ?2, ?3, ?4, ?5 WHERE ";
             const string unlessTaken = " ON CONFLICT (position) DO NOTHING";
@@ -43,6 +45,7 @@ internal sealed class LogAppender : IDisposable
                 $"{append} EXISTS (SELECT 1 FROM log WHERE position = ?1 - 1 AND checksum = ?6) {unlessTaken}");
             _begin = _database.Prepare("BEGIN IMMEDIATE");
             _commit = _database.Prepare("COMMIT");
+            _rollBack = _database.Prepare("ROLLBACK");
             _recordTrim = _database.Prepare(
                 """
                 UPDATE state SET forgotten_position = ?1, forgotten_zxid = ?2, forgotten_checksum = ?3
@@ -68,7 +71,7 @@ internal sealed class LogAppender : IDisposable
     public Guid Incarnation { get; }
 
     /// <inheritdoc cref="ILog.AppendAsync"/>
-    public bool Append(in LogRow row, in LogTail expected) => TryInsert(row, expected) || IsCommitted(row, expected);
+    public bool Append(IReadOnlyList<LogRow> rows, in LogTail expected) => TryInsert(rows, expected) || IsCommitted(rows, expected);
 
     /// <summary>Writes the rows of an ensemble's member in one transaction. After any failure the file cannot be used.</summary>
     /// <param name="rows">Consecutive rows. They replace all rows from the first position on.</param>
@@ -210,6 +213,25 @@ internal sealed class LogAppender : IDisposable
         _database.Dispose();
     }
 
+    private bool TryInsert(IReadOnlyList<LogRow> rows, LogTail expected)
+    {
+        // A single statement is a transaction, and a faster one.
+        if (rows is [var only])
+            return TryInsert(only, expected);
+        Run(_begin, rows[^1]);
+        for (int i = 0; i < rows.Count; i++)
+        {
+            if (!TryInsert(rows[i], i == 0 ? expected : rows[i - 1].AsTail()))
+            {
+                Run(_rollBack, rows[^1]);
+                return false;
+            }
+        }
+        Run(_commit, rows[^1]);
+        _walCheckpointer.Committed(_database.TakePagesWritten());
+        return true;
+    }
+
     private bool TryInsert(in LogRow row, in LogTail expected)
     {
         var statement = expected.Position == 0 ? _appendFirst : _appendNext;
@@ -217,21 +239,27 @@ internal sealed class LogAppender : IDisposable
         statement.Bind(2, row.FirstZxid);
         statement.Bind(3, row.LastZxid);
         statement.Bind(4, row.Checksum);
-        statement.Bind(5, row.Body.Span);
+        // SQLite would copy the body into new memory. It reads it only while the statement runs.
+        var body = MemoryMarshal.TryGetArray(row.Body, out var segment) ? segment : row.Body.ToArray();
+        using var pin = body.AsMemory().Pin();
+        new UncheckedStatement(statement).BindPinned(5, body.Array!, body.Offset, body.Count, isText: false);
         if (expected.Position > 0)
             statement.Bind(6, expected.Checksum);
 
-        int result = sqlite3_step(statement.Handle);
-        if (result != SQLITE_DONE)
-            throw AppendFailure(result, statement, row);
-        statement.Reset();
-        if (row.Body.Length > KeptBodyLength)
-            statement.ClearBindings();
+        Run(statement, row);
         if (sqlite3_changes(_database.Handle) == 0)
             return false;
         if (!_database.IsInTransaction)
             _walCheckpointer.Committed(_database.TakePagesWritten());
         return true;
+    }
+
+    private void Run(SqliteStatement statement, in LogRow appended)
+    {
+        int result = sqlite3_step(statement.Handle);
+        if (result != SQLITE_DONE)
+            throw AppendFailure(result, statement, appended);
+        statement.Reset();
     }
 
     private void Overwrite(in LogRow row, in LogTail previous)
@@ -242,9 +270,11 @@ internal sealed class LogAppender : IDisposable
         _confirm.Run();
     }
 
-    /// <summary>Whether a row that was not inserted is already in the log, from an earlier call.</summary>
-    private bool IsCommitted(in LogRow row, in LogTail expected)
+    /// <summary>Whether rows that were not inserted are already in the log, from an earlier call.</summary>
+    private bool IsCommitted(IReadOnlyList<LogRow> rows, in LogTail expected)
     {
+        // Its checksum covers the others.
+        var row = rows[^1];
         if (_reader.TryReadAt(row.Position) is { } there)
             return there.Checksum == row.Checksum;
         if (_reader.ReadState().Trimmed.Position >= row.Position)
@@ -257,7 +287,7 @@ internal sealed class LogAppender : IDisposable
 
         // The tail matches, but the insert did not find the predecessor. Another writer may have appended it just now; otherwise
         // the file is damaged.
-        if (TryInsert(row, expected) || _reader.TryReadAt(row.Position)?.Checksum == row.Checksum)
+        if (TryInsert(rows, expected) || _reader.TryReadAt(row.Position)?.Checksum == row.Checksum)
             return true;
         if (_reader.ReadTail().Checksum == expected.Checksum)
         {
@@ -273,15 +303,14 @@ internal sealed class LogAppender : IDisposable
         statement.Reset();
         try
         {
+            // A full disk can end the transaction, or only its statement.
+            if (failure is LogUnavailableException && _database.IsInTransaction)
+                _rollBack.Run();
             // Only after a full disk or a busy file is it certain that no commit was written.
-            if (failure is LogUnavailableException
-                && !_database.IsInTransaction
-                && _reader.TryReadAt(row.Position)?.Checksum != row.Checksum)
-            {
+            if (failure is LogUnavailableException && _reader.TryReadAt(row.Position)?.Checksum != row.Checksum)
                 return failure;
-            }
         }
-        catch (LogCorruptException second)
+        catch (Exception second) when (second is LogCorruptException or LogUnavailableException)
         {
             failure = second;
         }

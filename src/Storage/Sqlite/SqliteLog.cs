@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Coordination.Storage.Sqlite;
 
 /// <summary>The log in a SQLite file.</summary>
@@ -75,15 +73,15 @@ internal sealed class SqliteLog : ILog
         return ValueTask.FromResult(ReadTailAt(position));
     }
 
-    public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
-        CheckArguments(row, expected);
+        LogAppends.Check(rows, expected);
         lock (_appendGate)
         {
             ThrowIfUnusable();
             try
             {
-                bool isAppended = _appender.Append(row, expected);
+                bool isAppended = _appender.Append(rows, expected);
                 _isWritable = true;
                 return ValueTask.FromResult(isAppended);
             }
@@ -264,21 +262,6 @@ internal sealed class SqliteLog : ILog
     {
         lock (_appendGate)
             _appender.LimitPages(pages);
-    }
-
-    /// <exception cref="ArgumentException">The row cannot follow the tail.</exception>
-    internal static void CheckArguments(in LogRow row, in LogTail expected)
-    {
-        if (row.Position != expected.Position + 1)
-            throw new ArgumentException($"row {row.Position} cannot follow row {expected.Position}", nameof(row));
-        if (expected.Position < 0 || (expected.Position == 0 && expected != default))
-            throw new ArgumentException("the expected tail is invalid", nameof(expected));
-        if (row.Body.Length is 0 or > LogRow.MaxBodyLength)
-            throw new ArgumentException($"the row's body has {row.Body.Length} bytes; it must have 1 to {LogRow.MaxBodyLength}", nameof(row));
-        if (row.FirstZxid <= expected.LastZxid || row.LastZxid < row.FirstZxid)
-            throw new ArgumentException("the row's zxids do not follow those of the tail", nameof(row));
-        Debug.Assert(
-            row == expected.Next(row.FirstZxid, row.LastZxid, row.Body), "the row's checksum is not chained to the tail");
     }
 
     private LogReader RentReader()

@@ -48,7 +48,7 @@ internal sealed class FaultyLog(ILog inner) : ILog
         return held;
     }
 
-    public async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         Interlocked.Increment(ref _appends);
         await Before();
@@ -57,17 +57,17 @@ internal sealed class FaultyLog(ILog inner) : ILog
         switch (_faults.TryDequeue(out var fault) ? fault : Default)
         {
             case AppendFault.UnknownButAppended:
-                await inner.AppendAsync(row, expected);
+                await inner.AppendAsync(rows, expected);
                 throw new LogOutcomeUnknownException("the answer was lost");
             case AppendFault.UnknownAndLost:
                 throw new LogOutcomeUnknownException("the question was lost");
             case AppendFault.Unavailable:
                 throw new LogUnavailableException("the disk is full");
             case AppendFault.CorruptButAppended:
-                await inner.AppendAsync(row, expected);
+                await inner.AppendAsync(rows, expected);
                 throw new LogCorruptException("the disk failed");
             default:
-                return await inner.AppendAsync(row, expected);
+                return await inner.AppendAsync(rows, expected);
         }
     }
 

@@ -31,11 +31,11 @@ internal sealed class LogWithAppendLock(ILog shared, SemaphoreSlim appendLock) :
     /// <summary>How often this writer read the rows of others.</summary>
     public int Reads { get; private set; }
 
-    public async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         Appends++;
         bool hasLock = _hasLock || appendLock.Wait(0);
-        bool isAppended = (hasLock || _wasDenied) && await shared.AppendAsync(row, expected);
+        bool isAppended = (hasLock || _wasDenied) && await shared.AppendAsync(rows, expected);
         if (!isAppended)
             Conflicts++;
         _hasLock = false;

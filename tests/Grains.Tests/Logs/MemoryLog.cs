@@ -28,16 +28,16 @@ internal sealed class MemoryLog : ILog
         }
     }
 
-    public ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
-        Assert.True(row.FirstZxid > expected.LastZxid && row.LastZxid >= row.FirstZxid);
+        LogAppends.Check(rows, expected);
         lock (_rows)
         {
-            if (row.Position <= _rows.Count)
-                return ValueTask.FromResult(_rows[(int)row.Position - 1].Checksum == row.Checksum);
+            if (rows[^1].Position <= _rows.Count)
+                return ValueTask.FromResult(_rows[(int)rows[^1].Position - 1].Checksum == rows[^1].Checksum);
             if ((_rows.Count == 0 ? default : _rows[^1].AsTail()) != expected)
                 return ValueTask.FromResult(false);
-            _rows.Add(row with { Body = row.Body.ToArray() });
+            _rows.AddRange(rows.Select(static row => row with { Body = row.Body.ToArray() }));
             return ValueTask.FromResult(true);
         }
     }

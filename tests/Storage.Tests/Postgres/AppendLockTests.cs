@@ -46,10 +46,22 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         var third = TakeAndAppendAsync(silos[2], "third silo");
         await WaitingAsync(2);
 
-        Assert.True(silos[0].TryInsert(LogRows.After(_tail, "first silo"), _tail));
+        Assert.True(silos[0].TryInsert([LogRows.After(_tail, "first silo")], _tail));
         Assert.Equal(["first silo"], (await second.WaitAsync(s_timeout)).Texts());
         Assert.Equal(["first silo", "second silo"], (await third.WaitAsync(s_timeout)).Texts());
         Assert.Equal(["first", "first silo", "second silo", "third silo"], await TextsAsync());
+    }
+
+    [Fact]
+    public async Task Several_rows_respect_and_release_the_lock()
+    {
+        PostgresAppender holder = Appender(s_longTimeouts), other = Appender(s_longTimeouts);
+        Assert.True(holder.TryTakeLock(_tail, out _));
+        Assert.False(other.TryInsert(LogRows.Chain(_tail, "too", "early"), _tail));
+        var held = LogRows.Chain(_tail, "with", "lock");
+        Assert.True(holder.TryInsert(held, _tail));
+        Assert.True(other.TryInsert(LogRows.Chain(held[^1].AsTail(), "without", "it"), held[^1].AsTail()));
+        Assert.Equal(["first", "with", "lock", "without", "it"], await TextsAsync());
     }
 
     [Fact]
@@ -57,14 +69,14 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
     {
         PostgresAppender holder = Appender(s_longTimeouts), other = Appender(s_longTimeouts);
         Assert.True(holder.TryTakeLock(_tail, out _));
-        Assert.False(other.TryInsert(LogRows.After(_tail, "other"), _tail));
+        Assert.False(other.TryInsert([LogRows.After(_tail, "other")], _tail));
         Assert.Equal(["first"], await TextsAsync());
         // The lock is released by an append, or without one.
         holder.ReleaseLock();
         var row = LogRows.After(_tail, "other");
-        Assert.True(other.TryInsert(row, _tail));
+        Assert.True(other.TryInsert([row], _tail));
         Assert.True(holder.TryTakeLock(row.AsTail(), out _));
-        Assert.True(holder.TryInsert(LogRows.After(row.AsTail(), "holder"), row.AsTail()));
+        Assert.True(holder.TryInsert([LogRows.After(row.AsTail(), "holder")], row.AsTail()));
         Assert.True(other.TryTakeLock(_tail, out var missed));
         Assert.Equal(["other", "holder"], missed!.Value.Rows.Texts());
     }
@@ -77,7 +89,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         await Assert.ThrowsAsync<LogHistoryChangedException>(
             () => appendLock.TakeAsync(_tail with { Checksum = _tail.Checksum + 1 }).AsTask());
         // This succeeds only if no other silo has the lock.
-        Assert.True(other.TryInsert(LogRows.After(_tail, "other"), _tail));
+        Assert.True(other.TryInsert([LogRows.After(_tail, "other")], _tail));
     }
 
     [Fact]
@@ -86,8 +98,8 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         PostgresAppender holder = Appender(s_longTimeouts), other = Appender(new AppendLockLimits(Short, Long));
         Assert.True(holder.TryTakeLock(_tail, out _));
         Assert.False(other.TryTakeLock(_tail, out _));
-        Assert.True(other.TryInsert(LogRows.After(_tail, "other"), _tail));
-        Assert.False(holder.TryInsert(LogRows.After(_tail, "holder"), _tail));
+        Assert.True(other.TryInsert([LogRows.After(_tail, "other")], _tail));
+        Assert.False(holder.TryInsert([LogRows.After(_tail, "holder")], _tail));
         Assert.Equal(["first", "other"], await TextsAsync());
     }
 
@@ -106,7 +118,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
             """);
         Assert.Empty(await next.WaitAsync(s_timeout));
         // Only the connection was killed. The silo finds that another row was appended.
-        Assert.False(holder.TryInsert(LogRows.After(_tail, "holder"), _tail));
+        Assert.False(holder.TryInsert([LogRows.After(_tail, "holder")], _tail));
         Assert.Equal(["first", "other"], await TextsAsync());
     }
 
@@ -118,7 +130,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         Assert.True(await Task.Run(() => other.TryTakeLock(_tail, out _)).WaitAsync(s_timeout));
         other.ReleaseLock();
         // The paused silo can still append.
-        Assert.True(holder.TryInsert(LogRows.After(_tail, "holder"), _tail));
+        Assert.True(holder.TryInsert([LogRows.After(_tail, "holder")], _tail));
         Assert.Equal(["first", "holder"], await TextsAsync());
     }
 
@@ -162,7 +174,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         await Task.Yield();
         Assert.True(silo.TryTakeLock(_tail, out var missed));
         var tail = missed!.Value.Rows.Count == 0 ? _tail : missed.Value.Rows[^1].AsTail();
-        Assert.True(silo.TryInsert(LogRows.After(tail, body), tail));
+        Assert.True(silo.TryInsert([LogRows.After(tail, body)], tail));
         return missed.Value.Rows;
     }
 

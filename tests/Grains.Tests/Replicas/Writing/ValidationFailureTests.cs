@@ -33,12 +33,12 @@ public sealed class ValidationFailureTests : IDisposable
         // It throws after it has recorded its first create.
         var failing = Writes.Multi(Writes.Create("/b"), new CreateOperation(Writes.Utf8("/c"), null, null!, 0, false));
         var first = Submit(Writes.Create("/a"));
-        _pipeline.Batches.TryTake(out var taken);
+        var taken = Take(fullLength: 0);
         var later = Submit(Writes.Create("/a/1"), failing, Writes.Create("/a"), Writes.Create("/b"), failing, Writes.Delete("/b"));
         if (isValidatedAgain)
             _pipeline.Batches.Revalidate(taken);
         else
-            Commit(taken!);
+            taken.ForEach(Commit);
         CommitAll();
 
         Assert.Equal([.. first, .. later], _completed);
@@ -63,7 +63,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         OpenOversizedSession();
         Submit(new CloseSessionOperation(1, null), Writes.Create("/after"));
-        _pipeline.Batches.Revalidate(null);
+        _pipeline.Batches.Revalidate([]);
         CommitAll();
         Assert.Equal([ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok], await ErrorsAsync());
         Assert.Empty(_replica.State.Sessions);
@@ -75,8 +75,7 @@ public sealed class ValidationFailureTests : IDisposable
     {
         OpenOversizedSession();
         var close = Submit(new CloseSessionOperation(1, null))[0];
-        Assert.True(_pipeline.Batches.TryTake(out var first));
-        Commit(first!);
+        Take(fullLength: 0).ForEach(Commit);
         Assert.False(close.Reply.IsCompleted);
 
         // The next start has only the committed rows.
@@ -84,7 +83,7 @@ public sealed class ValidationFailureTests : IDisposable
         _replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
         _rows.ForEach(row => _pipeline.Applier.ApplyRow(row));
-        _pipeline.Batches.Revalidate(null);
+        _pipeline.Batches.Revalidate([]);
         Assert.Equal([1], _replica.State.Sessions.Keys);
         Assert.InRange(_replica.State.EphemeralCount, 1, Ephemerals - 1);
 
@@ -108,7 +107,7 @@ public sealed class ValidationFailureTests : IDisposable
             batch.EndEntry(zxid);
             _pipeline.Applier.ApplyRow(Append(zxid, zxid, batch));
         }
-        _pipeline.Batches.Revalidate(null);
+        _pipeline.Batches.Revalidate([]);
     }
 
     private LogRow Append(long firstZxid, long lastZxid, BatchWriter batch)
@@ -126,9 +125,16 @@ public sealed class ValidationFailureTests : IDisposable
 
     private void CommitAll()
     {
-        while (_pipeline.Batches.HasWork && _pipeline.Batches.TryTake(out var batch))
-            Commit(batch!);
+        while (_pipeline.Batches.HasWork)
+            Take(int.MaxValue).ForEach(Commit);
         Assert.Equal(0, _pipeline.RequestsInFlight);
+    }
+
+    private List<PipelineBatch> Take(int fullLength)
+    {
+        List<PipelineBatch> taken = [];
+        Assert.True(_pipeline.Batches.TryTake(taken, fullLength));
+        return taken;
     }
 
     private void Commit(PipelineBatch batch)

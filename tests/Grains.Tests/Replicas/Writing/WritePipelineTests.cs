@@ -65,6 +65,29 @@ public sealed class WritePipelineTests : IAsyncLifetime
         Assert.Equal((await create.Reply).Zxid, (await again.Reply).Zxid);
     }
 
+    [Theory]
+    [InlineData(AppendFault.None)]
+    [InlineData(AppendFault.UnknownButAppended)]
+    [InlineData(AppendFault.UnknownAndLost)]
+    public async Task Waiting_rows_share_a_flush_up_to_its_limit(AppendFault fault)
+    {
+        var held = _log.Hold();
+        _writer.Submit(Writes.Create("/a"));
+        await Wait.ForAsync(held.Reached);
+        // Each is a row, and 42 of them exceed 4 MB. The last batch has only a rejection.
+        string value = new('x', 100_000);
+        var writes = _writer.Submit([.. Enumerable.Range(0, 50).Select(i => Writes.Set("/a", value, i)), Writes.Create("/a")]);
+        _log.Fail(AppendFault.None, fault);
+        held.Release();
+
+        Assert.Equal(ErrorCode.NodeExists, (await Wait.ForAsync(writes[^1].Reply)).Error);
+        Assert.Equal(writes, _writer.Completed.Skip(1));
+        Assert.All(await Task.WhenAll(writes[..^1].Select(write => write.Reply)), reply => Assert.Equal(ErrorCode.Ok, reply.Error));
+        Assert.Equal(fault == AppendFault.None ? 3 : 4, _log.Appends);
+        Assert.Equal(51, (await _log.ReadTailAsync(default)).Position);
+        Assert.Equal((await _log.FoldAsync()).Describe(), _writer.Replica.State.Describe());
+    }
+
     [Fact]
     public async Task Rejected_request_writes_nothing()
     {

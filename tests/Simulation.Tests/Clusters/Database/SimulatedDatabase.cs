@@ -42,12 +42,13 @@ internal sealed class SimulatedDatabase(Simulator simulator)
     /// <summary>Returns the row at a position, even if it was trimmed.</summary>
     public LogRow? RowAt(long position) => position >= 1 && position <= _rows.Count ? _rows[(int)position - 1] : null;
 
-    /// <summary>Inserts a row after its predecessor.</summary>
-    public bool TryInsert(in LogRow row, in LogTail expected)
+    /// <summary>Inserts rows after their predecessor.</summary>
+    public bool TryInsert(LogRow[] rows, in LogTail expected)
     {
-        if (Tail != expected || row.Position != expected.Position + 1)
+        if (Tail != expected || rows[0].Position != expected.Position + 1)
             return false;
-        Insert(row);
+        foreach (var row in rows)
+            Insert(row);
         return true;
     }
 

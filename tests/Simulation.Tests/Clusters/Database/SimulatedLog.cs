@@ -32,10 +32,11 @@ internal class SimulatedLog(SimulatedDatabase database, DatabaseLink link) : ILo
         link.CallAsync(null, () => TailAt(position), cancellationToken: cancellationToken);
 
     /// <inheritdoc/>
-    public virtual async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+    public virtual async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         // The sender can reuse its buffer while the statement is in flight.
-        var sent = row with { Body = row.Body.ToArray() };
+        LogRow[] sent = [.. rows.Select(static each => each with { Body = each.Body.ToArray() })];
+        var row = sent[^1];
         if (await link.CallAsync($"append of row {row.Position}", () => TryInsert(sent, expected), isAppend: true))
             return true;
         var (committed, lastTrimmed) = await link.CallAsync(
@@ -76,12 +77,12 @@ internal class SimulatedLog(SimulatedDatabase database, DatabaseLink link) : ILo
     protected SimulatedDatabase Database => database;
 
     /// <summary>Executes an append in the database.</summary>
-    protected virtual bool TryInsert(LogRow row, LogTail expected)
+    protected virtual bool TryInsert(LogRow[] rows, LogTail expected)
     {
         if (database.IsLockedByAnother(link))
             return false;
         database.Unlock(link);
-        return database.TryInsert(row, expected);
+        return database.TryInsert(rows, expected);
     }
 
     /// <summary>Reads the rows after a position in the database.</summary>

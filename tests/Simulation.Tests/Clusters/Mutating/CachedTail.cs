@@ -23,10 +23,10 @@ internal sealed class CachedTail : Mutations
             return _remembered = await base.ReadTailAsync(cancellationToken);
         }
 
-        public override async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+        public override async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
         {
-            bool isCommitted = await base.AppendAsync(row, expected);
-            _remembered = isCommitted ? row.AsTail() : expected;
+            bool isCommitted = await base.AppendAsync(rows, expected);
+            _remembered = isCommitted ? rows[^1].AsTail() : expected;
             return isCommitted;
         }
     }

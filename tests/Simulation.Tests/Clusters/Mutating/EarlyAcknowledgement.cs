@@ -10,11 +10,11 @@ internal sealed class EarlyAcknowledgement : Mutations
 
     private sealed class Log(SimulatedDatabase database, DatabaseLink link) : SimulatedLog(database, link)
     {
-        public override async ValueTask<bool> AppendAsync(LogRow row, LogTail expected)
+        public override async ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
         {
             try
             {
-                return await base.AppendAsync(row, expected);
+                return await base.AppendAsync(rows, expected);
             }
             catch (LogOutcomeUnknownException)
             {

@@ -10,7 +10,7 @@ internal sealed class TwoRowsAtOnePosition : Mutations
 
     private sealed class Log(SimulatedDatabase database, DatabaseLink link) : SimulatedLog(database, link)
     {
-        protected override bool TryInsert(LogRow row, LogTail expected) =>
-            base.TryInsert(row, expected) || Database.Tail.Position == row.Position;
+        protected override bool TryInsert(LogRow[] rows, LogTail expected) =>
+            base.TryInsert(rows, expected) || Database.Tail.Position == rows[0].Position;
     }
 }

@@ -191,6 +191,9 @@ internal sealed class SimulatedSilo
             BeginsEpoch = Role == SiloRole.Participant || World.Mutations.ObserversBeginEpochs,
         };
         Pipeline = new WritePipeline(Replica, time, validator);
+        // So that appends have several rows, although the requests are small.
+        if (Index % 2 == 1)
+            Pipeline.Batches.FullLength = 100;
         Writer = new SiloWriter(Pipeline);
         Tail = new LogTailReader(_log, Replica, Pipeline, time);
         var limits = new SessionLimits(shape.MinTimeout, shape.MaxTimeout);
@@ -257,8 +260,7 @@ internal sealed class SimulatedSilo
                     thread.WaitUntil(() => Pipeline.Batches.HasWork);
                     while (World.Network.Has(FaultKind.StallApply, Index))
                         thread.Sleep(_maxChunkTime);
-                    Pipeline.Batches.TryTake(out var batch);
-                    committer.Process(batch);
+                    committer.TryProcessNext();
                 }
             },
             failure => ended.SetException(failure!));

@@ -24,7 +24,7 @@ internal sealed class SimulatedProposer(
         {
             if (!mutation.AwaitsOwnProposal && IsRaiseCommitted())
             {
-                CatchUp(batch);
+                CatchUp([batch]);
                 return true;
             }
             if (!append.IsCompleted)
@@ -40,14 +40,16 @@ internal sealed class SimulatedProposer(
             if (append.Result)
                 pipeline.Applier.ApplyBatch(batch, entry.Row);
             else
-                pipeline.Batches.Revalidate(batch);
+                pipeline.Batches.Revalidate([batch]);
         }
-        CatchUp(null);
+        CatchUp([]);
         if (IsLevelRaised)
             return true;
-        if (!pipeline.Batches.HasWork || !pipeline.Batches.TryTake(out var next))
+        List<PipelineBatch> taken = [];
+        if (!pipeline.Batches.HasWork || !pipeline.Batches.TryTake(taken, fullLength: 0))
             return false;
-        var writer = next!.Writer;
+        var next = taken.Single();
+        var writer = next.Writer;
         if (writer.Count == 0)
             pipeline.Applier.ApplyBatch(next, null);
         else
@@ -64,7 +66,7 @@ internal sealed class SimulatedProposer(
 
     private bool IsRaiseCommitted() => readNext(replica.Tail).Any(static row => Ledger.RaisesLevel(row));
 
-    private void CatchUp(PipelineBatch? taken)
+    private void CatchUp(PipelineBatch[] taken)
     {
         var before = replica.Tail;
         while (readNext(replica.Tail) is { Count: > 0 } rows)
