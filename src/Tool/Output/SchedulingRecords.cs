@@ -7,7 +7,8 @@ internal sealed record NextTickJson(string Tick, string Local) : JsonRecord;
 internal sealed record JobJson(
     string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last, bool IsPaused,
     bool IsOverdue, bool IsHanging, IEnumerable<WaitingTickJson> Waiting, IEnumerable<RequestedJson> Requested) : JsonRecord;
-internal sealed record RunningTickJson(string Tick, string? Owner, int Attempt, string Started, string? RetryAt, string? Message);
+internal sealed record RunningTickJson(
+    string Tick, string? Owner, int Attempt, string Started, string? RetryAt, string? Message, bool IsCancelled);
 internal sealed record WaitingTickJson(string Tick, string Reason);
 internal sealed record RequestedJson(string First, string Last);
 internal sealed record JobCommandJson(string Path, string Action, RequestedJson? Requested) : JsonRecord;

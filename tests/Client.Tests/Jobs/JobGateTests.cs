@@ -43,7 +43,11 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         Clock.Set("03:00");
         Assert.StartsWith("it waited for tick", (await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped"))[1].Message);
         await WaitsAsync(client, "03:00:00Z of", "which has failed");
-        await new DistributedJobController(client, JobPath).CancelAsync();
+        var job = new DistributedJobController(client, JobPath);
+        await job.PauseAsync();
+        Assert.Empty((await job.GetStatusAsync()).Waiting);
+        await job.ResumeAsync();
+        await job.CancelAsync();
         await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped", "03:00 Skipped");
         Assert.Single(Started);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Protocol;
 using static Coordination.Client.Tests.Jobs.ShiftedClock;
@@ -71,6 +72,38 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         // A forged success would start the jobs that depend on this one.
         await Assert.ThrowsAsync<AccessDeniedException>(
             async () => await client.SetDataAsync($"{JobPath}/run-0000000001-2025-12-31T21:00:00.000Z", "{}"));
+    }
+
+    [Fact]
+    public async Task Whole_second_selects_the_only_tick_in_it()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var job = new DistributedJobController(client, JobPath);
+        await (await StartAsync(client, Named("a"))).DisposeAsync();
+        var second = At("00:00").AddHours(-1);
+        await job.FillAsync(second.AddMilliseconds(100), second.AddMilliseconds(100));
+        await job.FillAsync(second.AddMilliseconds(200), second.AddMilliseconds(200));
+        await RejectsAsync("has 2 ticks", () => job.CancelAsync(second));
+        await job.CancelAsync(second.AddMilliseconds(200));
+        await job.CancelAsync(second);
+        Assert.Empty((await job.GetStatusAsync()).Requested);
+
+        await using var running = await StartAsync(client, Named("a"));
+        var now = await job.RunNowAsync();
+        await Wait.UntilAsync(async () => (await job.GetResultsAsync()).Count == 1);
+        await job.RunAgainAsync(now.AddMilliseconds(-now.Millisecond));
+        Assert.Equal(now, (await AttemptAsync(2)).Time);
+    }
+
+    [Fact]
+    public async Task Single_ticks_warn_once_about_an_ambiguous_schedule()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var log = new RecordedLog();
+        var job = new DistributedJob(client, JobPath, CronSchedule.Parse("0 0 9 ? * 2"), Named("a") with { Logger = log });
+        await job.RunTickAsync(At("00:00"), static (_, _) => Task.CompletedTask);
+        await job.RunTickAsync(At("00:00"), static (_, _) => Task.CompletedTask);
+        Assert.Single(log.Warnings, static line => line.Contains("Quartz", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -12,6 +12,7 @@ public sealed class DistributedJob
     private const string SlotsRoot = "/job-slots";
 
     private readonly JobSchedule _unbounded;
+    private int _hasWarned;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -80,8 +81,7 @@ public sealed class DistributedJob
     public async Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (Schedule.Warning is { } warning)
-            Log.ScheduleIsAmbiguous(Path, warning);
+        WarnIfAmbiguous();
         if (Schedule.Next(Time.GetUtcNow()) is null)
             Log.ScheduleHasEnded(Path);
         using var claimer = new TickClaimer(this, request: null);
@@ -121,6 +121,7 @@ public sealed class DistributedJob
         DateTimeOffset time, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
+        WarnIfAmbiguous();
         var tick = _unbounded.Latest(time)
             ?? throw new ArgumentOutOfRangeException(nameof(time), time, $"the schedule '{Schedule}' has no tick up to this time");
         return !(tick < Options.StartAt || tick > Options.EndAt)
@@ -164,6 +165,12 @@ public sealed class DistributedJob
         if (failure is not null)
             ExceptionDispatchInfo.Throw(failure);
         return true;
+    }
+
+    private void WarnIfAmbiguous()
+    {
+        if (Schedule.Warning is { } warning && Interlocked.Exchange(ref _hasWarned, 1) == 0)
+            Log.ScheduleIsAmbiguous(Path, warning);
     }
 
     private static string PathOf(string parent, string name) => name[0] == '/' ? name : $"{parent}/{name}";

@@ -58,11 +58,11 @@ public sealed class DistributedJobController
         return now;
     }
 
-    /// <summary>Requests another run of a tick that has a result.</summary>
+    /// <summary>Requests another run of a tick that has a result. A whole second stands for the only such tick in it.</summary>
     public async Task RunAgainAsync(DateTimeOffset tick, CancellationToken cancellationToken = default)
     {
-        tick = JobSchedule.Truncate(tick);
         var results = await GetResultsAsync(cancellationToken).ConfigureAwait(false);
+        tick = Resolve(tick, results.Select(static result => result.Tick));
         if (!results.Any(result => result.Tick == tick || result.FirstTick == tick))
             throw new InvalidOperationException(Invariant($"{_path} has no result for {tick:u}; fill a range to run older ticks"));
         await ChangeAsync("rerun", Invariant($"{tick:O}"), job => Add(job, new RunRequest(tick, tick, false)), cancellationToken)
@@ -99,6 +99,16 @@ public sealed class DistributedJobController
     public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) =>
         ChangeAsync("cancel", Invariant($"{tick:O}"), job => Cancel(job.State!, job.Control, tick), cancellationToken);
 
+    // Logs and pages show ticks without their milliseconds, which a requested run has.
+    private DateTimeOffset Resolve(DateTimeOffset given, IEnumerable<DateTimeOffset> ticks)
+    {
+        given = JobSchedule.Truncate(given);
+        var near = ticks.Where(tick => given <= tick && tick - given < TimeSpan.FromSeconds(1)).Distinct().ToList();
+        return given.Millisecond != 0 || near.Count == 0 || near.Contains(given) ? given
+            : near is [var only] ? only
+            : throw new InvalidOperationException(Invariant($"{_path} has {near.Count} ticks at {given:u}; give the milliseconds"));
+    }
+
     private JobControl Add(JobSnapshot job, RunRequest request) =>
         job.Control.Requests.Contains(request) ? job.Control
         : job.Control.Requests.Count < JobControl.MaxEntries ? job.Control with { Requests = [.. job.Control.Requests, request] }
@@ -107,7 +117,13 @@ public sealed class DistributedJobController
 
     private JobControl Cancel(JobState state, JobControl control, DateTimeOffset? tick)
     {
-        (control, tick) = (control.For(state), tick is { } exact ? JobSchedule.Truncate(exact) : null);
+        control = control.For(state);
+        if (tick is { } given)
+        {
+            tick = Resolve(given, state.Running.Select(static entry => entry.Tick)
+                .Concat(control.Waits.Select(static wait => wait.Tick))
+                .Concat(control.Requests.Select(static request => request.First)));
+        }
         var running = state.Running.Where(entry => Matches(entry.Tick)).ToList();
         var withdrawn = control.Requests.Where(request => tick is null || request.Contains(tick.Value)).ToList();
         var waits = control.Waits.Where(wait => Matches(wait.Tick)).ToList();

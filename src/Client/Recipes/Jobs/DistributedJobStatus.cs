@@ -14,7 +14,12 @@ public sealed class DistributedJobStatus
             .. state.Running.Select(entry =>
                 new RunningTickStatus(entry, control.RunOf(entry.Tick), entry.Claim is { } claim && hasClaim(claim))),
         ];
-        Waiting = [.. control.Waits.Where(static wait => !wait.IsCancelled).Select(static wait => (wait.Tick, wait.Reason))];
+        // The record of a wait stays during a pause, but the next tick then waits only for its end.
+        Waiting =
+        [
+            .. control.Waits.Where(wait => !wait.IsCancelled && !(IsPaused && wait.Tick == Next))
+                .Select(static wait => (wait.Tick, wait.Reason)),
+        ];
         Requested = [.. control.Requests.Select(static request => (request.First, request.Last))];
         var late = now - _tolerance;
         IsHanging = !IsPaused && Next < late && Running.Any(tick => tick.Owner is not null && tick.Started < late);

@@ -120,12 +120,14 @@ internal static class SchedulingCommands
     private static JobJson ToJson(DistributedJobStatus job) => new(
         job.Path, job.Schedule, job.Next is { } next ? Time(next) : null,
         job.Running.Select(static tick => new RunningTickJson(
-            Time(tick.Tick), tick.Owner, tick.Attempt, Time(tick.Started), tick.RetryAt is { } at ? Time(at) : null, tick.Message)),
+            Time(tick.Tick), tick.Owner, tick.Attempt, Time(tick.Started), tick.RetryAt is { } at ? Time(at) : null, tick.Message,
+            tick.IsCancelled)),
         job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
         job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
         job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))));
 
-    private static string Describe(RunningTickJson tick) => tick.Owner is not null ? "running"
+    private static string Describe(RunningTickJson tick) => tick.IsCancelled ? "cancelled, but not ended"
+        : tick.Owner is not null ? "running"
         : tick.RetryAt is null ? "waits for a takeover"
         : $"retry at {tick.RetryAt} after: {tick.Message}";
 
