@@ -11,6 +11,9 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
 {
     private const string Install = $"helm install coordination {ChartTests.Chart} --wait --timeout 3m --set minReadySeconds=0";
     private const string Upgrade = $"helm upgrade coordination {ChartTests.Chart} --wait --timeout 3m --reuse-values";
+    // The option --wait of Helm 4 can fail, or hang, although the deletion succeeds.
+    private const string Uninstall =
+        "helm uninstall coordination --cascade foreground\nkubectl wait --for=delete --timeout=10m statefulset/coordination";
 
     [Fact]
     public async Task Ensemble_serves_through_an_update_a_resize_and_a_lost_volume()
@@ -101,7 +104,7 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
         await place.RunAsync($"{Install} --set replicas=1");
         await LoseVolumeAsync(place, "coordination-0");
         await place.WaitUntilAsync(() => place.Pod("coordination-0").Output.Contains("--no-founding forbids"));
-        await place.RunAsync($"helm uninstall coordination --wait\n{Install} --set replicas=1");
+        await place.RunAsync($"{Uninstall}\n{Install} --set replicas=1");
     }
 
     [Fact]
@@ -129,7 +132,7 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
         await place.Pod("coordination-0").ExecuteAsync(
             "coordination backup /backups/shop.backup --timeout 30 && until ls /backups/coordination-*.backup; do sleep 1; done");
 
-        await place.RunAsync("helm uninstall coordination --wait\nkubectl delete pvc data-coordination-0");
+        await place.RunAsync($"{Uninstall}\nkubectl delete pvc data-coordination-0");
         await place.RunAsync(await ReadCommandsAsync("deploy/kubernetes/restore.yaml"));
         Assert.Contains("is not ReadWriteMany", await place.RunAsync($"{Install} --set backup.enabled=true", exitCode: 1));
         await place.RunAsync($"{Install} --set tls.existingSecret=tls,tls.silos=true");

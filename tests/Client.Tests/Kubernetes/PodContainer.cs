@@ -68,14 +68,18 @@ internal sealed partial class PodContainer(TestNamespace place, TestPod pod)
         };
     }
 
-    private async Task<Dictionary<string, string>> ReadAsync(string kind, JsonNode? name, bool isOptional = false)
+    private async Task<Dictionary<string, string>> ReadAsync(string kind, JsonNode? name, bool isOptional = false) =>
+        (await ReadBytesAsync(kind, name, isOptional))
+        .ToDictionary(static item => item.Key, static item => Encoding.UTF8.GetString(item.Value));
+
+    private async Task<Dictionary<string, byte[]>> ReadBytesAsync(string kind, JsonNode? name, bool isOptional = false)
     {
         var found = await place.SendAsync(HttpMethod.Get, $"{kind}/{name}");
         if (found is null && !isOptional)
             throw new KeyNotFoundException($"{kind}/{name}");
         return (found?["data"]?.AsObject() ?? []).ToDictionary(
             static item => item.Key,
-            item => kind == "secrets" ? Encoding.UTF8.GetString(Convert.FromBase64String($"{item.Value}")) : $"{item.Value}");
+            item => kind == "secrets" ? Convert.FromBase64String($"{item.Value}") : Encoding.UTF8.GetBytes($"{item.Value}"));
     }
 
     private async Task<string> CreateVolumeAsync(JsonNode volume)
@@ -91,11 +95,11 @@ internal sealed partial class PodContainer(TestNamespace place, TestPod pod)
         if (volume["emptyDir"] is not null)
             return folder;
         var secret = volume["secret"] ?? throw new NotSupportedException($"{volume}");
-        var files = await ReadAsync("secrets", secret["secretName"]);
+        var files = await ReadBytesAsync("secrets", secret["secretName"]);
         if (secret["items"] is { } items)
             files = Items(items).ToDictionary(static item => $"{item["path"]}", item => files[$"{item["key"]}"]);
-        foreach (var (name, text) in files)
-            await File.WriteAllTextAsync(Path.Combine(folder, name), text);
+        foreach (var (name, bytes) in files)
+            await File.WriteAllBytesAsync(Path.Combine(folder, name), bytes);
         return folder;
     }
 }
