@@ -83,7 +83,8 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         var second = At("00:00").AddHours(-1);
         await job.FillAsync(second.AddMilliseconds(100), second.AddMilliseconds(100));
         await job.FillAsync(second.AddMilliseconds(200), second.AddMilliseconds(200));
-        await RejectsAsync("has 2 ticks", () => job.CancelAsync(second));
+        var ambiguous = await Assert.ThrowsAsync<InvalidOperationException>(() => job.CancelAsync(second));
+        Assert.Contains("has 2 ticks", ambiguous.Message, StringComparison.Ordinal);
         await job.CancelAsync(second.AddMilliseconds(200));
         await job.CancelAsync(second);
         Assert.Empty((await job.GetStatusAsync()).Requested);
