@@ -17,6 +17,7 @@ public sealed class RestoreTests(ITestOutputHelper output)
         await cluster.Database.StopAsync();
         cluster.Database.Keep();
         await cluster.Database.StartAgainAsync();
+        await cluster.WaitUntilReadyAsync();
         await CreateAsync(cluster, "/lost");
         using var stopping = new CancellationTokenSource();
         var readers = cluster.Silos.Select(silo => new LostZnodeReader(silo.ClientEndPoint, "/lost", stopping.Token)).ToList();
@@ -46,6 +47,7 @@ public sealed class RestoreTests(ITestOutputHelper output)
         await cluster.Database.StopAsync();
         cluster.Database.Keep();
         await cluster.Database.StartAgainAsync();
+        await cluster.WaitUntilReadyAsync();
         await CreateAsync(cluster, "/lost");
 
         // When the paused silo continues, the log is longer than what it has applied.
