@@ -1,5 +1,6 @@
 using Coordination.Grains.Messages;
 using Coordination.Server;
+using Coordination.Server.Terms;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 using Orleans;
@@ -8,8 +9,12 @@ using Orleans.Utilities;
 namespace Coordination.Grains;
 
 /// <inheritdoc cref="ILogGrain"/>
-/// <remarks>Disabled by default, because rows contain session passwords.</remarks>
-internal sealed class LogGrain(GrainOptions options, ILog log, Replica replica, ILogger<LogGrain> logger) : Grain, ILogGrain
+/// <remarks>Clients cannot read it by default, because rows contain session passwords. On PostgreSQL, its activation makes its silo
+/// the single writer. That works on the silo's thread for commits, so no turn of the grain waits for the database. Without
+/// <c>--forward-writes</c>, there is no endpoint.</remarks>
+internal sealed class LogGrain(
+    GrainOptions options, ILog log, Replica replica, ILogger<LogGrain> logger, GrainEndpoint? endpoint = null)
+    : Grain, ILogGrain, ILogWriterGrain
 {
     private const int MaxRowsWaiting = 1024;
 
@@ -23,14 +28,18 @@ internal sealed class LogGrain(GrainOptions options, ILog log, Replica replica, 
     {
         _scheduler = TaskScheduler.Current;
         replica.RowApplied += Publish;
+        endpoint?.Activate();
         return Task.CompletedTask;
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         replica.RowApplied -= Publish;
+        endpoint?.Deactivate();
         return Task.CompletedTask;
     }
+
+    public Task<byte[]?> AnswerAsync(byte[] message) => endpoint?.AnswerAsync(message) ?? Task.FromResult<byte[]?>(null);
 
     public async Task<LogPosition> ReadTailAsync()
     {

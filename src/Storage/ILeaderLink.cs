@@ -1,6 +1,6 @@
 namespace Coordination.Storage;
 
-/// <summary>Connects a silo to the leader of its ensemble, whose silo is the only one that validates writes.</summary>
+/// <summary>Connects a silo to the only one that validates writes: that of the ensemble's leader, or of the log grain.</summary>
 /// <remarks>One thread calls it. No call waits for another server or for a flush.</remarks>
 internal interface ILeaderLink
 {
@@ -9,6 +9,9 @@ internal interface ILeaderLink
 
     /// <summary>How long callers wait while no request of the silo is decided. An election takes a fraction of it.</summary>
     TimeSpan RequestTimeout { get; }
+
+    /// <summary>The id of the term, which each row must have; null if the epoch of a row is its term.</summary>
+    Guid? RowMark => null;
 
     /// <summary>Declares that this silo runs, so that its server can stay the leader.</summary>
     /// <param name="wake">Called when <see cref="Poll"/> has something new. It must not block.</param>

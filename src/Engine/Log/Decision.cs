@@ -22,7 +22,17 @@ internal enum DecisionKind : byte
 /// <param name="Error">Why the request is rejected.</param>
 /// <param name="FailedOperation">The index of the operation that failed in a multi.</param>
 internal readonly record struct Decision(
-    Guid Silo, long Number, DecisionKind Kind, ErrorCode Error = ErrorCode.Ok, int FailedOperation = 0);
+    Guid Silo, long Number, DecisionKind Kind, ErrorCode Error = ErrorCode.Ok, int FailedOperation = 0)
+{
+    /// <summary>The first decision of each row in a term of the log grain. It is of no silo, and no request has this outcome, so
+    /// readers that do not know it ignore it.</summary>
+    public static Decision MarkOf(Guid term) => new(term, 0, DecisionKind.Rejected);
+
+    /// <summary>Returns the term of the log grain that a row belongs to; empty for none.</summary>
+    public static Guid TermOf(ReadOnlyMemory<byte> body) =>
+        new DecisionReader(new BatchReader(body).Decisions).TryRead(out var first) && first == MarkOf(first.Silo)
+            ? first.Silo : Guid.Empty;
+}
 
 /// <summary>Combines the decisions of a batch into runs: consecutive requests of one silo with the same outcome.</summary>
 internal sealed class DecisionWriter

@@ -9,14 +9,14 @@ internal static class LogFormat
 {
     public const int FirstLevel = 1;
 
-    /// <summary>The level of a new log. Only an ensemble needs a higher one, so other logs stay readable for more
+    /// <summary>The level of a new log. Only forwarding needs a higher one, so other logs stay readable for more
     /// versions.</summary>
     public const int CurrentLevel = 5;
 
     /// <summary>The highest level that this version supports.</summary>
     public const int MaxLevel = ForwardingLevel;
 
-    /// <summary>The level from which on the silos of an ensemble forward their writes to the leader. A batch of this level ends
+    /// <summary>The level from which on silos can forward their writes to a single writer. A batch of this level ends
     /// with its <see cref="Decision"/>s.</summary>
     public const int ForwardingLevel = 6;
 

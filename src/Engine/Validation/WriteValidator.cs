@@ -81,14 +81,18 @@ internal sealed class WriteValidator
     /// none or if the current one is exhausted.</summary>
     public bool BeginsEpoch { get; set; } = true;
 
+    private bool NeedsEpoch => (!_isEpochOurs && (BeginsEpoch || Zxid.EpochOf(LastZxid) == 0)) || Zxid.IsLastOfEpoch(LastZxid);
+
     /// <summary>Creates a validator for the requests of all silos. It has the quota settings of this one, because the usage in
     /// flight is correct only if all requests count.</summary>
     public WriteValidator CreateForLeader(bool beginsEpoch) =>
         new(_state, _silo, _quotas) { BeginsEpoch = beginsEpoch, ReserveBytes = ReserveBytes };
 
-    /// <summary>Appends an entry that changes nothing to a batch.</summary>
+    /// <summary>Appends an entry that changes nothing to a batch. An entry that begins an epoch may precede it.</summary>
     public void AddNothing(long time, BatchWriter batch)
     {
+        if (NeedsEpoch)
+            BeginEpoch(time, batch);
         batch.BeginEntry(new EntryHeader(++LastZxid, time, 0, 0));
         batch.WriteNothing();
         batch.EndEntry(LastZxid);
@@ -102,7 +106,7 @@ internal sealed class WriteValidator
     /// again.</remarks>
     public ValidationResult Validate(WriteRequest request, long time, BatchWriter batch)
     {
-        if ((!_isEpochOurs && (BeginsEpoch || Zxid.EpochOf(LastZxid) == 0)) || Zxid.IsLastOfEpoch(LastZxid))
+        if (NeedsEpoch)
             BeginEpoch(time, batch);
         _context.BeginEntry(batch, new EntryHeader(LastZxid + 1, time, request.Caller.SessionId, request.Cxid ?? _writerMark));
         WriteOrigin(batch, request.Caller);

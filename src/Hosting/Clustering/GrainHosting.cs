@@ -13,6 +13,7 @@ using Coordination.Server.Cluster;
 using Coordination.Server.Fairness;
 using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
+using Coordination.Server.Terms;
 using Coordination.Server.Writing;
 using Coordination.Silo.Clustering;
 using Coordination.Silo.Http.ConsoleHosting;
@@ -37,7 +38,7 @@ internal static class GrainHosting
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
         typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission), typeof(MemoryBudget),
-        typeof(MemoryMonitor),
+        typeof(MemoryMonitor), typeof(GrainEndpoint),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>

@@ -5,6 +5,7 @@ using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
 using Coordination.Server.Cluster;
+using Coordination.Server.Terms;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Postgres;
@@ -52,8 +53,12 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         silo.UseCluster<AdoNetClusteringTable>(options);
     }
 
-    public override void AddServices(IServiceCollection services) =>
+    public override void AddServices(IServiceCollection services)
+    {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
+        if (Options[KnownOptions.ForwardWrites])
+            services.AddLogGrainWriting(_database.TicketKey);
+    }
 
     public override async Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) => new(
         state.Replica.Identity, Options.PeerType,
@@ -67,6 +72,8 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         tasks.Run(tasks.Get<IsolationDetector>().RunAsync);
         tasks.Run(tasks.Get<ServingMonitor>().RunAsync);
         tasks.Run(tasks.Get<ConfigPublisher>().RunAsync);
+        if (Options[KnownOptions.ForwardWrites])
+            tasks.Run(tasks.Get<GrainCaller>().RunAsync);
         SiloLifecycle.StartWriting(tasks);
     }
 

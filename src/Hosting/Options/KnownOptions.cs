@@ -53,6 +53,7 @@ internal static class KnownOptions
     public static readonly NumberOption GatewayPort = new(
         "gateway-port",
         static values => !IsCluster(values) && !IPAddress.IsLoopback(SiloAddress.Read(values)) ? 0 : 30_000, 0, 65_535);
+    public static readonly FlagOption ForwardWrites = new("forward-writes", false);
     public static readonly FlagOption LogGrain = new("log-grain", false);
     public static readonly FlagOption SiloTls = new("silo-tls", false);
     public static readonly Option SiloTlsTrust = new("silo-tls-trust");

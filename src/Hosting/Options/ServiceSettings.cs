@@ -43,7 +43,9 @@ internal static class ServiceSettings
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });
-        int maxLevel = state.Store.Log.LeaderLink is null ? options.FirstFormatLevel : options[KnownOptions.FormatLevel];
+        var log = state.Store.Log;
+        bool canForward = log.LeaderLink is not null || (log.IsShared && options[KnownOptions.ForwardWrites]);
+        int maxLevel = canForward ? options[KnownOptions.FormatLevel] : options.FirstFormatLevel;
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, maxLevel));
         services.AddSingleton(provider => new CommitMetrics(provider.GetRequiredService<IMeterFactory>())
         {

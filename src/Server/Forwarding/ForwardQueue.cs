@@ -24,6 +24,9 @@ internal sealed class ForwardQueue(PipelineGate gate, PipelineCapacity capacity,
 
     public WriteSettings Settings => new(validator.HasRoomToGrow, validator.IsTimeToLiveEnabled);
 
+    /// <inheritdoc cref="WriteValidator.BeginsEpoch"/>
+    public bool BeginsEpoch => validator.BeginsEpoch;
+
     /// <inheritdoc cref="WriteValidator.CreateForLeader"/>
     public WriteValidator CreateLeaderValidator(bool beginsEpoch) => validator.CreateForLeader(beginsEpoch);
 

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Forwarding;
 
-/// <summary>The write path of a silo in an ensemble: forwards the requests of the pipeline to the leader, applies committed rows,
+/// <summary>The write path of a silo with a single writer: forwards the requests of the pipeline to it, applies committed rows,
 /// and completes the requests that they decide. On the leader, it also runs the <see cref="LeaderWriter"/>.</summary>
 /// <remarks>It never waits, and starts no thread. <see cref="CommitLoop"/> calls it on its own thread, a simulation in virtual
 /// time. The leader's own requests take the same way as all others.</remarks>
@@ -37,6 +37,12 @@ internal sealed partial class Forwarder(
 
     /// <summary>Whether all submitted requests are completed.</summary>
     public bool IsIdle => _awaited == 0 && pipeline.Forwarded.IsEmpty;
+
+    /// <summary>For how long requests have waited while none was decided, as of the last step.</summary>
+    public TimeSpan Stall => _stall;
+
+    /// <summary>The requests that were taken from the pipeline and are not completed, in their order.</summary>
+    public IEnumerable<ForwardedWrite> Undecided => _stream.Writes.Where(static write => !write.IsAbandoned);
 
     /// <summary>Does everything that is possible now.</summary>
     /// <returns>The time until the next call, unless the link or the pipeline wakes the caller earlier.</returns>
@@ -76,7 +82,7 @@ internal sealed partial class Forwarder(
         TakeSubmitted();
         using (replica.Lock.EnterWrite())
         {
-            foreach (var write in _stream.Writes.Where(static write => !write.IsAbandoned))
+            foreach (var write in Undecided)
             {
                 write.IsAbandoned = true;
                 write.Request.Complete(
@@ -148,7 +154,8 @@ internal sealed partial class Forwarder(
     private LeaderWriter CreateWriter(long term) =>
         new(term, replica, pipeline.Forwarded.CreateLeaderValidator(rules.BeginsEpoch), link, rules, time, logger);
 
-    private void Apply(LogRow row)
+    /// <summary>Applies a committed row, and completes the requests that it decides.</summary>
+    public void Apply(LogRow row)
     {
         long committed = metrics.Now;
         pipeline.Applier.ApplyRow(row, this);

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Forwarding;
 
-/// <summary>The single writer of an ensemble during one term. It validates the requests of all silos, and appends their rows
+/// <summary>The single writer during one term. It validates the requests of all silos, and appends their rows
 /// without waiting for earlier ones.</summary>
 /// <remarks>It completes no request and never looks at one again whose row was accepted: the silos learn all outcomes from
 /// committed rows. It runs on the thread that applies rows, so it reads the state without a lock.</remarks>
@@ -19,6 +19,7 @@ internal sealed partial class LeaderWriter(
     private const int MaxRunBytes = 32;
 
     private readonly Dictionary<Guid, long> _nextNumbers = link.ReadNextNumbers();
+    private readonly Guid? _mark = link.RowMark;
     private readonly RequestCodec _codec = new();
     private readonly BatchWriter _row = new();
     private readonly DecisionWriter _decisions = new();
@@ -36,7 +37,8 @@ internal sealed partial class LeaderWriter(
     public bool HasRequests => _open.Count + _waiting.Count > 0;
 
     private bool IsRowFull =>
-        rules.IsRowFull(_row.Length + (_decisions.Runs.Count * MaxRunBytes)) || _open.Count == DecisionReader.MaxDecisions;
+        rules.IsRowFull(_row.Length + (_decisions.Runs.Count * MaxRunBytes))
+        || _open.Count + (_mark is null ? 0 : 1) == DecisionReader.MaxDecisions;
 
     public void Receive(byte[] encoded)
     {
@@ -144,6 +146,8 @@ internal sealed partial class LeaderWriter(
     {
         if (_row.Count == 0 && rules.TakesZxidForRejections)
             validator.AddNothing(now, _row);
+        if (_mark is { } mark)
+            _decisions.Runs.Insert(0, (Decision.MarkOf(mark), 1));
         _row.WriteDecisions(_decisions);
         var row = tail.Next(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());
         if (!link.TryAppend(row, tail))

@@ -32,6 +32,9 @@ internal sealed partial class BatchQueue(
     /// <summary>The length at which the next batch begins.</summary>
     public int FullLength { get; set; } = LogRow.FullBodyLength;
 
+    /// <summary>Wakes the thread that calls <see cref="TakeCatchUp"/>; null if there is none. It must not block.</summary>
+    public Action? CatchUpRequested { get; set; }
+
     /// <summary>The number of batches that wait to be committed.</summary>
     public int Count
     {
@@ -70,6 +73,18 @@ internal sealed partial class BatchQueue(
         {
             _catchUpTo = Math.Max(_catchUpTo, zxid);
             Monitor.Pulse(gate);
+        }
+        CatchUpRequested?.Invoke();
+    }
+
+    /// <summary>Returns the highest zxid of <see cref="RequestCatchUp"/> since the last call, for a thread that takes no
+    /// batches.</summary>
+    public long TakeCatchUp()
+    {
+        lock (gate)
+        {
+            (long zxid, _catchUpTo) = (_catchUpTo, 0);
+            return zxid;
         }
     }
 

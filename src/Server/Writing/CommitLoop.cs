@@ -1,11 +1,13 @@
 using Coordination.Server.Forwarding;
+using Coordination.Server.Terms;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Writing;
 
 /// <summary>The thread that takes batches from the write pipeline, and has them appended and applied. In an ensemble whose
-/// format level permits it, the thread runs the <see cref="Forwarder"/> instead.</summary>
+/// format level permits it, the thread runs the <see cref="Forwarder"/> instead. On PostgreSQL it does so during each term of the
+/// log grain.</summary>
 /// <remarks>It is a dedicated thread, because an embedded database blocks during a commit.</remarks>
 internal sealed partial class CommitLoop : IAsyncDisposable
 {
@@ -16,6 +18,8 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     private readonly Signal _signal = new();
     private readonly CommitPacing _pacing = new();
     private readonly ForwardingRules _rules = new();
+    private readonly TermDriver? _terms;
+    private readonly RowCommitter _rows;
     private readonly BatchCommitter _committer;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
@@ -24,13 +28,15 @@ internal sealed partial class CommitLoop : IAsyncDisposable
 
     public CommitLoop(
         ILog log, ILogNotices notices, Replica replica, WritePipeline pipeline, CommitMetrics metrics,
-        ILogger<CommitLoop> logger)
+        ILogger<CommitLoop> logger, TermDriver? terms = null)
     {
         _replica = replica;
         _pipeline = pipeline;
         _link = log.LeaderLink;
         _metrics = metrics;
-        _committer = new BatchCommitter(log, notices, replica, pipeline, metrics, logger, Sleep, _stopping.Token);
+        _terms = terms;
+        _rows = new RowCommitter(log, replica, pipeline.Applier, metrics, logger, Sleep, _stopping.Token);
+        _committer = new BatchCommitter(log, _rows, notices, replica, pipeline, metrics, logger);
         _logger = logger;
         _stopping.Token.Register(_signal.Set);
     }
@@ -99,7 +105,10 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         try
         {
             while (!CanForward && _committer.TryProcessNext())
-                AwaitAnsweredClients(_committer.Committed);
+            {
+                if (_terms?.TryRun(_rows, _signal.Set, Wait) != true)
+                    AwaitAnsweredClients(_committer.Committed);
+            }
             if (CanForward)
                 Forward(_link!);
         }
@@ -123,10 +132,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
         try
         {
             for (var wait = Step(forwarder); !_pipeline.IsStopped || !forwarder.IsIdle; wait = Step(forwarder))
-            {
-                _signal.Wait(wait);
-                _stopping.Token.ThrowIfCancellationRequested();
-            }
+                Wait(wait);
         }
         finally
         {
@@ -147,6 +153,12 @@ internal sealed partial class CommitLoop : IAsyncDisposable
             Sleep(TimeSpan.FromMilliseconds(100));
             return TimeSpan.Zero;
         }
+    }
+
+    private void Wait(TimeSpan longest)
+    {
+        _signal.Wait(longest);
+        _stopping.Token.ThrowIfCancellationRequested();
     }
 
     private void Sleep(TimeSpan delay)

@@ -83,8 +83,7 @@ internal sealed class WritePipeline : IDisposable
             request.Complete(new WriteOutcome { Error = ErrorCode.ConnectionLoss, Zxid = _replica.LastZxid });
     }
 
-    /// <summary>Ends validation for good. The requests in flight are forwarded first, so no batch may be taken and
-    /// undecided.</summary>
+    /// <summary>Ends validation. The requests in flight are forwarded first, so no batch may be taken and undecided.</summary>
     /// <param name="wake">Called when there are requests to take, or the pipeline is stopped. It must not block.</param>
     public void BeginForwarding(Action wake)
     {
@@ -93,6 +92,21 @@ internal sealed class WritePipeline : IDisposable
             Forwarded.Wake = wake;
             _role = WriteRole.Forwarding;
             Forwarded.Add(ForwardedWrite.Encode([.. Batches.TakeBack([])]));
+        }
+    }
+
+    /// <summary>Validates again. No leader may be able to decide a request of this silo that is not completed.</summary>
+    /// <param name="undecided">The requests that were taken for forwarding and not completed, in their order.</param>
+    public void EndForwarding(IEnumerable<ForwardedWrite> undecided)
+    {
+        List<ForwardedWrite> writes = [.. undecided];
+        lock (_gate)
+        {
+            Forwarded.Take(writes);
+            _role = WriteRole.Validating;
+            // This empties the capacity, and restarts the validation from the state.
+            Batches.TakeBack([]);
+            Batches.Add([.. writes.Select(static write => write.Request)]);
         }
     }
 

@@ -177,7 +177,7 @@ public sealed class ForwardingTests
 
     // Each write expects the version of the previous one, so a lost, repeated or reordered write fails. The rejected write before
     // it would succeed if it were executed later.
-    private static async Task WriteAsync(RawZooKeeperClient client, string path, Action<int> written, CancellationToken ending)
+    internal static async Task WriteAsync(RawZooKeeperClient client, string path, Action<int> written, CancellationToken ending)
     {
         Assert.True((await client.CreateAsync(path, null)).IsOk);
         var open = new Queue<(Task<Reply<Stat>> Early, Task<Reply<Stat>> Set)>();

@@ -37,17 +37,26 @@ public sealed class HistoryTests(ITestOutputHelper output)
         static () => EnsembleFaults.StartAsync(ClusterOptions.Default),
         TimeSpan.FromSeconds(Math.Max(s_length.TotalSeconds, Math.Min(ClusterSettings.HistoryDuration.TotalSeconds, 300))));
 
-    [Fact]
-    public Task Cluster_keeps_all_promises_when_its_database_is_replaced() =>
-        RunAsync(PostgresFaults.StartForReplacementAsync, s_length);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Cluster_keeps_all_promises_when_its_database_is_replaced(bool forwards) =>
+        RunAsync(() => PostgresFaults.StartForReplacementAsync(OptionsOf(forwards)), s_length);
 
     [Fact]
     public Task Cluster_keeps_all_promises_during_an_upgrade() =>
         RunAsync(static () => PostgresFaults.StartAsync(IFaults.Options with { Version = SiloVersion.Older }), s_length);
 
-    [Fact]
-    public Task Cluster_keeps_all_promises_when_silos_lose_each_other() =>
-        RunAsync(PostgresFaults.StartWithSiloNetworksAsync, s_length);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Cluster_keeps_all_promises_when_silos_lose_each_other(bool forwards) =>
+        RunAsync(() => PostgresFaults.StartWithSiloNetworksAsync(OptionsOf(forwards)), s_length);
+
+    private static ClusterOptions OptionsOf(bool forwards) => IFaults.Options with
+    {
+        Arguments = silo => [.. IFaults.Options.Arguments(silo), "--forward-writes", forwards ? "true" : "false"],
+    };
 
     private async Task RunAsync(Func<Task<IFaults>> startAsync, TimeSpan length)
     {
@@ -72,6 +81,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
                 .DemandServiceAsync(faults.EndPoints, load.Faults.LastAt);
             load.Faults.Note("all silos have recovered");
             output.WriteLine(await load.VerifyAsync(database: faults.Database, loss: faults.Loss, archive: faults.Archive));
+            output.WriteLine($"{faults.Cluster.Output.AsSpan().Count("to the log grain on this silo")} terms of the log grain");
             if (faults.Cluster is EnsembleCluster ensemble)
                 Assert.False(ensemble.Output.Contains("failed unexpectedly", StringComparison.Ordinal), ensemble.Output);
             seed++;

@@ -102,6 +102,7 @@ public sealed class GatewayClientTests : IAsyncLifetime
             () => management.GetGrainCallFrequencies(), () => management.GetActiveGrains(GrainType.Create("session")).AsTask(),
             () => _client.Session(1).AsReference<IGrainManagementExtension>().DeactivateOnIdle().AsTask(),
             () => _client.Session(1).AsReference<IRemindable>().ReceiveReminder("backstop", default),
+            () => _client.Grains.GetGrain<ILogWriterGrain>(0).AnswerAsync([]),
         ];
         foreach (var call in calls)
             Assert.Contains("Clients may not call", (await Assert.ThrowsAsync<UnauthorizedAccessException>(call)).Message);

@@ -13,10 +13,12 @@ internal sealed record SimulationRun(int Seed, SimulationShape Shape, IReadOnlyL
     public bool ChecksDeadClients { get; init; }
 
     /// <summary>Creates the run of a seed.</summary>
-    public static SimulationRun Of(int seed, Mutations? mutations = null)
+    public static SimulationRun Of(int seed, Mutations? mutations = null, bool hasLogGrain = false)
     {
         var random = new Random(seed);
         var shape = SimulationShape.Of(random);
+        if (hasLogGrain)
+            shape = shape with { HasLogGrain = true, Silos = Math.Max(2, shape.Silos) };
         return new SimulationRun(seed, shape, FaultPlan.Of(random, shape), mutations ?? Mutations.None);
     }
 

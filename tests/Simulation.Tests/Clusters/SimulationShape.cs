@@ -51,6 +51,9 @@ internal sealed record SimulationShape
     /// <summary>The proportion of clients that accept read-only sessions.</summary>
     public double ReadOnlyShare { get; init; }
 
+    /// <summary>Whether silos forward their writes to the log grain when they can.</summary>
+    public bool HasLogGrain { get; init; }
+
     /// <summary>Creates the shape of a seed.</summary>
     public static SimulationShape Of(Random random)
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Coordination.Simulation.Tests.Clusters.Checking;
 using Coordination.Simulation.Tests.Clusters.Faults;
@@ -16,7 +17,12 @@ public sealed class SimulationTests(ITestOutputHelper output)
     private static readonly TimeSpan _maxShrinkTime = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public void Guarantees_hold_under_random_faults()
+    public void Guarantees_hold_under_random_faults() => Run(hasLogGrain: false);
+
+    [Fact]
+    public void Guarantees_hold_with_the_log_grain() => Run(hasLogGrain: true);
+
+    private void Run(bool hasLogGrain, [CallerMemberName] string test = "")
     {
         var settings = SimulationSettings.FromEnvironment();
         var started = Stopwatch.StartNew();
@@ -26,23 +32,24 @@ public sealed class SimulationTests(ITestOutputHelper output)
         int runs = 0;
         do
         {
-            var run = SimulationRun.Of(settings.FirstSeed + runs);
+            var run = SimulationRun.Of(settings.FirstSeed + runs, hasLogGrain: hasLogGrain);
             var outcome = run.Play();
             runs++;
             counts.Add(outcome.Counts);
             simulated += outcome.Length;
             steps += outcome.Steps;
             if (outcome.Failure is not null)
-                Assert.Fail(Describe(run, outcome, settings));
+                Assert.Fail(Describe(run, outcome, settings, test));
         }
         while (started.Elapsed < settings.Duration);
         output.WriteLine(
             $"{runs} runs from seed {settings.FirstSeed} on, {simulated.TotalHours:0.00} h "
             + $"in {started.Elapsed.TotalSeconds:0} s, {steps} steps");
         output.WriteLine($"{counts}");
+        Assert.True(settings.Duration is null || hasLogGrain == counts.RowsInTerms > 0);
     }
 
-    private static string Describe(SimulationRun run, SimulationOutcome outcome, SimulationSettings settings)
+    private static string Describe(SimulationRun run, SimulationOutcome outcome, SimulationSettings settings, string test)
     {
         var (shrunk, shortest) = Shrinker.Shrink(run, outcome, _maxShrinkTime);
         if (settings.TraceFile is { } file)
@@ -57,7 +64,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             text.AppendLine(line);
         text.AppendLine().AppendLine(Seeds.Command(
             $"{SimulationSettings.SeedVariable}={run.Seed} {SimulationSettings.TraceVariable}=$PWD/trace.txt",
-            typeof(SimulationTests), nameof(Guarantees_hold_under_random_faults)));
+            typeof(SimulationTests), test));
         return text.ToString();
     }
 }

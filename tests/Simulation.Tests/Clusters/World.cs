@@ -36,6 +36,7 @@ internal sealed class World : IDisposable
         Database = new SimulatedDatabase(Simulator);
         Checker = new InvariantChecker(Simulator, SyncLimit);
         Metrics = new CommitMetrics(_meters);
+        LogGrain = new SimulatedLogGrain(this);
         Database.Appended += Checker.Appended;
         Checker.Raised += CheckFormatLevel;
         _silos = new SimulatedSilo?[shape.Silos];
@@ -56,6 +57,8 @@ internal sealed class World : IDisposable
     public DatabaseNetwork Network { get; }
 
     public SimulatedDatabase Database { get; }
+
+    public SimulatedLogGrain LogGrain { get; }
 
     public InvariantChecker Checker { get; }
 
@@ -103,9 +106,10 @@ internal sealed class World : IDisposable
     /// are upgraded. No older silo starts after the format level has been raised.</summary>
     public int LevelOfNext(int index)
     {
-        if (Checker.History.FormatLevel == LogFormat.CurrentLevel || Simulator.Happens(0.5))
+        int newest = Shape.HasLogGrain ? LogFormat.ForwardingLevel : LogFormat.CurrentLevel;
+        if (Checker.History.FormatLevel == newest || Simulator.Happens(Shape.HasLogGrain ? 0.95 : 0.5))
             _isOlder[index] = false;
-        return _isOlder[index] ? LogFormat.FirstLevel : LogFormat.CurrentLevel;
+        return _isOlder[index] ? LogFormat.FirstLevel : newest;
     }
 
     /// <summary>Ends all processes.</summary>
@@ -224,8 +228,15 @@ internal sealed class World : IDisposable
             case FaultKind.CrashClient:
                 ReplaceClient(client);
                 break;
-            case FaultKind.StallApply or FaultKind.FailAppends or FaultKind.LoseResponses:
+            case FaultKind.StallApply or FaultKind.FailAppends or FaultKind.LoseResponses or FaultKind.DisturbGrainCalls
+                or FaultKind.BlockSiloPort:
                 Network.Inject(fault.Kind, index, fault.Length);
+                break;
+            case FaultKind.MoveGrain:
+                LogGrain.Move();
+                break;
+            case FaultKind.DuplicateGrain:
+                LogGrain.Duplicate(_silos[index], fault.Length);
                 break;
             case FaultKind.ChangeLeader:
                 Network.TakeDown(fault.Length);

@@ -59,20 +59,20 @@ internal sealed class PostgresFaults : IFaults
     }
 
     /// <summary>Starts silos whose database is replaced by a backup or by a standby.</summary>
-    public static async Task<IFaults> StartForReplacementAsync()
+    public static async Task<IFaults> StartForReplacementAsync(ClusterOptions options)
     {
-        var faults = (PostgresFaults)await StartAsync(IFaults.Options);
+        var faults = (PostgresFaults)await StartAsync(options);
         faults.MayLoseWrites = true;
         return faults;
     }
 
     /// <summary>Starts silos whose connections to each other can be cut, too.</summary>
-    public static async Task<IFaults> StartWithSiloNetworksAsync()
+    public static async Task<IFaults> StartWithSiloNetworksAsync(ClusterOptions options)
     {
-        var siloNetworks = await SiloNetworks.MakeAsync(IFaults.Options.Silos);
+        var siloNetworks = await SiloNetworks.MakeAsync(options.Silos);
         try
         {
-            return await StartAsync(IFaults.Options with { Networks = siloNetworks });
+            return await StartAsync(options with { Networks = siloNetworks });
         }
         catch
         {

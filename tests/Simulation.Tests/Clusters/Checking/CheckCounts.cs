@@ -5,6 +5,11 @@ internal sealed class CheckCounts
 {
     public long Rows { get; set; }
 
+    /// <summary>Terms of the log grain.</summary>
+    public long Terms { get; set; }
+
+    public long RowsInTerms { get; set; }
+
     public long Writes { get; set; }
 
     public long Rejections { get; set; }
@@ -48,6 +53,8 @@ internal sealed class CheckCounts
     public void Add(CheckCounts other)
     {
         Rows += other.Rows;
+        Terms += other.Terms;
+        RowsInTerms += other.RowsInTerms;
         Writes += other.Writes;
         Rejections += other.Rejections;
         SentAgain += other.SentAgain;
@@ -68,7 +75,8 @@ internal sealed class CheckCounts
     }
 
     public override string ToString() =>
-        $"{Rows} rows, {Writes} writes, {Rejections} rejections, {SentAgain} sent again, {Repeats} done before, "
+        $"{Rows} rows, {RowsInTerms} of them in {Terms} terms, "
+        + $"{Writes} writes, {Rejections} rejections, {SentAgain} sent again, {Repeats} done before, "
         + $"{Reads} reads, {ReadOnlyReads} more in {ReadOnlySessions} sessions that were read-only, {LongEntries} long entries, "
         + $"{Unsettled} reads that waited for one, {Events} events, {Loads} loads, "
         + $"{Checkpoints} checkpoints, {Reconnects} reconnects, {Closings} sessions closed, {Expiries} clients told so, "

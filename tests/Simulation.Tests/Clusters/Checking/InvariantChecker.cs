@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Simulation.Tests.Clusters.Clients;
@@ -19,6 +20,8 @@ internal sealed class InvariantChecker(Simulator simulator, TimeSpan syncLimit)
     private readonly HashSet<(long Session, int Cxid)> _rejected = [];
     private readonly HashSet<UInt128> _lost = [];
     private readonly HashSet<Guid> _observers = [];
+    // The position of the last row of each term of the log grain.
+    private readonly Dictionary<Guid, long> _termEnds = [];
     private ReferenceHistory? _history;
 
     /// <summary>Raised when the format level has been raised.</summary>
@@ -42,6 +45,7 @@ internal sealed class InvariantChecker(Simulator simulator, TimeSpan syncLimit)
         _lost.Remove(row.Checksum);
         Counts.LongEntries += History.Add(row);
         Counts.Rows++;
+        CheckTerm(row);
         if (History.FormatLevel != level)
             Raised?.Invoke(History.FormatLevel);
         // An epoch ends only when its silo does, because no run is long enough to use up its zxids.
@@ -56,6 +60,19 @@ internal sealed class InvariantChecker(Simulator simulator, TimeSpan syncLimit)
         foreach (var node in History.State.Sessions.Values.SelectMany(session => session.Ephemerals))
             simulator.Check(
                 History.State.Sessions.ContainsKey(node.EphemeralOwner), () => "an ephemeral has outlived its session");
+    }
+
+    private void CheckTerm(LogRow row)
+    {
+        var term = Decision.TermOf(row.Body);
+        if (term == Guid.Empty)
+            return;
+        Counts.RowsInTerms++;
+        if (_termEnds.TryGetValue(term, out long last))
+            simulator.Check(row.Position <= last + 1, () => $"term {term} continues at row {row.Position}, after its end");
+        else
+            Counts.Terms++;
+        _termEnds[term] = row.Position;
     }
 
     /// <summary>Continues with the rows of a restored database. The clients that have seen lost rows are replaced.</summary>

@@ -11,6 +11,7 @@ internal sealed class LoggedWrites(Simulator simulator, IReadOnlyDictionary<(lon
 {
     private readonly Dictionary<(long Session, int Cxid), LoggedWrite> _byRequest = [];
     private readonly Dictionary<(long Session, long Number), LoggedWrite> _byNumber = [];
+    private readonly Dictionary<long, int> _lastRequests = [];
 
     /// <summary>Adds a committed entry with its results.</summary>
     public void Add(in LogEntry entry, IReadOnlyList<ChangeResult> results)
@@ -23,6 +24,10 @@ internal sealed class LoggedWrites(Simulator simulator, IReadOnlyDictionary<(lon
         simulator.Check(
             _byRequest.TryAdd((header.SessionId, header.Cxid), write),
             () => $"a write is in the log twice: {(header.SessionId, header.Cxid)}");
+        simulator.Check(
+            header.Cxid < 0 || header.Cxid >= _lastRequests.GetValueOrDefault(header.SessionId),
+            () => $"a write is in the log after a later one of its session: {(header.SessionId, header.Cxid)}");
+        _lastRequests[header.SessionId] = Math.Max(header.Cxid, _lastRequests.GetValueOrDefault(header.SessionId));
         simulator.Check(
             number == 0 || _byNumber.TryAdd((header.SessionId, number), write),
             () => $"number {number} of session {header.SessionId:x} is in the log twice, again at 0x{header.Zxid:x}");

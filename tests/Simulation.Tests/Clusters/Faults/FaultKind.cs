@@ -45,4 +45,17 @@ internal enum FaultKind
 
     /// <summary>A short outage, after which heartbeats are counted from 0, as after an election in an ensemble.</summary>
     ChangeLeader,
+
+    /// <summary>Calls between a silo and the log grain are lost, repeated or very late. This kind and the following ones have an
+    /// effect only with the log grain.</summary>
+    DisturbGrainCalls,
+
+    /// <summary>A silo neither reaches others through Orleans nor is reached.</summary>
+    BlockSiloPort,
+
+    /// <summary>The log grain is deactivated, and the next call activates it on any silo.</summary>
+    MoveGrain,
+
+    /// <summary>The log grain has a second activation.</summary>
+    DuplicateGrain,
 }

@@ -3,6 +3,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Server.Cluster;
+using Coordination.Server.Terms;
 using Coordination.Simulation.Tests.Clusters.Connecting;
 using Coordination.Simulation.Tests.Clusters.Database;
 using Coordination.Storage;
@@ -17,6 +18,9 @@ internal class Mutations
 
     /// <summary>Creates the log of a silo.</summary>
     public virtual SimulatedLog MakeLog(SimulatedDatabase database, DatabaseLink link) => new(database, link);
+
+    /// <summary>The rules of the log grain.</summary>
+    public TermRules TermRules { get; init; } = new();
 
     /// <summary>Whether a read waits for earlier writes of its session.</summary>
     public virtual bool AwaitsWrites => true;

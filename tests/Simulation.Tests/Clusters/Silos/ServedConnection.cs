@@ -26,6 +26,7 @@ internal sealed partial class ServedConnection(SimulatedSilo silo, Connection co
     private TimeSpan _receivedAt;
     private int _outstanding;
     private bool _hasCompletedWrites;
+    private bool _hasUnknownOutcome;
     private bool _isReading;
     private bool _isInAfterApply;
     private bool _isClosingSession;
@@ -71,7 +72,10 @@ internal sealed partial class ServedConnection(SimulatedSilo silo, Connection co
         string text = outcome.IsRepeat && outcome.Error == ErrorCode.Ok
             ? silo.World.Mutations.RepeatedResponse(WriteText.Of(write.Operation, outcome.Results), silo.Replica.State, write)
             : WriteText.Of(write.Operation, outcome.Results);
-        _outbox.Add(new ResponseMessage(write.Request, outcome.Error, outcome.Zxid, text, 0, write.ReceivedAt));
+        // As in the gateway, nothing follows an unknown outcome.
+        _hasUnknownOutcome |= outcome.IsUnknown && outcome.Error == ErrorCode.ConnectionLoss;
+        if (!_hasUnknownOutcome)
+            _outbox.Add(new ResponseMessage(write.Request, outcome.Error, outcome.Zxid, text, 0, write.ReceivedAt));
         if (outcome.Error is ErrorCode.SessionMoved or ErrorCode.SessionExpired or ErrorCode.ConnectionLoss)
             _isEnded = true;
         _outstanding--;

@@ -1,3 +1,4 @@
+using Coordination.Engine.Log;
 using Coordination.Engine.Validation;
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
@@ -6,6 +7,7 @@ using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 using Coordination.Server.Sweeping;
+using Coordination.Server.Terms;
 using Coordination.Server.Writing;
 using Coordination.Simulation.Tests.Clusters.Connecting;
 using Coordination.Simulation.Tests.Clusters.Database;
@@ -80,6 +82,9 @@ internal sealed class SimulatedSilo
     public ServingState Serving { get; private set; } = null!;
 
     public ReadOnlySessions ReadOnlySessions { get; private set; } = null!;
+
+    /// <summary>Null unless the silo supports the log grain.</summary>
+    public GrainEndpoint? Endpoint { get; private set; }
 
     /// <summary>The highest format level that it supports: that of the older version or of the current one.</summary>
     public int Level { get; }
@@ -213,12 +218,14 @@ internal sealed class SimulatedSilo
             // trimmed.
             IdleDelay = null,
         };
-        var commits = StartCommitting(notices);
+        var (terms, polls) = Level >= LogFormat.ForwardingLevel ? StartTerms(notices, cluster) : default;
+        var commits = StartCommitting(notices, terms);
         IsListening = true;
         World.Simulator.Log($"{Name}: serves as {_number}, {Replica.Identity}, at row {Replica.Tail.Position}");
         return
         [
             commits,
+            .. polls is null ? [] : new[] { polls },
             new SiloLiveness(
                 _silos, Tail, Replica, Tracker, Permission, cluster, _lease, time,
                 NullLogger<SiloLiveness>.Instance).RunAsync(default),
@@ -247,20 +254,43 @@ internal sealed class SimulatedSilo
             SimulatedThread.Current!.Sleep(World.Simulator.Between(TimeSpan.Zero, _maxChunkTime));
     }
 
-    private Task StartCommitting(SimulatedNotices notices)
+    private (TermDriver? Driver, Task? Polls) StartTerms(SimulatedNotices notices, ClusterView cluster)
+    {
+        var (sealer, rules) = (new MessageSealer(new byte[32], Replica.Identity), World.Mutations.TermRules);
+        Endpoint = new GrainEndpoint(sealer, rules, Process.Time);
+        var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, cluster, Process.Time);
+        var driver = new TermDriver(
+            Replica, Pipeline, Endpoint, caller, cluster, notices, World.Metrics, rules, Process.Time,
+            NullLogger<TermDriver>.Instance)
+        {
+            NewTerm = () => new Guid(MakeRandom(16)),
+        };
+        return (driver, caller.RunAsync(default));
+    }
+
+    private Task StartCommitting(SimulatedNotices notices, TermDriver? terms)
     {
         var ended = new TaskCompletionSource();
+        bool isWoken = false;
         Process.StartThread(
             thread =>
             {
-                var committer = new BatchCommitter(
-                    _log, notices, Replica, Pipeline, World.Metrics, NullLogger.Instance, thread.Sleep, default);
+                var rows = new RowCommitter(
+                    _log, Replica, Pipeline.Applier, World.Metrics, NullLogger.Instance, thread.Sleep, default);
+                var committer = new BatchCommitter(_log, rows, notices, Replica, Pipeline, World.Metrics, NullLogger.Instance);
                 while (true)
                 {
                     thread.WaitUntil(() => Pipeline.Batches.HasWork);
                     while (World.Network.Has(FaultKind.StallApply, Index))
                         thread.Sleep(_maxChunkTime);
                     committer.TryProcessNext();
+                    terms?.TryRun(rows, () => isWoken = true, longest =>
+                    {
+                        bool isOver = false;
+                        Process.Schedule(longest, () => isOver = true);
+                        thread.WaitUntil(() => isWoken || isOver);
+                        isWoken = false;
+                    });
                 }
             },
             failure => ended.SetException(failure!));

@@ -1,0 +1,14 @@
+using Orleans;
+using Orleans.Concurrency;
+
+namespace Coordination.Grains;
+
+/// <summary>The log grain as the single writer of silos on PostgreSQL; its key is 0. Only silos may call it.</summary>
+[Alias("Coordination.LogWriter")]
+internal interface ILogWriterGrain : IGrainWithIntegerKey
+{
+    /// <inheritdoc cref="Server.Terms.GrainEndpoint.AnswerAsync"/>
+    [AlwaysInterleave]
+    [Alias("Answer")]
+    Task<byte[]?> AnswerAsync([Immutable] byte[] message);
+}

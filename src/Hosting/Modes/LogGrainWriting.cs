@@ -1,0 +1,30 @@
+using Coordination.Grains;
+using Coordination.Hosting.Monitoring;
+using Coordination.Server;
+using Coordination.Server.Sessions;
+using Coordination.Server.Terms;
+
+namespace Coordination.Hosting.Modes;
+
+/// <summary>Lets silos on PostgreSQL forward their writes to the log grain.</summary>
+internal static class LogGrainWriting
+{
+    /// <summary>Adds the services. The <paramref name="secret"/> is stored in the database.</summary>
+    public static IServiceCollection AddLogGrainWriting(this IServiceCollection services, ReadOnlyMemory<byte> secret) => services
+        .AddSingleton(provider => new MessageSealer(secret, provider.GetRequiredService<Replica>().Identity))
+        .AddSingleton(static provider => CallThrough(provider.GetRequiredService<GrainReadiness>()))
+        .AddSingleton<TermRules>().AddSingleton<GrainEndpoint>().AddSingleton<GrainCaller>().AddSingleton<TermDriver>()
+        .AddSingleton<IMetricSource, TermMetrics>();
+
+    // The caller is the thread that applies rows, or a task. Neither waits while Orleans does not run.
+    private static LogGrainCall CallThrough(GrainReadiness orleans) => message =>
+        orleans.Grains?.GetGrain<ILogWriterGrain>(0).AnswerAsync(message) ?? Task.FromResult<byte[]?>(null);
+
+    private sealed class TermMetrics(TermDriver terms) : IMetricSource
+    {
+        public IEnumerable<Metric> ReadMetrics() =>
+        [
+            Metric.Gauge("log_grain_forwarding", terms.IsForwarding), Metric.Gauge("log_grain_writer", terms.IsWriter),
+        ];
+    }
+}

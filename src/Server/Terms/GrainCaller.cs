@@ -1,0 +1,145 @@
+using Coordination.Server.Cluster;
+using Coordination.Storage;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>Delivers a message to <see cref="GrainEndpoint.AnswerAsync"/> on the silo of the log grain.</summary>
+/// <remarks>A call can fail with any exception, get lost, arrive twice, or overtake others.</remarks>
+internal delegate Task<byte[]?> LogGrainCall(byte[] message);
+
+/// <summary>A silo's calls of the log grain: it sends requests, and polls for committed rows.</summary>
+internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, ClusterView cluster, TimeProvider time)
+{
+    // So that a poll waits at the grain while the replies to others are on their way.
+    private const int Polls = 3;
+    private const long MaxReceivedBytes = 64 << 20;
+
+    private static readonly TimeSpan _callTimeout = RowFeeds.MaxWait + TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _lock = new();
+    private readonly PriorityQueue<LogRow, long> _received = new();
+    private long _receivedBytes;
+    // The incarnation of the silo that has last answered a poll; empty if a poll of it has failed since.
+    private Guid _host;
+    private Guid _refusedTerm;
+
+    /// <summary>Raised with the last zxid of received rows, or with 0 after a failed call. A handler must not block.</summary>
+    public event Action<long>? Changed;
+
+    public bool IsConnected
+    {
+        get
+        {
+            lock (_lock)
+                return _host != Guid.Empty;
+        }
+    }
+
+    /// <summary>Whether a call with requests of a term has failed, or has reached an activation that does not write it.</summary>
+    public bool IsRefused(Guid term)
+    {
+        lock (_lock)
+            return _refusedTerm == term;
+    }
+
+    /// <summary>Polls until it is cancelled. That also activates the grain.</summary>
+    public Task RunAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(Enumerable.Range(0, Polls).Select(_ => KeepPollingAsync(cancellationToken)));
+
+    /// <param name="requests">A <see cref="Forwarding.ForwardMessage"/>.</param>
+    public void Send(Guid term, byte[] requests) => _ = SendAsync(term, requests);
+
+    /// <summary>Takes the received row after a position, and drops earlier ones. The caller checks it against the chain.</summary>
+    public LogRow? TakeAfter(long position)
+    {
+        lock (_lock)
+        {
+            while (_received.TryPeek(out var row, out _) && row.Position <= position + 1)
+            {
+                _received.Dequeue();
+                _receivedBytes -= row.Body.Length;
+                if (row.Position > position)
+                    return row;
+            }
+            return null;
+        }
+    }
+
+    private async Task SendAsync(Guid term, byte[] requests)
+    {
+        // The timeout ends the wait.
+        var (reply, _) = await CallAsync(MessageKind.Requests, [.. term.ToByteArray(), .. requests], CancellationToken.None);
+        if (reply is { IsAccepted: true })
+            return;
+        lock (_lock)
+            _refusedTerm = term;
+        Changed?.Invoke(0);
+    }
+
+    private async Task KeepPollingAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (!cancellationToken.IsCancellationRequested)
+            {
+                if (cluster.Silos.Count < 2 || !await TryPollAsync(cancellationToken))
+                    await Task.Delay(_retryDelay, time, cancellationToken);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // The silo stops.
+        }
+    }
+
+    // Returns whether the next poll follows at once.
+    private async Task<bool> TryPollAsync(CancellationToken cancellationToken)
+    {
+        Guid asked;
+        lock (_lock)
+            asked = _host;
+        var (reply, sender) = await CallAsync(MessageKind.Poll, asked.ToByteArray(), cancellationToken);
+        lock (_lock)
+        {
+            // A poll of a dead silo can fail long after another one has answered.
+            if (_host == asked || _host == Guid.Empty)
+                _host = sender;
+            foreach (var row in reply?.Rows ?? [])
+                Keep(row);
+        }
+        if (reply is null or { Rows.Count: > 0 })
+            Changed?.Invoke(reply?.Rows[^1].LastZxid ?? 0);
+        return reply is not null && (reply.IsAccepted || asked == Guid.Empty);
+    }
+
+    private void Keep(LogRow row)
+    {
+        // The silo does not take rows now. It reads them from the database.
+        if (_receivedBytes >= MaxReceivedBytes)
+        {
+            _received.Clear();
+            _receivedBytes = 0;
+        }
+        _received.Enqueue(row, row.Position);
+        _receivedBytes += row.Body.Length;
+    }
+
+    /// <returns>The default value if the call has failed, or its reply is not authentic.</returns>
+    private async Task<(GrainReply? Reply, Guid Sender)> CallAsync(
+        MessageKind kind, byte[] content, CancellationToken cancellationToken)
+    {
+        try
+        {
+            byte[] message = sealer.Seal(kind, content, out var sent);
+            byte[]? response = await call(message).WaitAsync(_callTimeout, time, cancellationToken);
+            return sealer.Open(response, out var id) is { } opened && id.Kind == MessageKind.Reply
+                && GrainReply.Decode(opened) is var reply && reply.Call == sent ? (reply, id.Sender) : default;
+        }
+        catch (Exception)
+        {
+            // Whatever the cause is, the silo then takes turns with the others.
+            return default;
+        }
+    }
+}

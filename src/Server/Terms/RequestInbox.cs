@@ -1,0 +1,67 @@
+using Coordination.Server.Forwarding;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>The forwarded requests of one term that its writer has not taken. Calls can overtake each other, so it restores the
+/// order of each silo's messages.</summary>
+/// <param name="wake">Called when there are messages to take. It must not block.</param>
+internal sealed class RequestInbox(Guid term, Action wake)
+{
+    // Silos limit what they send, but repeat it while the writer waits for the database. They also repeat a message that is
+    // dropped.
+    private const long MaxBytes = 128 << 20;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Guid, Sender> _senders = [];
+    private List<byte[]> _ready = [];
+    private long _bytes;
+
+    public Guid Term => term;
+
+    /// <param name="encoded">A <see cref="ForwardMessage"/>.</param>
+    /// <exception cref="Protocol.MalformedRecordException">The message is malformed.</exception>
+    public void Add(byte[] encoded)
+    {
+        var message = ForwardMessage.Decode(encoded);
+        lock (_lock)
+        {
+            if (_bytes >= MaxBytes)
+                return;
+            if (!_senders.TryGetValue(message.Silo, out var sender))
+                _senders[message.Silo] = sender = new Sender();
+            _bytes += encoded.Length;
+            sender.Early.Enqueue((encoded, message.FirstNumber + message.Requests.Count), message.FirstNumber);
+            while (sender.Early.TryPeek(out var next, out long first) && first <= sender.Next)
+            {
+                sender.Early.Dequeue();
+                if (next.End > sender.Next)
+                    _ready.Add(next.Encoded);
+                else
+                    _bytes -= next.Encoded.Length;
+                sender.Next = Math.Max(sender.Next, next.End);
+            }
+        }
+        wake();
+    }
+
+    public IReadOnlyList<byte[]> Take()
+    {
+        lock (_lock)
+        {
+            if (_ready.Count == 0)
+                return [];
+            (var taken, _ready) = (_ready, []);
+            _bytes -= taken.Sum(static message => (long)message.Length);
+            return taken;
+        }
+    }
+
+    private sealed class Sender
+    {
+        /// <summary>The first number that no message in order has had.</summary>
+        public long Next { get; set; }
+
+        /// <summary>The messages after a gap, with the number after their last request, by their first.</summary>
+        public PriorityQueue<(byte[] Encoded, long End), long> Early { get; } = new();
+    }
+}

@@ -1,0 +1,51 @@
+using Coordination.Storage;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>Connects a <see cref="Forwarding.Forwarder"/> to the log grain for one term. The <see cref="TermDriver"/> commits and
+/// applies the rows between its steps.</summary>
+/// <param name="inbox">The requests of all silos, if this silo is the writer; otherwise null.</param>
+internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller) : ILeaderLink
+{
+    // The forwarder sees no other term.
+    private const long OnlyTerm = 1;
+
+    /// <summary>The rows of the writer that are not committed. They follow the applied rows.</summary>
+    public List<LogRow> Rows { get; } = [];
+
+    /// <remarks>The driver ends the term instead, which decides all requests.</remarks>
+    public TimeSpan RequestTimeout => TimeSpan.MaxValue;
+
+    public Guid? RowMark => id;
+
+    public void Attach(Action wake)
+    {
+    }
+
+    public void Detach()
+    {
+    }
+
+    public LinkNews Poll(LogTail applied) => new(
+        new LogRange([], ReachesTail: true), new LeaderRoute(OnlyTerm, Connection: 0),
+        inbox is null ? null : new LeaderNews(OnlyTerm, applied, inbox.Take()));
+
+    public void Forward(long term, byte[] requests)
+    {
+        if (inbox is null)
+            caller.Send(id, requests);
+        else
+            inbox.Add(requests);
+    }
+
+    public Dictionary<Guid, long> ReadNextNumbers() => [];
+
+    // The database is free whenever the forwarder runs.
+    public bool IsRowDue() => true;
+
+    public bool TryAppend(LogRow row, LogTail previous)
+    {
+        Rows.Add(row);
+        return true;
+    }
+}

@@ -1,0 +1,39 @@
+namespace Coordination.Server.Terms;
+
+/// <summary>Decides how long a silo waits for the log grain, and how long silos take turns before the next term.</summary>
+internal sealed class TermTimes(TimeProvider time)
+{
+    private const int DecisionsPerTimeout = 10;
+
+    // Longer than a usual garbage collection of the writer.
+    private static readonly TimeSpan _minTimeout = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan _maxTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _firstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _maxPause = TimeSpan.FromMinutes(1);
+
+    private TimeSpan _usualWait;
+    private TimeSpan _pause;
+    private long _began;
+    private long _ended;
+
+    /// <summary>How long requests wait without a decision before their silo ends the term.</summary>
+    public TimeSpan Timeout =>
+        TimeSpan.FromTicks(Math.Clamp(DecisionsPerTimeout * _usualWait.Ticks, _minTimeout.Ticks, _maxTimeout.Ticks));
+
+    public bool IsPaused => time.GetElapsedTime(_ended) < _pause;
+
+    public void Decided(TimeSpan waited) => _usualWait += (waited - _usualWait) / 8;
+
+    /// <summary>Doubles the timeout, or no decision of a slow database would ever be measured.</summary>
+    public void TimedOut() => _usualWait = 2 * Timeout / DecisionsPerTimeout;
+
+    public void Began() => _began = time.GetTimestamp();
+
+    /// <summary>Begins a pause. It doubles after each short term, since a change between forwarding and turns delays
+    /// writes.</summary>
+    public void Ended()
+    {
+        bool wasShort = time.GetElapsedTime(_began, _ended = time.GetTimestamp()) < _maxPause;
+        _pause = wasShort ? TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, _firstPause.Ticks, _maxPause.Ticks)) : _firstPause;
+    }
+}
