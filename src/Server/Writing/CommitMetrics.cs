@@ -20,7 +20,7 @@ internal sealed class CommitMetrics
     public CommitMetrics(IMeterFactory meters)
     {
         var meter = meters.Create(MeterName);
-        _flushTime = meter.CreateHistogram<double>("fsynctime", "ms", "Time to write a row to the log and flush it");
+        _flushTime = meter.CreateHistogram<double>("fsynctime", "ms", "Time to write rows to the log and flush them");
         _commitTime = meter.CreateHistogram<double>(
             "batch_commit_time", "ms", "Time from taking a batch until it is durable, including waits for other silos and retries");
         _applyTime = meter.CreateHistogram<double>("write_batch_time_in_commit_processor", "ms", "Time to apply a batch");

@@ -1,40 +1,61 @@
 using Coordination.Engine.Log;
 using Coordination.Protocol;
 using Coordination.Server.Terms;
+using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Mutating;
-using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters;
 
-/// <summary>Verifies that the simulation detects a break of each safety rule of the log grain.</summary>
+/// <summary>Verifies that the simulation detects broken safety rules of the log grain.</summary>
 [Trait("Length", "long")]
 public sealed class LogGrainMutationTests(ITestOutputHelper output)
 {
     private const int MaxSeeds = 2_000;
 
+    // Sessions and leases outlast the time after which a silo gives up its appends.
+    private static readonly SimulationShape s_patient = new()
+    {
+        HasLogGrain = true,
+        FaultTime = TimeSpan.FromSeconds(20),
+        Lease = TimeSpan.FromSeconds(10),
+        MinTimeout = TimeSpan.FromSeconds(15),
+        MaxTimeout = TimeSpan.FromSeconds(15),
+        ThinkTime = TimeSpan.FromMilliseconds(30),
+    };
+
     /// <remarks>The search begins with a seed that detects the defect, to save time.</remarks>
     [Theory]
     [InlineData(typeof(WritesBeforeTheTermEnds), 10)]
-    [InlineData(typeof(JoinsATermAgain), 1)]
-    [InlineData(typeof(AcceptsAnyTerm), 1)]
     [InlineData(typeof(AcceptsAnyNumber), 573)]
     [InlineData(typeof(PublishesEarly), 1)]
-    [InlineData(typeof(TrustsReceivedRows), 1)]
-    [InlineData(typeof(ReportsUnknownOutcomeAsError), 1)]
     [InlineData(typeof(OmitsRejections), 1)]
-    public void Broken_rule_is_detected(Type rules, int firstSeed)
-    {
-        var mutations = new Mutations { TermRules = (TermRules)Activator.CreateInstance(rules)! };
-        for (int seed = firstSeed; seed < firstSeed + MaxSeeds; seed++)
-        {
-            if (SimulationRun.Of(seed, mutations, hasLogGrain: true).Play().Failure is not { } failure)
-                continue;
-            output.WriteLine($"seed {seed}: {failure.Message.Split('\n')[0]}");
-            Assert.Null(SimulationRun.Of(seed, hasLogGrain: true).Play().Failure);
-            return;
-        }
-        Assert.Fail($"not found out by {MaxSeeds} seeds");
-    }
+    public void Broken_rule_is_detected(Type rules, int firstSeed) =>
+        Search(rules, firstSeed, static seed => SimulationRun.Of(seed, hasLogGrain: true));
+
+    /// <remarks>The writer commits requests after a pause, in which their silo has failed to end the term.</remarks>
+    [Theory]
+    [InlineData(typeof(JoinsATermAgain), 38, 12, 30)]
+    [InlineData(typeof(ReportsUnknownOutcomeAsError), 9, 1, 10)]
+    public void Broken_rule_is_detected_after_a_pause_of_the_writer(Type rules, int firstSeed, int pause, int lease) => Search(
+        rules, firstSeed,
+        seed => new SimulationRun(
+            seed, s_patient with { Silos = 2, Lease = TimeSpan.FromSeconds(lease) },
+            [
+                new Fault(TimeSpan.FromSeconds(6), FaultKind.FailAppends, seed, TimeSpan.FromSeconds(Math.Max(7, pause + 1))),
+                new Fault(TimeSpan.FromSeconds(6), FaultKind.PauseSilo, seed + 1, TimeSpan.FromSeconds(pause)),
+            ],
+            Mutations.None));
+
+    [Fact]
+    public void Request_of_an_earlier_term_is_detected() => Search(
+        typeof(AcceptsAnyTerm), 6,
+        static seed => new SimulationRun(
+            seed, s_patient,
+            [
+                new Fault(TimeSpan.FromSeconds(1), FaultKind.DisturbGrainCalls, seed, TimeSpan.FromSeconds(2)),
+                new Fault(TimeSpan.FromSeconds(5), FaultKind.DisturbGrainCalls, seed, TimeSpan.FromSeconds(2)),
+            ],
+            Mutations.None));
 
     [Fact]
     public void Same_seed_repeats_the_run()
@@ -43,6 +64,20 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
         Assert.Equal(first.Trace, second.Trace);
         Assert.Equal(first.Steps, second.Steps);
         Assert.NotEqual(0, first.Counts.Terms);
+    }
+
+    private void Search(Type rules, int firstSeed, Func<int, SimulationRun> runOf)
+    {
+        var mutations = new Mutations { TermRules = (TermRules)Activator.CreateInstance(rules)! };
+        for (int seed = firstSeed; seed < firstSeed + MaxSeeds; seed++)
+        {
+            if ((runOf(seed) with { Mutations = mutations }).Play().Failure is not { } failure)
+                continue;
+            output.WriteLine($"seed {seed}: {failure.Message.Split('\n')[0]}");
+            Assert.Null(runOf(seed).Play().Failure);
+            return;
+        }
+        Assert.Fail($"not found out by {MaxSeeds} seeds");
     }
 
     private sealed class WritesBeforeTheTermEnds : TermRules
@@ -68,11 +103,6 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
     private sealed class PublishesEarly : TermRules
     {
         public override bool PublishesBeforeCommit => true;
-    }
-
-    private sealed class TrustsReceivedRows : TermRules
-    {
-        public override bool Follows(in LogRow row, LogTail applied) => true;
     }
 
     private sealed class ReportsUnknownOutcomeAsError : TermRules

@@ -197,7 +197,7 @@ internal sealed class SimulatedSilo
         };
         Pipeline = new WritePipeline(Replica, time, validator);
         // So that appends have several rows, although the requests are small.
-        if (Index % 2 == 1)
+        if (shape.HasLogGrain && Index % 2 == 1)
             Pipeline.Batches.FullLength = 100;
         Writer = new SiloWriter(Pipeline);
         Tail = new LogTailReader(_log, Replica, Pipeline, time);
