@@ -1,3 +1,5 @@
+using System.Net;
+using Coordination.WebConsole.Access;
 using static Coordination.WebConsole.Tests.Support.ApiClient;
 using static Coordination.WebConsole.Tests.Support.ConsoleUnderTest;
 
@@ -61,6 +63,16 @@ public sealed class LoginTests(SharedServers servers)
             "POST", "/login", Form(("name", "editor"), ("password", PasswordOf("editor")), ("return", requested)));
         Assert.Equal(location, reply.Expect(303).Header("Location"));
         Assert.Contains("samesite=lax; httponly", reply.Header("Set-Cookie"));
+    }
+
+    [Fact]
+    public void Guesses_at_one_name_block_no_other()
+    {
+        var throttle = new LoginThrottle();
+        for (int i = 0; i < 10; i++)
+            throttle.CountFailure(IPAddress.Loopback, "guessed");
+        Assert.True(throttle.IsBlocked(IPAddress.Loopback, "guessed"));
+        Assert.DoesNotContain(Enumerable.Range(0, 30_000), user => throttle.IsBlocked(IPAddress.Loopback, $"user {user}"));
     }
 
     [Fact]
