@@ -9,6 +9,8 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
 {
     /// <summary>A few writes of this size make a silo flush its checkpoint and trim its log.</summary>
     internal const int LargeWrite = 400_000;
+    // MemberOptions.MaxCachedBytes.
+    private const int CachedRowBytes = 4 << 20;
 
     private static readonly TimeSpan s_attempt = TimeSpan.FromSeconds(3);
 
@@ -91,8 +93,10 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
     {
         await Silos[victim].KillAsync();
         long last = ReadLog(Silos[victim], "max");
+        // A leader also sends trimmed rows while it has them in memory.
+        long uncached = CachedRowBytes + LargeWrite;
         await Wait.UntilAsync(
-            async () => await TryWriteAsync(writer, LargeWrite)
+            async () => await TryWriteAsync(writer, LargeWrite) && (uncached -= LargeWrite) < 0
                 && Silos.Where((_, silo) => silo != victim).All(silo => ReadLog(silo, "min") > last + 1),
             () => $"the log is not trimmed:{cluster.Output}");
     }
