@@ -1,5 +1,6 @@
 using Orleans;
 using Orleans.Concurrency;
+using Orleans.Runtime;
 
 namespace Coordination.Grains;
 
@@ -11,4 +12,9 @@ internal interface ILogWriterGrain : IGrainWithIntegerKey
     [AlwaysInterleave]
     [Alias("Answer")]
     Task<byte[]?> AnswerAsync([Immutable] byte[] message);
+
+    /// <summary>Returns the silo of the activation.</summary>
+    [AlwaysInterleave]
+    [Alias("Locate")]
+    Task<SiloAddress> LocateAsync();
 }

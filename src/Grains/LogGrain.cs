@@ -1,9 +1,11 @@
 using Coordination.Grains.Messages;
 using Coordination.Server;
+using Coordination.Server.Cluster;
 using Coordination.Server.Terms;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 using Orleans;
+using Orleans.Runtime;
 using Orleans.Utilities;
 
 namespace Coordination.Grains;
@@ -13,7 +15,7 @@ namespace Coordination.Grains;
 /// the single writer. That works on the silo's thread for commits, so no turn of the grain waits for the database. Without
 /// <c>--forward-writes</c>, there is no endpoint.</remarks>
 internal sealed class LogGrain(
-    GrainOptions options, ILog log, Replica replica, ILogger<LogGrain> logger, GrainEndpoint? endpoint = null)
+    GrainOptions options, ILog log, Replica replica, ClusterView cluster, ILogger<LogGrain> logger, GrainEndpoint? endpoint = null)
     : Grain, ILogGrain, ILogWriterGrain
 {
     private const int MaxRowsWaiting = 1024;
@@ -24,22 +26,37 @@ internal sealed class LogGrain(
         new(_subscriptionDuration, logger);
     private TaskScheduler _scheduler = TaskScheduler.Default;
 
+    private bool IsOnObserver => cluster.Role == SiloRole.Observer;
+
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _scheduler = TaskScheduler.Current;
         replica.RowApplied += Publish;
-        endpoint?.Activate();
+        if (!IsOnObserver)
+            endpoint?.Activate();
         return Task.CompletedTask;
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         replica.RowApplied -= Publish;
-        endpoint?.Deactivate();
+        if (!IsOnObserver)
+            endpoint?.Deactivate();
         return Task.CompletedTask;
     }
 
-    public Task<byte[]?> AnswerAsync(byte[] message) => endpoint?.AnswerAsync(message) ?? Task.FromResult<byte[]?>(null);
+    public Task<byte[]?> AnswerAsync(byte[] message)
+    {
+        if (endpoint is not null && !IsOnObserver)
+            return endpoint.AnswerAsync(message);
+        // An observer is often far from the database. Orleans does not know the roles, so it places the grain again until it has
+        // chosen a participant.
+        if (endpoint is not null)
+            DeactivateOnIdle();
+        return Task.FromResult<byte[]?>(null);
+    }
+
+    public Task<SiloAddress> LocateAsync() => Task.FromResult(GrainContext.Address.SiloAddress!);
 
     public async Task<LogPosition> ReadTailAsync()
     {

@@ -2,18 +2,30 @@ using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
+using Coordination.Server.Terms;
 using Coordination.Server.Writing;
 using Orleans;
+using Orleans.Runtime;
+using Orleans.Runtime.Placement;
 
 namespace Coordination.Grains;
 
 /// <inheritdoc cref="ISequencerGrain"/>
 [CollectionAgeLimit(Minutes = 2)]
-internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader) : Grain, ISequencerGrain
+internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader, TermDriver? terms = null) : Grain, ISequencerGrain
 {
     private const int MaxNumbers = 1_000_000;
     private const int MaxNameLength = 256;
     private const long MaxSuffix = 9_999_999_999;
+
+    private static readonly TimeSpan _moveInterval = TimeSpan.FromSeconds(2);
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        if (terms is not null)
+            this.RegisterGrainTimer(MoveToWriterAsync, new(_moveInterval, _moveInterval) { Interleave = true });
+        return Task.CompletedTask;
+    }
 
     public async Task<NumberBlock> TakeAsync(string counter, int count)
     {
@@ -44,4 +56,21 @@ internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader) : 
     public Task<long> GetLastZxidAsync() => reader.ReadLastZxidAsync("sequencer");
 
     public async Task<int> GetEpochAsync() => Zxid.EpochOf(await GetLastZxidAsync());
+
+    // Beside the log grain, a call needs no round trip to another silo. The counters are in the log, so nothing else has to move.
+    private async Task MoveToWriterAsync(CancellationToken cancellationToken)
+    {
+        if (terms is not { IsForwarding: true, IsWriter: false })
+            return;
+        try
+        {
+            var writer = await GrainFactory.GetGrain<ILogWriterGrain>(0).LocateAsync().WaitAsync(_moveInterval, cancellationToken);
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, writer);
+            MigrateOnIdle();
+        }
+        catch (Exception e) when (e is OrleansException or TimeoutException or OperationCanceledException)
+        {
+            // The writer has gone. The grain follows the next one.
+        }
+    }
 }

@@ -1,4 +1,9 @@
+using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Ensembles;
+using Coordination.Cluster.Tests.Load;
+using Coordination.Cluster.Tests.Upgrading;
+using Coordination.Grains;
+using Orleans.Runtime;
 
 namespace Coordination.Cluster.Tests;
 
@@ -72,16 +77,66 @@ public sealed class LogGrainTests
         await Wait.UntilAsync(() => cluster.Silos.Take(3).All(static silo => StateOf(silo) == TakesTurns), () => cluster.Output);
         await using var client = await cluster.ConnectAsync(3);
         Assert.True((await client.CreateAsync("/in-turns", null)).IsOk);
+        client.KeepAlive(TimeSpan.FromSeconds(2));
+        await Wait.UntilAsync(
+            async () => await DiagnoseAsync(cluster) is var text && text.Contains("taking-turns")
+                && text.Contains($"the silo {added.HostAndPort} does not call the log grain"),
+            () => cluster.Output);
         await added.TerminateAsync(Wait.Timeout);
         await FindWriterAsync(cluster);
+        Assert.DoesNotContain("taking-turns", await DiagnoseAsync(cluster));
     }
+
+    [Fact]
+    public async Task Log_grain_avoids_observers_and_the_sequencer_follows_it()
+    {
+        await using var cluster = await PostgresCluster.StartAsync(s_options with
+        {
+            Arguments = static silo => ["--forward-writes", "true", "--peer-type", silo < 2 ? "observer" : "participant"],
+        });
+        Assert.Equal(2, await FindWriterAsync(cluster));
+        await using var client = await OrleansClient.ConnectAsync(cluster);
+        var management = client.Grains.GetGrain<IManagementGrain>(0);
+        var writer = await management.GetActivationAddress(client.Grains.GetGrain<ILogGrain>(0));
+        // With several keys, Orleans is unlikely to place all of them there by chance.
+        var sequencers = Enumerable.Range(0, 20).Select(key => client.Grains.GetGrain<ISequencerGrain>(key)).ToList();
+        long next = 0;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                foreach (var sequencer in sequencers)
+                    Assert.Equal(next++, (await sequencer.TakeAsync("runs", 1)).First);
+                return (await Task.WhenAll(sequencers.Select(async one => await management.GetActivationAddress(one))))
+                    .All(writer!.Equals);
+            },
+            () => cluster.Output);
+    }
+
+    [Fact]
+    public async Task Third_release_is_upgraded_under_load_and_can_return()
+    {
+        var released = (await ReleasedVersion.ThirdAsync()).Silo;
+        var forwarding = SiloVersion.Current with { Arguments = ["--forward-writes", "true"] };
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(20) });
+        foreach (var silo in cluster.Silos)
+            await UpgradeTests.ReplaceAsync(silo, forwarding, load);
+        await FindWriterAsync(cluster);
+        // The released silos replay the rows of terms, and one of them updates the checkpoint.
+        foreach (var silo in cluster.Silos)
+            await UpgradeTests.ReplaceAsync(silo, released, load);
+        await load.VerifyAsync();
+    }
+
+    private static async Task<string> DiagnoseAsync(PostgresCluster cluster) => string.Concat(await Task.WhenAll(
+        cluster.EndPoints.Take(3).Select(static silo => FourLetterWord.AskAsync(silo, "diag", Wait.Timeout))));
 
     private static string? StateOf(SiloProcess silo) => new[] { Writes, Forwards, TakesTurns }
         .Select(state => (State: state, At: silo.Output.LastIndexOf(state, StringComparison.Ordinal)))
         .Where(static found => found.At >= 0).OrderBy(static found => found.At).LastOrDefault().State;
 
     // A term begins after a write.
-    private static async Task<int> FindWriterAsync(PostgresCluster cluster)
+    internal static async Task<int> FindWriterAsync(ITestCluster cluster)
     {
         await using var client = await cluster.ConnectAsync(0);
         List<string?> states = [];

@@ -147,7 +147,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task ReplaceAsync(SiloProcess silo, SiloVersion version, WriteLoad load)
+    internal static async Task ReplaceAsync(SiloProcess silo, SiloVersion version, WriteLoad load)
     {
         Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
         silo.Version = version;

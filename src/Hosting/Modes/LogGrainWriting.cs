@@ -1,4 +1,5 @@
 using Coordination.Grains;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Server;
 using Coordination.Server.Sessions;
@@ -14,7 +15,7 @@ internal static class LogGrainWriting
         .AddSingleton(provider => new MessageSealer(secret, provider.GetRequiredService<Replica>().Identity))
         .AddSingleton(static provider => CallThrough(provider.GetRequiredService<GrainReadiness>()))
         .AddSingleton<TermRules>().AddSingleton<GrainEndpoint>().AddSingleton<GrainCaller>().AddSingleton<TermDriver>()
-        .AddSingleton<IMetricSource, TermMetrics>();
+        .AddSingleton<IMetricSource, TermMetrics>().AddChecks<LogGrainChecks>();
 
     // The caller is the thread that applies rows, or a task. Neither waits while Orleans does not run.
     private static LogGrainCall CallThrough(GrainReadiness orleans) => message =>

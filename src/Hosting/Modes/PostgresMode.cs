@@ -1,6 +1,7 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
@@ -73,7 +74,10 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         tasks.Run(tasks.Get<ServingMonitor>().RunAsync);
         tasks.Run(tasks.Get<ConfigPublisher>().RunAsync);
         if (Options[KnownOptions.ForwardWrites])
+        {
             tasks.Run(tasks.Get<GrainCaller>().RunAsync);
+            tasks.Run(tasks.Get<LogGrainChecks>().RunAsync);
+        }
         SiloLifecycle.StartWriting(tasks);
     }
 

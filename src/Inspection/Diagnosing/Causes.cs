@@ -24,6 +24,7 @@ internal static class Causes
     public const string Damaged = "damaged";
     public const string DifferentTree = "different-tree";
     public const string SlowedClient = "slowed-client";
+    public const string TakingTurns = "taking-turns";
 
     // Only a reader of several servers finds these.
     public const string NoResponse = "no-response";
@@ -37,6 +38,6 @@ internal static class Causes
     [
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, LowDiskSpace, SlowedClient,
+        Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns,
     ];
 }

@@ -32,6 +32,7 @@ internal sealed partial class TermDriver
     private Guid _term;
     private Guid _joinedLast;
     private volatile bool _isForwarding;
+    private volatile string? _lastReason;
 
     public TermDriver(
         Replica replica, WritePipeline pipeline, GrainEndpoint endpoint, GrainCaller caller, ClusterView cluster,
@@ -52,6 +53,14 @@ internal sealed partial class TermDriver
 
     /// <summary>Whether this silo writes a term.</summary>
     public bool IsWriter => _isForwarding && _endpoint.Inbox is not null;
+
+    /// <summary>Says why this silo takes turns with others. Null if it forwards, is alone, or knows no reason: only the grain's
+    /// silo sees the polls of all, and a term begins only after a write.</summary>
+    public string? FindReasonForTurns() =>
+        _isForwarding || _cluster.Silos.Count < 2 ? null
+        : !_caller.IsConnected ? "this silo cannot reach the log grain"
+        : _endpoint.IsActive ? FindObstacle() ?? (_times.IsPaused ? _lastReason : null)
+        : null;
 
     /// <summary>Forwards for as long as terms follow each other, if one has begun or this silo can begin one. No batch of the
     /// pipeline may be taken and undecided.</summary>
@@ -129,7 +138,7 @@ internal sealed partial class TermDriver
             string? reason = null;
             while (_term == term && (reason = FindReasonToLeave(term, inbox is not null, forwarder)) is null)
                 Step(committer, link, forwarder, wait);
-            LogTakingTurns(reason ?? "another silo has ended its term");
+            LogTakingTurns(_lastReason = reason ?? "another silo has ended its term");
             // A silo that stops leaves the term to the others, unless it is their writer.
             if (inbox is not null || (forwarder.IsIdle ? !_pipeline.IsStopped : _rules.EndsTermFirst))
                 End(committer, term);

@@ -16,8 +16,26 @@ public sealed class NeighbourTests
             NeedsNewProcesses = true,
             Arguments = static _ => ["--connection-memory-limit", "8"],
         });
-        var silo = cluster.Silos[0];
-        await using var quiet = await cluster.ConnectAsync(0);
+        await ServeBesideNoiseAsync(cluster, 0);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Quiet_client_is_served_with_the_log_grain(int distanceFromWriter)
+    {
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with
+        {
+            NeedsNewProcesses = true,
+            Arguments = static _ => ["--connection-memory-limit", "8", "--forward-writes", "true"],
+        });
+        await ServeBesideNoiseAsync(cluster, (await LogGrainTests.FindWriterAsync(cluster) + distanceFromWriter) % 3);
+    }
+
+    private static async Task ServeBesideNoiseAsync(ITestCluster cluster, int index)
+    {
+        var silo = cluster.Silos[index];
+        await using var quiet = await cluster.ConnectAsync(index);
         quiet.KeepAlive(TimeSpan.FromSeconds(2));
         foreach (string path in (string[])["/quiet", "/noisy", "/noisy/small", "/noisy/list", s_longPath])
             await quiet.CreateAsync(path, null);
@@ -65,7 +83,7 @@ public sealed class NeighbourTests
                 Assert.True((await Wait.ForAsync(quiet.SetDataAsync("/quiet", [1]))).IsOk);
                 Assert.Equal("/quiet", (await quiet.NextNotificationAsync(Wait.Timeout)).Path);
             }
-            await using var added = await cluster.ConnectAsync(0);
+            await using var added = await cluster.ConnectAsync(index);
             Assert.True((await added.CreateAsync("/lock-", [1], CreateMode.EphemeralSequential)).IsOk);
             await added.CloseSessionAsync();
             Assert.True(flood.SentBytes > 0);

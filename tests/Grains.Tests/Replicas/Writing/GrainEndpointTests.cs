@@ -82,6 +82,15 @@ public sealed class GrainEndpointTests
         Assert.Equal([0, 1, 2], _inbox.Take().Select(static message => ForwardMessage.Decode(message).FirstNumber));
     }
 
+    [Fact]
+    public void Row_of_another_history_does_not_follow()
+    {
+        var (rules, other) = (new TermRules(), default(LogTail).Next(1, 1, "restored"u8.ToArray()));
+        var next = s_row.AsTail().Next(2, 2, "next"u8.ToArray());
+        Assert.True(rules.Follows(next, s_row.AsTail()));
+        Assert.False(rules.Follows(next, other.AsTail()));
+    }
+
     private static byte[] Poll(MessageSealer sealer, Guid host) => sealer.Seal(MessageKind.Poll, host.ToByteArray(), out _);
 
     private static byte[] Requests(MessageSealer sealer, Guid term, long number) => sealer.Seal(
