@@ -64,6 +64,7 @@ spec:
   ports:
     - name: client
       port: 2181
+      targetPort: client
 ---
 # Gives each pod a name. That includes pods that are not ready: servers must reach each other to become ready.
 apiVersion: v1
@@ -146,15 +147,16 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
             capabilities:
-              drop: [ALL]
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
           # The Secret has the password of the superuser, and the silo needs its hash.
           command:
             - sh
             - -ec
             - |
-              hash=$(printf %s "$COORDINATION_DIGEST" | sha1sum | cut -c 1-40 | xxd -r -p | base64)
+              hash=$(printf %s "$COORDINATION_DIGEST" | sha1sum | cut -d ' ' -f 1 | xxd -r -p | base64 | tr -d '\n')
               export COORDINATION_SUPER_DIGEST="${COORDINATION_DIGEST%%:*}:$hash"
               exec sh /entrypoint.sh "$@"
             - silo

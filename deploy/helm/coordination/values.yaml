@@ -1,14 +1,24 @@
-# docs/operate/kubernetes.md explains how to use these values. All objects are named after the release.
+# docs/operate/kubernetes.md explains how to use these values.
+
+# All objects are named after the release: RELEASE, RELEASE-nameOverride, or fullnameOverride. Another name has other volumes.
+nameOverride: ""
+fullnameOverride: ""
+# Labels for all objects and pods.
+commonLabels: {}
 
 # ensemble, standalone or postgresql. A release cannot change its mode.
 mode: ensemble
 # An ensemble needs 3 servers to survive one failure, and 5 for two. Change it with `helm upgrade`, never with `kubectl scale`.
+# replicaCount overrides it.
 replicas: 3
 
+# As a dependency, the chart also reads global.imageRegistry, global.imagePullSecrets and global.defaultStorageClass.
 image:
+  registry: ""
   repository: coordination
   # By default, the version of the chart.
   tag: ""
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -78,7 +88,11 @@ monitoring:
 
 service:
   type: ClusterIP
+  port: 2181
   annotations: {}
+
+# Listens on IPv6, too. A cluster with only IPv6 needs it.
+ipv6: false
 
 networkPolicy:
   enabled: true
@@ -119,7 +133,15 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault
+# Leaves out runAsUser and fsGroup, which OpenShift assigns.
+openShift: false
+# Replaces keys of the default, which has a read-only root, no capabilities and no privilege escalation.
+containerSecurityContext: {}
 
+# A podAntiAffinity replaces spread.nodes, and these constraints replace spread.zones. Hooks get only the nodeAffinity.
+affinity: {}
+topologySpreadConstraints: []
+# These also apply to the pods of hooks.
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}

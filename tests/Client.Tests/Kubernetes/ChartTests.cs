@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Coordination.Client.Tests.Packages;
 
@@ -26,7 +27,9 @@ public sealed class ChartTests
     }
 
     [Theory]
-    [InlineData("replicaCount=5", "replicaCount")]
+    [InlineData("replica=5", "replica")]
+    [InlineData("fullnameOverride=Zoo", "names a Service")]
+    [InlineData("options.digest-algorithm=SHA3-256", "options.digest-algorithm must be")]
     [InlineData("replicas=0", "replicas")]
     [InlineData("tls.client=true", "client")]
     [InlineData("mode=standalone", "needs replicas=1")]
@@ -104,6 +107,86 @@ public sealed class ChartTests
         Assert.Contains("\nsleep 40\n", hook[^1]);
         Assert.DoesNotMatch("healthcheck.sh (?!--or-draining)", hook[^1]);
         Assert.InRange(int.Parse($"{pod["terminationGracePeriodSeconds"]}", CultureInfo.InvariantCulture) - limit, 25, 30);
+    }
+
+    [Fact]
+    public async Task Chart_replaces_the_ZooKeeper_of_another_chart()
+    {
+        using var folder = new TemporaryDirectory();
+        await HelmAsync(0, "package", Chart, "--destination", folder.Combine("charts"));
+        await File.WriteAllTextAsync(folder.Combine("Chart.yaml"), """
+            {apiVersion: v2, name: shop, version: 1.0.0,
+              dependencies: [{name: coordination, alias: zookeeper, version: "*", condition: zookeeper.enabled}]}
+            """);
+        await File.WriteAllTextAsync(folder.Combine("values.yaml"), """
+            global: {imageRegistry: registry.example.org, imagePullSecrets: [{name: pull}], defaultStorageClass: fast}
+            zookeeper: {enabled: true, nameOverride: zookeeper, replicaCount: 5, service: {port: 2182}, existingSecret: secret}
+            """);
+        string text = await HelmAsync(0, "template", "shop", folder.Path);
+        var objects = DeploymentTests.Parse(text);
+        Assert.All(objects, static item => Assert.StartsWith("shop-zookeeper", $"{item["metadata"]!["name"]}"));
+        Assert.Contains("4=shop-zookeeper-4.shop-zookeeper-silos:2888", text);
+        Assert.Contains("port: 2182\n      targetPort: client", text);
+        Assert.Equal("fast", $"{Find(objects, "StatefulSet")["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"]}");
+        Assert.All(PodsOf(objects), static pod =>
+        {
+            Assert.StartsWith("registry.example.org/coordination:", $"{pod["spec"]!["containers"]![0]!["image"]}");
+            Assert.Equal("pull", $"{pod["spec"]!["imagePullSecrets"]![0]!["name"]}");
+        });
+    }
+
+    [Fact]
+    public async Task Values_of_pods_apply_to_silos_and_hooks()
+    {
+        var objects = await RenderAsync(
+            "--set", "podLabels.a=pod,commonLabels.b=all,podAnnotations.c=note,openShift=true",
+            "--set", "containerSecurityContext.procMount=Default",
+            "--set", "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=7");
+        Assert.All(objects, static item => Assert.Equal("all", $"{item["metadata"]!["labels"]!["b"]}"));
+        Assert.All(PodsOf(objects), static pod =>
+        {
+            var (metadata, spec) = (pod["metadata"]!, pod["spec"]!);
+            Assert.Equal("pod all note", $"{metadata["labels"]!["a"]} {metadata["labels"]!["b"]} {metadata["annotations"]!["c"]}");
+            Assert.NotNull(spec["affinity"]!["nodeAffinity"]);
+            Assert.DoesNotContain("1654", $"{spec}");
+            var context = spec["containers"]![0]!["securityContext"]!;
+            Assert.Equal("Default true", $"{context["procMount"]} {context["readOnlyRootFilesystem"]}");
+        });
+    }
+
+    [Fact]
+    public async Task All_ports_listen_on_IPv6_if_requested()
+    {
+        var silos = Find(await RenderAsync("--set", "ipv6=true,tls.existingSecret=tls,tls.clients=true"), "StatefulSet");
+        Assert.Equal(
+            ["--http-address=::", "--client-address=::", "--secure-client-address=::"],
+            PodContainer.Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Where(static arg => arg.Contains("addr")));
+    }
+
+    [Theory]
+    [InlineData("SHA1")]
+    [InlineData("sha-256")]
+    [InlineData("SHA-512")]
+    [InlineData("MD5")]
+    public async Task Superuser_is_hashed_with_the_algorithm_of_the_silo(string algorithm)
+    {
+        var silos = Find(await RenderAsync("--set", $"options.digest-algorithm={algorithm}"), "StatefulSet");
+        string script = PackedLibraries.Replace(
+            $"{silos["template"]!["spec"]!["containers"]![0]!["command"]![2]}", "exec sh /entrypoint.sh", "env");
+        var shell = new ProcessStartInfo("busybox", ["sh", "-ec", $"xxd() {{ busybox xxd \"$@\"; }}\n{script}"]);
+        shell.Environment["COORDINATION_DIGEST"] = "super:secret";
+        var name = new HashAlgorithmName(algorithm.ToUpperInvariant().Replace("-", ""));
+        Assert.Contains(
+            $"COORDINATION_SUPER_DIGEST=super:{Convert.ToBase64String(CryptographicOperations.HashData(name, "super:secret"u8))}\n",
+            await ClientProgram.RunAsync(shell, "busybox", Wait.Timeout));
+    }
+
+    // Those of the StatefulSet and of two hooks.
+    private static List<JsonNode> PodsOf(List<JsonNode> objects)
+    {
+        List<JsonNode> pods = [.. objects.Select(static item => item["spec"]?["template"]).OfType<JsonNode>()];
+        Assert.Equal(3, pods.Count);
+        return pods;
     }
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));

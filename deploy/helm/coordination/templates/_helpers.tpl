@@ -1,23 +1,52 @@
+{{/* All objects are named after this. Volumes are found by their names, so the default must never change. */}}
+{{- define "coordination.name" -}}
+{{ .Values.fullnameOverride | default (list .Release.Name .Values.nameOverride | compact | join "-") }}
+{{- end }}
+
+{{/* It distinguishes the pods of two dependencies of one release. */}}
+{{- define "coordination.application" -}}
+{{ .Values.nameOverride | default .Values.fullnameOverride | default "coordination" }}
+{{- end }}
+
+{{- define "coordination.replicas" -}}
+{{ .Values.replicaCount | default .Values.replicas | int }}
+{{- end }}
+
+{{- define "coordination.storageClass" -}}
+{{- $global := .Values.global | default dict -}}
+{{ $global.defaultStorageClass | default $global.storageClass | default "" }}
+{{- end }}
+
+{{/* The labels by which objects select the silos. */}}
 {{- define "coordination.labels" -}}
-app.kubernetes.io/name: coordination
+app.kubernetes.io/name: {{ include "coordination.application" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/* Services and the disruption budget must not select the pod of a hook. */}}
 {{- define "coordination.hookLabels" -}}
-app.kubernetes.io/name: coordination-hook
+app.kubernetes.io/name: {{ include "coordination.application" . }}-hook
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* The labels of all pods that no selector depends on. */}}
+{{- define "coordination.podLabels" -}}
+{{- $labels := merge dict (.Values.podLabels | default dict) (.Values.commonLabels | default dict) }}
+{{- with omit $labels "app.kubernetes.io/name" "app.kubernetes.io/instance" }}{{ toYaml . }}{{ end }}
 {{- end }}
 
 {{/* The metadata of an object. The arguments are the root, and the suffix of the name. */}}
 {{- define "coordination.metadata" -}}
-name: {{ print (first .).Release.Name (last .) | quote }}
+name: {{ print (include "coordination.name" (first .)) (last .) | quote }}
 labels:
   {{- include "coordination.labels" (first .) | nindent 2 }}
+  {{- with omit ((first .).Values.commonLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- end }}
 
 {{- define "coordination.secret" -}}
-{{ .Values.existingSecret | default .Release.Name | quote }}
+{{ .Values.existingSecret | default (include "coordination.name" .) | quote }}
 {{- end }}
 
 {{/*
@@ -30,21 +59,23 @@ Empty if Helm renders without a cluster, as for `helm template` and Argo CD. Wit
 
 {{/* The value of --ensemble. The id of a server is the number of its pod. */}}
 {{- define "coordination.servers" -}}
-{{- range $id := until (int .Values.replicas) }}
-  {{- if $id }},{{ end }}{{ $id }}={{ $.Release.Name }}-{{ $id }}.{{ $.Release.Name }}-silos:2888
+{{- $name := include "coordination.name" . }}
+{{- range $id := until (include "coordination.replicas" . | int) }}
+  {{- if $id }},{{ end }}{{ $id }}={{ $name }}-{{ $id }}.{{ $name }}-silos:2888
 {{- end }}
 {{- end }}
 
 {{/* The connection string of all pods. */}}
 {{- define "coordination.clientAddresses" -}}
-{{- range $id := until (int .Values.replicas) }}
-  {{- if $id }},{{ end }}{{ $.Release.Name }}-{{ $id }}.{{ $.Release.Name }}-silos:2181
+{{- $name := include "coordination.name" . }}
+{{- range $id := until (include "coordination.replicas" . | int) }}
+  {{- if $id }},{{ end }}{{ $name }}-{{ $id }}.{{ $name }}-silos:2181
 {{- end }}
 {{- end }}
 
 {{/* The alert rules and the dashboard select jobs whose name begins with "coordination". */}}
 {{- define "coordination.job" -}}
-coordination/{{ .Release.Namespace }}/{{ .Release.Name }}
+coordination/{{ .Release.Namespace }}/{{ include "coordination.name" . }}
 {{- end }}
 
 {{/* What the pods of silos and hooks have in common. */}}
@@ -53,29 +84,34 @@ automountServiceAccountToken: false
 # Variables such as COORDINATION_PORT would resemble options.
 enableServiceLinks: false
 securityContext:
-  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+  {{- /* OpenShift assigns the ids, and rejects pods that name others. */}}
+  {{- $context := .Values.podSecurityContext }}
+  {{- if .Values.openShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end }}
+  {{- toYaml $context | nindent 2 }}
 {{- range $name, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- if $value }}
 {{ dict $name $value | toYaml }}
 {{- end }}
 {{- end }}
-{{- with .Values.image.pullSecrets }}
+{{- $global := .Values.global | default dict }}
+{{- with concat .Values.image.pullSecrets (.Values.imagePullSecrets | default list) ($global.imagePullSecrets | default list) }}
 imagePullSecrets:
   {{- range . }}
-  - name: {{ quote . }}
+  - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
   {{- end }}
 {{- end }}
 {{- end }}
 
 {{- define "coordination.container" -}}
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $registry := (.Values.global | default dict).imageRegistry | default .Values.image.registry }}
+{{- $repository := list $registry .Values.image.repository | compact | join "/" -}}
+image: {{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities:
-    drop: [ALL]
+  {{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+  {{- range $name, $value := .Values.containerSecurityContext }}{{ $_ := set $context $name $value }}{{ end }}
+  {{- toYaml $context | nindent 2 }}
 {{- end }}
 
 {{/* With this variable, the command-line tool is the superuser. */}}
@@ -87,15 +123,23 @@ securityContext:
       key: superuser
 {{- end }}
 
+{{/* The program of the image for the silo's --digest-algorithm; empty if there is none. */}}
+{{- define "coordination.hashProgram" -}}
+{{- $algorithm := get .Values.options "digest-algorithm" | default "SHA1" | toString | upper | replace "-" "" -}}
+{{ get (dict "SHA" "sha1sum" "SHA1" "sha1sum" "SHA256" "sha256sum" "SHA512" "sha512sum" "MD5" "md5sum") $algorithm }}
+{{- end }}
+
 {{/* The options of the silo, as a JSON object of texts. */}}
 {{- define "coordination.options" -}}
 {{- $options := dict }}
+{{- $any := .Values.ipv6 | default false | ternary "::" "0.0.0.0" }}
+{{- if .Values.ipv6 }}{{ $_ := set $options "client-address" $any }}{{ end }}
 {{- with .Values.tls }}
   {{- if or .clients .silos .http }}
     {{- $_ := merge $options (dict "tls-certificate" "/tls/tls.crt" "tls-key" "/tls/tls.key") }}
   {{- end }}
   {{- if .clients }}
-    {{- $_ := merge $options (dict "secure-client-port" "2281" "secure-client-address" "0.0.0.0" "tls-client-auth" .clientAuth) }}
+    {{- $_ := merge $options (dict "secure-client-port" "2281" "secure-client-address" $any "tls-client-auth" .clientAuth) }}
     {{- if ne .clientAuth "none" }}{{ $_ := set $options "tls-trust" "/tls/ca.crt" }}{{ end }}
   {{- end }}
   {{- if .silos }}{{ $_ := merge $options (dict "silo-tls" "true" "silo-tls-trust" "/tls/ca.crt") }}{{ end }}

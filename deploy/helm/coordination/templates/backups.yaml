@@ -1,10 +1,11 @@
 {{- if and .Values.backup.enabled (not .Values.backup.existingClaim) }}
 {{- /* The claim of an earlier installation may exist, and its access modes cannot change. */}}
 {{- $needed := eq .Values.mode "standalone" | ternary "ReadWriteOnce" "ReadWriteMany" }}
-{{- $kept := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (print .Release.Name "-backups") }}
+{{- $name := include "coordination.name" . }}
+{{- $kept := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (print $name "-backups") }}
 {{- $modes := dig "spec" "accessModes" (list $needed) $kept }}
 {{- if not (or (has $needed $modes) (has "ReadWriteMany" $modes)) }}
-  {{- fail (printf "the claim %s-backups is not %s. Name another one in backup.existingClaim" .Release.Name $needed) }}
+  {{- fail (printf "the claim %s-backups is not %s. Name another one in backup.existingClaim" $name $needed) }}
 {{- end }}
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -14,7 +15,7 @@ metadata:
     helm.sh/resource-policy: keep
 spec:
   accessModes: {{ toJson $modes }}
-  {{- with .Values.backup.className }}
+  {{- with .Values.backup.className | default (include "coordination.storageClass" .) }}
   storageClassName: {{ quote . }}
   {{- end }}
   resources:

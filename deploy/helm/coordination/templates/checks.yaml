@@ -1,8 +1,8 @@
 {{- /* What values.schema.json cannot check, or cannot explain. */}}
-{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,43}[a-z0-9])?$" .Release.Name) }}
-  {{- fail "the release names a Service: use at most 45 lower-case letters, digits and hyphens, and begin with a letter" }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,43}[a-z0-9])?$" (include "coordination.name" .)) }}
+  {{- fail "the release or fullnameOverride names a Service: use up to 45 lower-case letters, digits and hyphens, a letter first" }}
 {{- end }}
-{{- if and (eq .Values.mode "standalone") (ne (int .Values.replicas) 1) }}
+{{- if and (eq .Values.mode "standalone") (ne (include "coordination.replicas" . | int) 1) }}
   {{- fail "mode standalone needs replicas=1: each further silo would be a separate service" }}
 {{- end }}
 {{- with .Values.tls }}
@@ -31,7 +31,10 @@
     {{- fail (printf "options.%s is not allowed, because the chart sets it from its other values" $name) }}
   {{- end }}
 {{- end }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if not (include "coordination.hashProgram" .) }}
+  {{- fail "options.digest-algorithm must be SHA1, SHA-256, SHA-512 or MD5, with which a pod can hash the password" }}
+{{- end }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) }}
 {{- $mode := dig "metadata" "annotations" "coordination/mode" .Values.mode $running }}
 {{- if ne $mode .Values.mode }}
   {{- fail (printf "this release has the mode %s, and %s would not have its data. Restore a backup instead" $mode .Values.mode) }}

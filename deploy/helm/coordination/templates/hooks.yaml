@@ -26,9 +26,21 @@ spec:
     metadata:
       labels:
         {{- include "coordination.hookLabels" . | nindent 8 }}
+        {{- with include "coordination.podLabels" . }}
+        {{- . | nindent 8 }}
+        {{- end }}
+      {{- with .Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       restartPolicy: Never
       {{- include "coordination.pod" . | nindent 6 }}
+      {{- /* Rules that keep silos apart could leave no node for this pod. */}}
+      {{- with pick (.Values.affinity | default dict) "nodeAffinity" }}
+      affinity:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: resize
           {{- include "coordination.container" . | nindent 10 }}

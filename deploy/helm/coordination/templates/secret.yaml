@@ -1,6 +1,6 @@
 {{- if not .Values.existingSecret }}
 {{- /* An upgrade keeps the values: a pod with a new secret could not reach the others. */}}
-{{- $kept := lookup "v1" "Secret" .Release.Namespace .Release.Name | dig "data" dict }}
+{{- $kept := lookup "v1" "Secret" .Release.Namespace (include "coordination.name" .) | dig "data" dict }}
 apiVersion: v1
 kind: Secret
 metadata:

@@ -13,7 +13,8 @@ spec:
   ports:
     {{- if .Values.tls.plainClients }}
     - name: client
-      port: 2181
+      port: {{ .Values.service.port | default 2181 }}
+      targetPort: client
     {{- end }}
     {{- if .Values.tls.clients }}
     - name: secure-client

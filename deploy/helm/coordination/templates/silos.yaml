@@ -4,6 +4,8 @@
 {{- $hasTls := or .Values.tls.clients .Values.tls.silos .Values.tls.http }}
 {{- $scheme := .Values.tls.http | ternary "HTTPS" "HTTP" }}
 {{- $pause := $isCluster | ternary (int .Values.minReadySeconds) 0 }}
+{{- $affinity := .Values.affinity | default dict }}
+{{- $hashProgram := include "coordination.hashProgram" . }}
 {{- $options := include "coordination.options" . | fromJson -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -12,8 +14,8 @@ metadata:
   annotations:
     coordination/mode: {{ .Values.mode }}
 spec:
-  serviceName: {{ .Release.Name }}-silos
-  replicas: {{ int .Values.replicas }}
+  serviceName: {{ include "coordination.name" . }}-silos
+  replicas: {{ include "coordination.replicas" . }}
   # No server of an ensemble is ready before others run. Updates still restart one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ int .Values.minReadySeconds }}
@@ -24,8 +26,8 @@ spec:
     metadata:
       labels:
         {{- include "coordination.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
+        {{- with include "coordination.podLabels" . }}
+        {{- . | nindent 8 }}
         {{- end }}
       {{- with .Values.podAnnotations }}
       annotations:
@@ -34,7 +36,10 @@ spec:
     spec:
       {{- include "coordination.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: {{ $isEnsemble | ternary .Values.ensemble.stopDelaySeconds 0 | add $pause 30 }}
-      {{- if $isCluster }}
+      {{- if .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- toYaml .Values.topologySpreadConstraints | nindent 8 }}
+      {{- else if $isCluster }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
@@ -42,7 +47,13 @@ spec:
           labelSelector:
             matchLabels:
               {{- include "coordination.labels" . | nindent 14 }}
+      {{- end }}
+      {{- if or $isCluster $affinity }}
       affinity:
+        {{- with $affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if and $isCluster (not (hasKey $affinity "podAntiAffinity")) }}
         podAntiAffinity:
           {{- if eq .Values.spread.nodes "required" }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -59,6 +70,7 @@ spec:
                   matchLabels:
                     {{- include "coordination.labels" . | nindent 20 }}
           {{- end }}
+        {{- end }}
       {{- end }}
       containers:
         - name: silo
@@ -68,7 +80,7 @@ spec:
             - sh
             - -ec
             - |
-              hash=$(printf %s "$COORDINATION_DIGEST" | sha1sum | cut -c 1-40 | xxd -r -p | base64)
+              hash=$(printf %s "$COORDINATION_DIGEST" | {{ $hashProgram }} | cut -d ' ' -f 1 | xxd -r -p | base64 | tr -d '\n')
               export COORDINATION_SUPER_DIGEST="${COORDINATION_DIGEST%%:*}:$hash"
               {{- range $id, $priority := $isEnsemble | ternary .Values.ensemble.leaderPriorities list }}
               [ "$COORDINATION_SERVER_ID" != {{ $id }} ] || export COORDINATION_LEADER_PRIORITY={{ int $priority }}
@@ -77,7 +89,7 @@ spec:
             - silo
           args:
             # For the probes.
-            - --http-address=0.0.0.0
+            - {{ .Values.ipv6 | default false | ternary `"--http-address=::"` "--http-address=0.0.0.0" }}
             {{- range $name, $value := $options }}
             {{- /* Kubernetes would replace $(NAME) and $$. */}}
             - {{ printf "--%s=%s" $name $value | replace "$" "$$" | toJson }}
@@ -88,10 +100,10 @@ spec:
           {{- if $isEnsemble }}
           envFrom:
             - configMapRef:
-                name: {{ .Release.Name }}-servers
+                name: {{ include "coordination.name" . }}-servers
             # It allows founding, and must exist only during the first start.
             - configMapRef:
-                name: {{ .Release.Name }}-founding
+                name: {{ include "coordination.name" . }}-founding
                 optional: true
           {{- end }}
           env:
@@ -232,7 +244,7 @@ spec:
         {{- if .Values.backup.enabled }}
         - name: backups
           persistentVolumeClaim:
-            claimName: {{ .Values.backup.existingClaim | default (print .Release.Name "-backups") | quote }}
+            claimName: {{ .Values.backup.existingClaim | default (print (include "coordination.name" .) "-backups") | quote }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
@@ -245,7 +257,7 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
+        {{- with .Values.storage.className | default (include "coordination.storageClass" .) }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
