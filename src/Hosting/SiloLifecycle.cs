@@ -95,6 +95,8 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         tasks.Run(tasks.Get<ExtensionsPublisher>().RunAsync);
         if (tasks.Get<SiloOptions>()[KnownOptions.BackupDir] is not null)
             tasks.Run(tasks.Get<ScheduledBackups>().RunAsync);
+        if (tasks.Get<SiloOptions>()[KnownOptions.BackupProgram] is not null)
+            tasks.Run(tasks.Get<BackupCopies>().RunAsync);
     }
 
     /// <summary>Runs a silo until the token is cancelled, and starts it again whenever its mode asks for that.</summary>

@@ -1,14 +1,16 @@
 using System.Reflection;
 using System.Text;
+using System.Text.RegularExpressions;
 using Coordination.Gateway.FourLetterWords;
-using Coordination.Hosting.Options;
 
 namespace Coordination.Silo;
 
 /// <summary>The output of <c>--help</c> and <c>--version</c>.</summary>
+/// <remarks>The options come from the tables of docs/reference/options.md, so that the help and the manual cannot differ.</remarks>
 internal static class Usage
 {
     private const int LineLength = 100;
+    private const string Indent = "      ";
 
     /// <returns>Null if the arguments contain neither.</returns>
     public static string? Answer(string[] arguments) =>
@@ -27,24 +29,35 @@ internal static class Usage
             usage: {program} [--OPTION VALUE | --OPTION=VALUE]...
                    {program} --help | --version
 
-            {string.Join('\n', KnownOptions.All.Where(static option => option.Help is not null)
-                .Select(static option => $"  {$"{option} {option.ExampleValue}",-30}{option.Help}"))}
-
+            Each option is shown with its default. Times are in milliseconds, or have a unit, as in 1h.
             Options can also be set in appsettings.json, and in environment variables such as COORDINATION_CLIENT_PORT.
-            docs/reference/options.md describes all options:
-
             """);
-        int length = LineLength;
-        foreach (string option in KnownOptions.All.Select(static option => $" {option}"))
+        using var page = new StreamReader(typeof(Usage).Assembly.GetManifestResourceStream("options.md")!);
+        string heading = "";
+        while (page.ReadLine() is { } line)
         {
-            if (length + option.Length > LineLength)
-            {
-                text.Append(text[^1] == '\n' ? " " : "\n ");
-                length = 1;
-            }
-            text.Append(option);
-            length += option.Length;
+            if (line.StartsWith("## ", StringComparison.Ordinal))
+                heading = $"\n\n{line[3..]}:";
+            if (!line.StartsWith("| `--", StringComparison.Ordinal))
+                continue;
+            string plain = Regex.Replace(line, @"\[([^\]]*)\]\([^)]*\)", "$1").Replace("`", "").Replace("**", "");
+            string[] cells = plain.Split('|', StringSplitOptions.TrimEntries);
+            AppendOption(text.Append(heading), name: cells[1], defaultValue: cells[2], description: cells[5]);
+            heading = "";
         }
         return text.ToString();
+    }
+
+    private static void AppendOption(StringBuilder text, string name, string defaultValue, string description)
+    {
+        bool isExplained = defaultValue.Contains(' ');
+        text.Append($"\n  {name} {(isExplained || defaultValue is "" ? "VALUE" : defaultValue)}");
+        int length = LineLength;
+        foreach (string word in (isExplained ? $"{description}. Default: {defaultValue}" : description).Split(' '))
+        {
+            bool fits = length + 1 + word.Length <= LineLength;
+            text.Append(fits ? " " : $"\n{Indent}").Append(word);
+            length = (fits ? length + 1 : Indent.Length) + word.Length;
+        }
     }
 }

@@ -6,22 +6,13 @@ namespace Coordination.Hosting.Options;
 /// <summary>Declares each option: its name, default and bounds. docs/reference/options.md describes them.</summary>
 internal static class KnownOptions
 {
-    public static readonly NumberOption ClientPort = new("client-port", 2181, 1, 65_535) { Help = "port for ZooKeeper clients" };
-    public static readonly AddressOption ClientAddress =
-        new("client-address") { ZooKeeperName = "clientPortAddress", Help = "IP address to listen on for ZooKeeper clients" };
-    public static readonly Option DataDir = new("data-dir") { ExampleValue = "./data", Help = "data folder" };
-    public static readonly Option Database = new("database")
-    {
-        ExampleValue = "CONNECTION",
-        Help = "connection string of a PostgreSQL database, for a cluster of silos",
-    };
+    public static readonly NumberOption ClientPort = new("client-port", 2181, 1, 65_535);
+    public static readonly AddressOption ClientAddress = new("client-address") { ZooKeeperName = "clientPortAddress" };
+    public static readonly Option DataDir = new("data-dir");
+    public static readonly Option Database = new("database");
 
-    public static readonly Option Ensemble = new("ensemble")
-    {
-        ExampleValue = "1=HOST:2888,...",
-        Help = "the servers of a cluster without a database",
-    };
-    public static readonly Option ServerId = new("server-id") { ExampleValue = "N", Help = "this server in --ensemble" };
+    public static readonly Option Ensemble = new("ensemble");
+    public static readonly Option ServerId = new("server-id");
     public static readonly Option EnsembleSecretFile = new("ensemble-secret-file");
     public static readonly MillisecondsOption ElectionTimeout = new("election-timeout", 400, 200, 60_000);
     public static readonly MillisecondsOption DiskTimeout = new("disk-timeout", 5000, 1000, 600_000);
@@ -31,7 +22,7 @@ internal static class KnownOptions
     public static readonly NumberOption VerifyRate = new("verify-rate", 1, 0, 1000);
     public static readonly FlagOption ReconfigEnabled = new("reconfig-enabled", true);
 
-    public static readonly Option ZooCfg = new("zoo-cfg") { ExampleValue = "FILE", Help = "apply the settings of a ZooKeeper server" };
+    public static readonly Option ZooCfg = new("zoo-cfg");
     public static readonly FlagOption ZooCfgAcceptData = new("zoo-cfg-accept-data", false);
     public static readonly Option FirstZxid = new("first-zxid");
     public static readonly FlagOption ZooKeeperPasswords = new("zookeeper-passwords", false);
@@ -62,11 +53,7 @@ internal static class KnownOptions
     public static readonly ListOption SiloTlsCipherSuites =
         new("silo-tls-cipher-suites") { ZooKeeperName = "ssl.quorum.ciphersuites" };
 
-    public static readonly NumberOption HttpPort = new("http-port", 8080, 0, 65_535)
-    {
-        ZooKeeperName = "admin.serverPort",
-        Help = "port for the console, health checks and metrics; 0 disables it",
-    };
+    public static readonly NumberOption HttpPort = new("http-port", 8080, 0, 65_535) { ZooKeeperName = "admin.serverPort" };
     public static readonly AddressOption HttpAddress = new("http-address") { ZooKeeperName = "admin.serverAddress" };
     public static readonly NumberOption MetricsPort =
         new("metrics-port", 0, 0, 65_535) { ZooKeeperName = "metricsProvider.httpPort" };
@@ -108,6 +95,8 @@ internal static class KnownOptions
     public static readonly Option BackupDir = new("backup-dir");
     public static readonly MillisecondsOption BackupInterval = new("backup-interval", 24 * 60 * 60 * 1000, 1000, int.MaxValue);
     public static readonly NumberOption BackupKeep = new("backup-keep", 7, 1, 1_000_000);
+    public static readonly Option BackupProgram = new("backup-program");
+    public static readonly MillisecondsOption BackupProgramTimeout = new("backup-program-timeout", 3_600_000, 1000, int.MaxValue);
     public static readonly MegabytesOption MemorySoftLimit = new(
         "memory-soft-limit", static values => Math.Min(PercentOfMemory(65), MemoryHardLimit!.Read(values)), 1, int.MaxValue);
     public static readonly MegabytesOption MemoryHardLimit =

@@ -12,12 +12,6 @@ internal class Option(string name)
     /// <summary>ZooKeeper's name, unless it is only another spelling of <see cref="Name"/>.</summary>
     public string? ZooKeeperName { get; init; }
 
-    /// <summary>The value that <c>--help</c> shows.</summary>
-    public string? ExampleValue { get; init; }
-
-    /// <summary>The description in <c>--help</c>; null for options that only docs/reference/options.md describes.</summary>
-    public string? Help { get; init; }
-
     /// <summary>Returns the value; null if the option is not set.</summary>
     public string? Text(IConfiguration values) => values[name] is { Length: > 0 } text ? text : null;
 
@@ -35,7 +29,9 @@ internal class Option(string name)
 internal class NumberOption(string name, Func<IConfiguration, int> defaultValue, int min, int max) : Option(name)
 {
     public NumberOption(string name, int defaultValue, int min, int max)
-        : this(name, _ => defaultValue, min, max) => ExampleValue = $"{defaultValue}";
+        : this(name, _ => defaultValue, min, max)
+    {
+    }
 
     /// <summary>Whether -1 selects the default, as in ZooKeeper.</summary>
     public bool MinusOneIsDefault { get; init; }
@@ -79,7 +75,9 @@ internal sealed class MillisecondsOption(string name, Func<IConfiguration, int> 
     : NumberOption(name, defaultValue, min, max)
 {
     public MillisecondsOption(string name, int defaultValue, int min, int max)
-        : this(name, _ => defaultValue, min, max) => ExampleValue = $"{defaultValue}";
+        : this(name, _ => defaultValue, min, max)
+    {
+    }
 
     protected override bool TryParseWithUnit(string text, out int number)
     {
@@ -109,11 +107,8 @@ internal sealed class FlagOption(string name, bool defaultValue) : Option(name)
 }
 
 /// <summary>An IP address; by default, that of the loopback interface.</summary>
-internal sealed class AddressOption : Option
+internal sealed class AddressOption(string name) : Option(name)
 {
-    public AddressOption(string name)
-        : base(name) => ExampleValue = $"{IPAddress.Loopback}";
-
     public IPAddress Read(IConfiguration values) =>
         Text(values) is not { } text ? IPAddress.Loopback
         : IPAddress.TryParse(text, out var address) ? address

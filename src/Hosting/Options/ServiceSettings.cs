@@ -79,6 +79,11 @@ internal static class ServiceSettings
             services.AddSingleton(BackupFolder.Of(backups, options.Cluster, state.Store)).AddSingleton<ScheduledBackups>();
             services.AddSingleton(new BackupSchedule(options[KnownOptions.BackupInterval], options[KnownOptions.BackupKeep]));
         }
+        if (options[KnownOptions.BackupProgram] is { } program)
+        {
+            services.AddSingleton<BackupCopies>().AddSingleton(provider => ActivatorUtilities.CreateInstance<BackupProgram>(
+                provider, Path.GetFullPath(program), options[KnownOptions.BackupProgramTimeout]));
+        }
     }
 
     private static void AddForGateway(IServiceCollection services, SiloOptions options)

@@ -42,6 +42,13 @@ internal static class SiloOptionsReader
             CheckClusterOptions(options);
         if (options[KnownOptions.AuditFile] is not null && !options[KnownOptions.AuditEnable])
             throw new OptionException("--audit-file needs --audit-enable true");
+        if (options[KnownOptions.BackupProgram] is { } program)
+        {
+            if (options[KnownOptions.BackupDir] is null)
+                throw new OptionException("--backup-program needs --backup-dir");
+            if (!File.Exists(program))
+                throw KnownOptions.BackupProgram.Invalid(program, "the path of an existing file, without arguments");
+        }
         return options;
     }
 

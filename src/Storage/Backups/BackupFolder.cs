@@ -12,6 +12,8 @@ internal sealed class BackupFolder(string path, string name, string service)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const string Temporary = ".tmp";
+    // An empty file with this suffix records that a backup was copied elsewhere, for the next start and the next leader.
+    private const string Copied = ".copied";
     private const int ServiceIdLength = 4;
 
     private readonly string _ending = $"-{service}.backup";
@@ -27,8 +29,16 @@ internal sealed class BackupFolder(string path, string name, string service)
 
     /// <summary>Returns the time of the latest backup; null if there is none.</summary>
     /// <param name="now">Backups with a later time are ignored: the clock was wrong when they were written.</param>
-    public DateTimeOffset? FindLatest(DateTimeOffset now) =>
-        Files(_ending).Select(static file => (DateTimeOffset?)file.Time).FirstOrDefault(time => time <= now);
+    /// <remarks>A backup that was copied still counts if its file was moved away.</remarks>
+    public DateTimeOffset? FindLatest(DateTimeOffset now) => Files(_ending).Concat(Files(_ending + Copied))
+        .Where(file => file.Time <= now).Max(static file => (DateTimeOffset?)file.Time);
+
+    /// <summary>Lists the backups without <see cref="MarkAsCopied"/>, the latest first.</summary>
+    public List<string> FindUncopied() =>
+        [.. Files(_ending).Select(static file => Path.GetFullPath(file.Path)).Where(static file => !File.Exists(file + Copied))];
+
+    /// <remarks>The mark is not flushed: without it, the backup is only copied again.</remarks>
+    public static void MarkAsCopied(string file) => PrivateFiles.Open(file + Copied, FileMode.Create, FileShare.Read).Dispose();
 
     /// <summary>Writes a backup. The file gets its name when it is complete and durable.</summary>
     /// <param name="time">The time for its name.</param>
@@ -67,8 +77,11 @@ internal sealed class BackupFolder(string path, string name, string service)
     /// <param name="now">Backups with a later time are ignored. Otherwise they would displace every new one.</param>
     public void Trim(int kept, DateTimeOffset now)
     {
-        foreach (var (file, _) in Files(_ending).Where(file => file.Time <= now).Skip(kept))
-            File.Delete(file);
+        foreach (string ending in (string[])[_ending, _ending + Copied])
+        {
+            foreach (var (file, _) in Files(ending).Where(file => file.Time <= now).Skip(kept))
+                File.Delete(file);
+        }
     }
 
     // The latest first.

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Coordination.Hosting.Options;
 
 namespace Coordination.Gateway.Tests.Options;
 
@@ -14,14 +15,16 @@ public sealed partial class OptionTableTests
     ];
 
     [SiloFact(Timeout = 180_000)]
-    public async Task Documentation_lists_all_options()
+    public async Task Help_and_documentation_explain_all_options()
     {
         using var directory = new TemporaryDirectory();
         await using var command = SiloCommand.Start(["--help"], directory.Path);
         var (_, output, _) = await command.WaitAsync();
-        Assert.Equal(
-            output.Split("describes all options:\n")[1].Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries).Order(StringComparer.Ordinal),
-            s_rows.Select(static row => row.Name).Order(StringComparer.Ordinal));
+        var options = KnownOptions.All.Select(static option => $"{option}").Order(StringComparer.Ordinal).ToList();
+        Assert.Equal(options, s_rows.Select(static row => row.Name).Order(StringComparer.Ordinal));
+        var explained = Regex.Matches(output, @"^  (--\S+) \S+\n {6}\S+ \S+", RegexOptions.Multiline);
+        Assert.Equal(options, explained.Select(static match => match.Groups[1].Value).Order(StringComparer.Ordinal));
+        Assert.DoesNotMatch(@"`|\]\(|\*\*", output);
     }
 
     [Fact]

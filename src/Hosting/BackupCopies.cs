@@ -1,0 +1,87 @@
+using System.Runtime.ExceptionServices;
+using Coordination.Server.Background;
+using Coordination.Server.Cluster;
+using Coordination.Storage.Backups;
+
+namespace Coordination.Hosting;
+
+/// <summary>Verifies each scheduled backup, and runs the operator's program with it. In a cluster the leader does this.</summary>
+/// <remarks>It is a task of its own, so that a program that hangs delays no backup.</remarks>
+internal sealed partial class BackupCopies(
+    BackupProgram program, BackupFolder folder, BackupSchedule schedule, ClusterView cluster, TimeProvider time,
+    BackgroundTasks tasks, ILogger<BackupCopies> logger)
+{
+    private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(10);
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        var task = tasks.Get("backup program");
+        var (usual, longest) = (Min(_maxPause, schedule.Interval), Min(_maxRetryDelay, schedule.Interval));
+        try
+        {
+            for (var pause = TimeSpan.FromSeconds(1); ;)
+            {
+                await Task.Delay(pause, time, cancellationToken);
+                try
+                {
+                    if (cluster.IsLeader)
+                        await CopyAllAsync(cancellationToken);
+                    task.Succeeded();
+                    pause = usual;
+                }
+                // Whatever the reason, the silo continues without the copy.
+                catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+                {
+                    pause = Min(2 * pause, longest);
+                    LogFailed(e.Message, pause.TotalSeconds);
+                    task.Failed(e);
+                }
+            }
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            // The silo stops.
+        }
+
+        static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    }
+
+    private static async Task VerifyAsync(string file, CancellationToken cancellationToken)
+    {
+        await using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
+        using var backup = await BackupReader.OpenAsync(stream, file, cancellationToken);
+        while (await backup.SkipAsync(cancellationToken))
+        {
+        }
+    }
+
+    private async Task CopyAllAsync(CancellationToken cancellationToken)
+    {
+        ExceptionDispatchInfo? damage = null;
+        // The latest first. The schedule may delete older ones meanwhile.
+        foreach (string file in folder.FindUncopied().Where(File.Exists))
+        {
+            try
+            {
+                await VerifyAsync(file, cancellationToken);
+            }
+            catch (InvalidBackupException e)
+            {
+                damage ??= ExceptionDispatchInfo.Capture(e);
+                continue;
+            }
+            await program.RunAsync(file, cancellationToken);
+            BackupFolder.MarkAsCopied(file);
+            LogCopied(file);
+        }
+        damage?.Throw();
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The backup program has succeeded for {File}")]
+    private partial void LogCopied(string file);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Cannot copy a backup: {Cause}. Retrying in {Seconds:0} s")]
+    private partial void LogFailed(string cause, double seconds);
+}

@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using System.Runtime.Versioning;
+using static Coordination.Tool.Tests.DataTesting;
+
+namespace Coordination.Tool.Tests;
+
+/// <summary>The program that copies scheduled backups elsewhere.</summary>
+[Trait("Length", "long")]
+[UnsupportedOSPlatform("windows")]
+public sealed class BackupProgramTests : IDisposable
+{
+    private readonly TemporaryDirectory _files = new();
+
+    private string Backups => _files.Combine("the backups");
+
+    private string[] Options => ["--backup-dir", Backups, "--backup-program", _files.Combine("copy")];
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public async Task Ensemble_is_restored_from_S3_after_the_loss_of_all_servers()
+    {
+        var code = await DocumentationPage.ReadCodeAsync("docs/operate/backup.md");
+        int port = FreePort.Take();
+        string bucket = Directory.CreateDirectory(_files.Combine("s3/backups")).FullName;
+        await File.WriteAllTextAsync(
+            _files.Combine("rclone.conf"),
+            $"[s3]\ntype=s3\nprovider=Rclone\nendpoint=http://127.0.0.1:{port}\naccess_key_id=id\nsecret_access_key=secret\n");
+        string rclone = $"rclone --config '{_files.Combine("rclone.conf")}'";
+        using var stopping = new CancellationTokenSource();
+        var serving = ClientProgram.RunAsync(
+            new ProcessStartInfo(
+                "rclone", ["serve", "s3", _files.Combine("s3"), "--addr", $"127.0.0.1:{port}", "--auth-key", "id,secret"]),
+            "rclone", TimeSpan.FromMinutes(5), static _ => Task.FromResult<string?>(null), stopping.Token);
+        try
+        {
+            WriteProgram(code["sh"].Single(static block => block[0] == '#').Replace("rclone", rclone));
+            var options = ClusterOptions.LongTimeouts with { Arguments = _ => [.. Options, "--backup-interval", "2000"] };
+            await using (var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, options))
+            {
+                await CreateAsync(cluster.Silos[0].HostAndPort, "/shop");
+                string written = $"{options.Name}-{DateTime.UtcNow.AddSeconds(1):yyyyMMdd'T'HHmmss}";
+                await Wait.UntilAsync(
+                    () => serving.IsCompleted || Find("*.copied").Any(file => string.CompareOrdinal(file, written) > 0),
+                    () => cluster.Output);
+            }
+            Directory.Delete(Backups, recursive: true);
+            Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
+            string restore = code["sh"].Single(static block => block.Contains("rclone cat")).Replace("rclone", rclone);
+            Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
+        }
+        finally
+        {
+            await stopping.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        }
+        await using var restored = await BackupSilo.StartInAsync(_files.Combine("restored"));
+        Assert.Equal("/shop shop\n", await ReadAsync(restored.ConnectionString, "/shop"));
+    }
+
+    [Theory]
+    [InlineData("yes 'the secret' | head -c 1000000; exit 3", "has exited with 3")]
+    [InlineData("echo the secret >&2; sleep 600", "was killed after 1 s")]
+    public async Task Failure_is_a_finding_until_the_program_succeeds(string script, string cause)
+    {
+        WriteProgram($"#!/bin/sh\n[ -e \"$0.mended\" ] && exit\n{script}");
+        await using var silo = await BackupSilo.StartProcessAsync(
+            [.. Options, "--backup-interval", "2000", "--backup-keep", "3", "--backup-program-timeout", "1s"]);
+        string findings = "";
+        await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains(cause), () => findings);
+        Assert.Contains("failing-task", findings);
+        Assert.DoesNotContain("the secret", findings);
+        Assert.Contains("the secret", silo.Output);
+        Assert.True(Find("*.backup").Length >= 3);
+        await File.WriteAllTextAsync(_files.Combine("copy.mended"), "");
+        await Wait.UntilAsync(async () => Find("*.copied").Length >= 3 && !(await DiagnoseAsync(silo)).Contains("backup program"));
+    }
+
+    [Fact]
+    public async Task Damaged_backup_is_not_copied_and_a_moved_one_is_not_written_again()
+    {
+        WriteProgram("#!/bin/sh\necho \"$1\" >> \"$0.files\"\nrm \"$1\"");
+        await using var silo = await BackupSilo.StartProcessAsync(Options);
+        await Wait.UntilAsync(() => Find("*.copied").Length == 1);
+        string copied = Path.Combine(Backups, Path.GetFileNameWithoutExtension(Find("*.copied")[0]));
+        string earlier = $"coordination-20200101T000000Z{copied[copied.LastIndexOf('-')..]}";
+        await File.WriteAllTextAsync(Path.Combine(Backups, earlier), "damaged");
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        await Wait.UntilAsync(async () => (await DiagnoseAsync(silo)).Contains("is not a backup"), () => silo.Output);
+        Assert.Equal([copied], await File.ReadAllLinesAsync(_files.Combine("copy.files")));
+    }
+
+    [Theory]
+    [InlineData("--backup-program needs --backup-dir")]
+    [InlineData("must be the path of an existing file, without arguments", "--backup-dir", "backups")]
+    public async Task Unusable_program_is_rejected_at_the_start(string message, params string[] arguments)
+    {
+        var run = await ToolRun.RunAsync("", ["serve", "--backup-program", "rclone copy", .. arguments]);
+        Expect(1, run);
+        Assert.Contains(message, run.Error);
+    }
+
+    private static Task<string> DiagnoseAsync(SiloProcess silo) =>
+        FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout);
+
+    private string[] Find(string pattern) =>
+        Directory.Exists(Backups) ? [.. Directory.GetFiles(Backups, pattern).Select(static file => Path.GetFileName(file))] : [];
+
+    private void WriteProgram(string script)
+    {
+        File.WriteAllText(_files.Combine("copy"), script);
+        File.SetUnixFileMode(_files.Combine("copy"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    }
+}
