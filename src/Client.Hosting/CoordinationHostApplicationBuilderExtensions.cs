@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net.Security;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -8,6 +10,8 @@ namespace Coordination.Client.Hosting;
 public static class CoordinationHostApplicationBuilderExtensions
 {
     private const string Settings = "Coordination:Client";
+    private const DynamicallyAccessedMemberTypes Bound =
+        DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.PublicProperties;
 
     /// <summary>Adds a shared <see cref="ICoordinationClient"/>, a <see cref="DistributedLockFactory"/> and a health
     /// check.</summary>
@@ -56,9 +60,15 @@ public static class CoordinationHostApplicationBuilderExtensions
         return [common, common.GetSection(name)];
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A flag needs no members that could be trimmed.")]
     private static bool HasHealthCheck(IConfigurationSection[] sections) =>
         !(sections[1].GetValue<bool?>("DisableHealthChecks") ?? sections[0].GetValue<bool>("DisableHealthChecks"));
 
+    // The source generator for binding cannot set the init-only properties of an existing object.
+    [DynamicDependency(Bound, typeof(CoordinationClientOptions)), DynamicDependency(Bound, typeof(SaslCredential))]
+    [DynamicDependency(Bound, typeof(KerberosCredential)), DynamicDependency(Bound, typeof(SslClientAuthenticationOptions))]
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The bound types are kept.")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Simple values and these types need no new generic types.")]
     private static CoordinationClientOptions Apply(
         IConfigurationSection[] sections, CoordinationClientOptions options,
         Func<CoordinationClientOptions, CoordinationClientOptions>? configure)

@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Coordination.Client.Hosting;
 
@@ -95,7 +97,8 @@ public static class CoordinationServiceCollectionExtensions
 
     /// <summary>Adds a service that runs in one instance of the application at a time.</summary>
     /// <typeparam name="TService">The service.</typeparam>
-    public static IServiceCollection AddLeaderElectedService<TService>(this IServiceCollection services)
+    public static IServiceCollection AddLeaderElectedService<[DynamicallyAccessedMembers(PublicConstructors)] TService>(
+        this IServiceCollection services)
         where TService : LeaderElectedService
     {
         ArgumentNullException.ThrowIfNull(services);

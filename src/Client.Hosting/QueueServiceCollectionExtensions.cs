@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Coordination.Client.Hosting;
 
@@ -45,7 +47,7 @@ public static class QueueServiceCollectionExtensions
     /// <param name="concurrency">How many elements this instance processes at once, from 1 to 1,000.</param>
     /// <param name="options">The options of the queue.</param>
     /// <exception cref="ArgumentException">The name or the concurrency is invalid.</exception>
-    public static IServiceCollection AddQueueWorker<TWorker>(
+    public static IServiceCollection AddQueueWorker<[DynamicallyAccessedMembers(PublicConstructors)] TWorker>(
         this IServiceCollection services, string name, int concurrency = 1, DistributedQueueOptions? options = null)
         where TWorker : class, IQueueWorker
     {

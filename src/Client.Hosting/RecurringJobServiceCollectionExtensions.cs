@@ -1,6 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace Coordination.Client.Hosting;
 
@@ -17,7 +19,8 @@ public static class RecurringJobServiceCollectionExtensions
     /// <param name="cron">The expression; see <see cref="CronSchedule.Parse"/>.</param>
     /// <exception cref="FormatException">The expression is invalid.</exception>
     /// <exception cref="ArgumentException">The name is invalid, or another job has it.</exception>
-    public static IServiceCollection AddRecurringJob<TJob>(this IServiceCollection services, string name, string cron)
+    public static IServiceCollection AddRecurringJob<[DynamicallyAccessedMembers(PublicConstructors)] TJob>(
+        this IServiceCollection services, string name, string cron)
         where TJob : class, IRecurringJob => services.AddRecurringJob<TJob>(name, CronSchedule.Parse(cron));
 
     /// <summary>Adds a job with options and any schedule, such as a <see cref="CronSchedule"/> with a time zone.</summary>
@@ -27,7 +30,7 @@ public static class RecurringJobServiceCollectionExtensions
     /// <param name="schedule">The schedule.</param>
     /// <param name="options">The options; null for the defaults. By default, the job uses the application's logging.</param>
     /// <exception cref="ArgumentException">The name is invalid, or another job has it.</exception>
-    public static IServiceCollection AddRecurringJob<TJob>(
+    public static IServiceCollection AddRecurringJob<[DynamicallyAccessedMembers(PublicConstructors)] TJob>(
         this IServiceCollection services, string name, JobSchedule schedule, DistributedJobOptions? options = null)
         where TJob : class, IRecurringJob
     {

@@ -18,6 +18,15 @@ public sealed class PackedLibraries : IAsyncLifetime
     /// <summary>Replaces the folder of packages that the pages name.</summary>
     public string ToActualFolder(string commands) => Replace(commands, PrintedFolder, Folder);
 
+    /// <summary>Creates a folder whose projects find the packages, as docs/develop/client.md describes.</summary>
+    public async Task<string> CreateFolderAsync(string name)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(Machine.Folder, name)).FullName;
+        string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
+        await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), ToActualFolder(settings));
+        return folder;
+    }
+
     public static string Replace(string text, string printed, string actual)
     {
         Assert.Contains(printed, text, StringComparison.Ordinal);

@@ -14,9 +14,7 @@ public sealed class ReadmeTests(PackedLibraries packages)
     [Fact]
     public async Task Programs_run_with_packages()
     {
-        string folder = Directory.CreateDirectory(Path.Combine(packages.Machine.Folder, "with-packages")).FullName;
-        string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
-        await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), packages.ToActualFolder(settings));
+        string folder = await packages.CreateFolderAsync("with-packages");
         string gatewayPort = $"{FreePort.Take()}";
         await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--gateway-port", gatewayPort] });
         var programs = await Task.WhenAll(s_libraries.Select(static name => ReadmeProgram.ReadAsync($"src/{name}/README.md")));
