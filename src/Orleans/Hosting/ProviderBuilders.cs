@@ -14,6 +14,11 @@ using Orleans.Storage;
 [assembly: RegisterProvider("Coordination", "GrainStorage", "Silo", typeof(GrainStorageBuilder))]
 [assembly: RegisterProvider("Coordination", "Reminders", "Client", typeof(UnusedByClients))]
 [assembly: RegisterProvider("Coordination", "GrainStorage", "Client", typeof(UnusedByClients))]
+// Aspire names the provider after the type of its resource.
+[assembly: RegisterProvider("CoordinationContainer", "Clustering", "Silo", typeof(ClusteringBuilder))]
+[assembly: RegisterProvider("CoordinationContainer", "Clustering", "Client", typeof(ClusteringBuilder))]
+[assembly: RegisterProvider("CoordinationContainer", "Reminders", "Silo", typeof(RemindersBuilder))]
+[assembly: RegisterProvider("CoordinationContainer", "GrainStorage", "Silo", typeof(GrainStorageBuilder))]
 
 namespace Coordination.Providers.Hosting;
 
