@@ -17,7 +17,7 @@ internal static class StartFailure
         LogCorruptException => $"{failure.Message}; the data was not changed: restore it from a backup",
         OptionException or DataFolderException or DatabaseException or LogUnavailableException or LogHistoryChangedException
             or SiloIsolatedException or IOException or UnauthorizedAccessException or InvalidDataException
-            or OrleansException or OrleansConfigurationException => failure.Message,
+            or OrleansException or OrleansConfigurationException or PlatformNotSupportedException => failure.Message,
         // For an unexpected failure, the type can be the only hint at the cause.
         _ => $"unexpected error: {failure.Message} ({failure.GetType().Name})",
     };

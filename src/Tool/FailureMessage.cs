@@ -30,7 +30,8 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         CoordinationException e => Of(e),
         // An argument that no command has rejected.
         ArgumentException or FormatException => new(Tool.ExitCode.Usage, exception.Message),
-        IOException or UnauthorizedAccessException or CryptographicException => new(Tool.ExitCode.Failure, exception.Message),
+        IOException or UnauthorizedAccessException or CryptographicException or PlatformNotSupportedException =>
+            new(Tool.ExitCode.Failure, exception.Message),
         _ => null,
     };
 

@@ -34,7 +34,7 @@ public sealed class UserMachine : IDisposable
 
     /// <summary>Runs commands until one fails.</summary>
     /// <returns>What they wrote.</returns>
-    public static Task<string> RunAsync(string folder, string commands)
+    public static Task<string> RunAsync(string folder, string commands, TimeSpan? timeout = null)
     {
         var shell = new ProcessStartInfo("bash", ["-e", "-c", commands]) { WorkingDirectory = folder };
         // The variables of the test run refer to its own SDK and build nodes.
@@ -49,7 +49,7 @@ public sealed class UserMachine : IDisposable
         shell.Environment["DOTNET_CLI_USE_MSBUILD_SERVER"] = "0";
         // Other tests use the projects of this repository, which were built with the tests.
         shell.Environment["BuildProjectReferences"] = "false";
-        return ClientProgram.RunAsync(BuiltProgram.WithLateRecompilation(shell), "bash", s_timeout);
+        return ClientProgram.RunAsync(BuiltProgram.WithLateRecompilation(shell), "bash", timeout ?? s_timeout);
     }
 
     public void Dispose() => _folder.Dispose();

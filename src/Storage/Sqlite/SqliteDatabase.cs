@@ -50,8 +50,6 @@ internal sealed class SqliteDatabase : IDisposable
     private readonly List<SqliteStatement> _statements = [];
     private bool _open;
 
-    static SqliteDatabase() => Batteries_V2.Init();
-
     private SqliteDatabase(string path, sqlite3 handle)
     {
         Path = path;
@@ -70,6 +68,7 @@ internal sealed class SqliteDatabase : IDisposable
 
     public static SqliteDatabase Open(string path, SqliteAccess access, int cacheKilobytes)
     {
+        SqliteLibrary.Load();
         // SQLite would create the file with mode 0644. It gives the WAL and its index the mode of the file.
         if (access == SqliteAccess.Create)
             PrivateFiles.CreateEmpty(path);

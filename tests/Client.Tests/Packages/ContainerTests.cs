@@ -53,10 +53,11 @@ public sealed class ContainerTests
         string[] files =
         [
             "Dockerfile", "docker-compose.yml", "docker-compose.ensemble.yml", "docs/operate/deployment.md",
-            "docs/migrate/moving.md", "docs/operate/kubernetes.md", "deploy/helm/coordination/Chart.yaml",
+            "docs/migrate/moving.md", "docs/operate/kubernetes.md", "docs/start/install.md", "deploy/helm/coordination/Chart.yaml",
             .. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "deploy", "kubernetes"), "*.yaml"),
         ];
-        var tag = new Regex(@"(?m)(?:image: coordination:|image\.version=|[ /]coordination:(?=\d+\.)|^(?:appV|v)ersion: )([\d.]+)");
+        var tag = new Regex(
+            @"(?m)(?:image: coordination:|image\.version=|[ /]coordination[:-](?=\d+\.)|^(?:appV|v)ersion: )([\d.]+)");
         foreach (string file in files)
             Assert.Equal($"{file} {version}", $"{file} {string.Join(' ', Versions(file).Distinct())}");
 

@@ -23,7 +23,7 @@ public sealed partial class DeploymentTests
         string unit = await File.ReadAllTextAsync(Path.Combine(s_folder, "systemd", "coordination.service"));
         CheckOptions(unit);
         // systemd checks that the program exists.
-        await File.WriteAllTextAsync(file, PackedLibraries.Replace(unit, "ExecStart=/usr/bin/dotnet", "ExecStart=/bin/true"));
+        await File.WriteAllTextAsync(file, PackedLibraries.Replace(unit, "/opt/coordination/coordination serve", "/bin/true"));
         var verify = new ProcessStartInfo("systemd-analyze", ["verify", "--man=no", file]);
         Assert.Empty(await ClientProgram.RunAsync(verify, "systemd", TimeSpan.FromSeconds(30)));
     }
