@@ -39,7 +39,7 @@ async def join(port: int, before: Worker | None) -> Worker | None:
         try:
             async with asyncio.timeout(TIMEOUT_MS / 3000):
                 reader, connection = await asyncio.open_connection("127.0.0.1", port)
-                connection.write(wire.hello(TIMEOUT_MS, *(before.session if before else ())))
+                connection.write(wire.hello(TIMEOUT_MS, *before.session) if before else wire.hello(TIMEOUT_MS))
                 response = await receive(reader)
                 if not any(response[4:8]):
                     return None

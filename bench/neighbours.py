@@ -48,6 +48,7 @@ def running(load: Callable[[noise.Target], None], servers: Servers, port: int, i
         load(noise.Target(port, gateway, servers.ports[servers.ports.index(port) - 1], started.set))
     process = multiprocessing.get_context("fork").Process(target=run)
     process.start()
+    assert process.pid
     try:
         while not started.wait(0.2):
             idle()
@@ -64,7 +65,8 @@ def running(load: Callable[[noise.Target], None], servers: Servers, port: int, i
 
 def measure_quiet(session: wire.Session, request: bytes, seconds: float) -> tuple[float, float, str]:
     """Returns p50 and p99 in ms, and the harm. A delay counts from the time at which the request was due."""
-    delays, harm, began = [], "", time.monotonic()
+    delays: list[float] = []
+    harm, began = "", time.monotonic()
     while not harm and (due := began + len(delays) * INTERVAL_SECONDS) < began + seconds:
         time.sleep(max(0, due - time.monotonic()))
         try:
@@ -136,7 +138,7 @@ def run_case(options: argparse.Namespace, tools: pathlib.Path, case: str) -> boo
             return (measure_shares if case in SHARES else measure_case)(options, servers, port, case)
         except (Failure, OSError) as failure:
             print(f"{case:<20}failed: {failure}", flush=True)
-            return False
+    return False
 
 
 def main() -> None:

@@ -42,9 +42,10 @@ def measure(options: argparse.Namespace, servers: Servers) -> None:
     servers.wait_until_idle()
     before = count_requests(servers)
     jars = ":".join(map(str, [*JARS, *CURATOR]))
-    program = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", jars, ROOT / "bench/Client/QueueLoad.java"]
+    program = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", jars, f"{ROOT}/bench/Client/QueueLoad.java"]
     arguments = [servers.hosts(False), "queue", f"{options.consumers}x{min(options.waiting, MAX_TAKEN)}", str(MAX_SECONDS)]
-    with subprocess.Popen([*(program if options.zookeeper else ["dotnet", CLIENT]), *arguments], stdout=subprocess.PIPE) as load:
+    command = program if options.zookeeper else ["dotnet", str(CLIENT)]
+    with subprocess.Popen(command + arguments, stdout=subprocess.PIPE) as load:
         try:
             if not load.stdout or not (words := load.stdout.readline().split()) or not (done := int(words[0])):
                 raise Failure("the consumers have completed no element")

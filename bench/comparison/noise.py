@@ -7,7 +7,7 @@ import socket
 import subprocess
 from collections.abc import Callable, Iterator
 from itertools import repeat
-from typing import NamedTuple
+from typing import NamedTuple, cast
 
 from . import wire
 from .loads import CLIENT
@@ -42,12 +42,13 @@ def flood(target: Target, count: int, chunks: Iterator[bytes], watchers: int = 0
     target.report_start()
     while True:
         for key, events in selector.select(1):
+            connection = cast(socket.socket, key.fileobj)
             try:
-                if events & selectors.EVENT_READ and not key.fileobj.recv_into(scratch, len(scratch), socket.MSG_TRUNC):
+                if events & selectors.EVENT_READ and not connection.recv_into(scratch, len(scratch), socket.MSG_TRUNC):
                     raise ConnectionError
                 if events & selectors.EVENT_WRITE:
                     key.data[0] = key.data[0] or memoryview(next(chunks))
-                    key.data[0] = key.data[0][key.fileobj.send(key.data[0]):]
+                    key.data[0] = key.data[0][connection.send(key.data[0]):]
             except BlockingIOError:
                 pass
             except OSError:
@@ -71,7 +72,7 @@ def abandon_sessions(target: Target) -> None:
 
 
 def through_orleans(target: Target, operation: str) -> None:
-    command = ["dotnet", CLIENT, f"orleans:127.0.0.1:{target.gateway_port}", operation, "8x500", "3600"]
+    command = ["dotnet", str(CLIENT), f"orleans:127.0.0.1:{target.gateway_port}", operation, "8x500", "3600"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL) as program:
         try:
             # It needs some seconds to connect.

@@ -91,4 +91,4 @@ class Session:
     def version_of(self, path: str) -> int:
         self.call(sync(path))
         self.socket.sendall(frame(3, blob(path.encode()) + b"\0"))
-        return struct.unpack_from(">i", self.read(), 48)[0]
+        return int(struct.unpack_from(">i", self.read(), 48)[0])
