@@ -59,10 +59,10 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
         startInfo.RedirectStandardInput = startInfo.RedirectStandardOutput = startInfo.RedirectStandardError = true;
         using var process = Process.Start(startInfo)!;
         ProcessesOfThisRun.Add(process);
+        using var output = new MemoryStream();
         try
         {
             using var timeout = new CancellationTokenSource(maxRun);
-            using var output = new MemoryStream();
             var reading = process.StandardOutput.BaseStream.CopyToAsync(output, timeout.Token);
             var error = process.StandardError.ReadToEndAsync(timeout.Token);
             await process.StandardInput.BaseStream.WriteAsync(input, timeout.Token);
@@ -70,6 +70,10 @@ public sealed record ToolRun(int ExitCode, byte[] Bytes, string Error)
             await reading;
             await process.WaitForExitAsync(timeout.Token);
             return new ToolRun(process.ExitCode, output.ToArray(), await error);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new TimeoutException($"the command still runs after {maxRun}:\n{Encoding.UTF8.GetString(output.ToArray())}");
         }
         finally
         {

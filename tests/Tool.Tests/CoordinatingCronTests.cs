@@ -90,7 +90,7 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             coordination job pause /ops/a
             coordination jobs /ops --check | wc -l
             coordination job rerun /ops/a 2020-01-01T00:00:00.000Z -o json | grep -c '"first": "2020'
-            until [ "$(wc -l <log)" = 5 ]; do sleep 0.1; done
+            until [ "$(wc -l <log)" -ge 5 ]; do sleep 0.1; done
             coordination job cancel /ops/a ''; echo "empty $?"
             coordination job cancel /ops/a
             until_shown '^2020.* 3 .*cancelled by an operator' job results /ops/a
