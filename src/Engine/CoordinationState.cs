@@ -75,7 +75,7 @@ internal sealed class CoordinationState
     public Guid EpochSilo { get; private set; }
 
     /// <summary>The format level that all silos support.</summary>
-    public int FormatLevel { get; private set; } = LogFormat.CurrentLevel;
+    public int FormatLevel { get; private set; } = LogFormat.InitialLevel;
 
     internal QuotaTable Quotas { get; }
 

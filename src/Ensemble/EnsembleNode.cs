@@ -109,8 +109,8 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     public ReportServer ReportServer { get; }
 
-    /// <inheritdoc cref="MemberFolder.IsShared"/>
-    public bool IsShared => _folder.IsShared;
+    /// <inheritdoc cref="MemberFolder.HasPeers"/>
+    public bool HasPeers => _folder.HasPeers;
 
     /// <inheritdoc cref="Member.IsRemoved"/>
     public bool IsRemoved => _gate.Read(static member => member.IsRemoved);
@@ -124,10 +124,10 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
     public string? Conflict => _gate.Read(static member => member.Conflict);
 
     /// <summary>Whether the data of other servers is a remedy for a failure of the silo or the member.</summary>
-    public bool CanRepair(Exception failure) => _folder.IsShared && DiskDamage.IsCauseOf(failure);
+    public bool CanRepair(Exception failure) => _folder.HasPeers && DiskDamage.IsCauseOf(failure);
 
     /// <summary>Whether a failure of the silo or the member is a read error, which a <see cref="Suspension"/> waits out.</summary>
-    public bool MustSuspend(Exception failure) => _folder.IsShared && DiskDamage.IsReadError(failure);
+    public bool MustSuspend(Exception failure) => _folder.HasPeers && DiskDamage.IsReadError(failure);
 
     /// <summary>Stops the member, so that it neither votes nor confirms rows any more.</summary>
     public void Stop(Exception reason) => _gate.Stop(reason);

@@ -48,7 +48,7 @@ internal sealed class ServerImport
         _tree = server.ReadTree(isFollowed: folders is null);
         // Silos cannot have the others.
         _sessions = [.. server.Sessions.Where(static session => !EphemeralType.IsReserved(session.Key))];
-        var (log, state) = NewLog.BeginAt(zxid, LogFormat.CurrentLevel, now);
+        var (log, state) = NewLog.BeginAt(zxid, LogFormat.InitialLevel, now);
         Content = new RestoredContent(log, state, ReadAheadAsync(ReadChanges(state)));
     }
 

@@ -24,7 +24,7 @@ internal interface ILeaderLink
     /// <param name="applied">The last row that the silo has applied.</param>
     /// <exception cref="LogHistoryChangedException">A checkpoint of the leader has replaced the next rows.</exception>
     /// <exception cref="LogCorruptException">The server has left its ensemble.</exception>
-    LinkNews Poll(LogTail applied);
+    PollResult Poll(LogTail applied);
 
     /// <summary>Sends requests to the leader of a term. They may get lost.</summary>
     void Forward(long term, byte[] requests);
@@ -45,7 +45,7 @@ internal interface ILeaderLink
 /// <param name="Route">The current way to the leader; null if there is none.</param>
 /// <param name="Leading">Null unless this server is the leader.</param>
 /// <param name="IsInTransit">Whether rows or requests are on a slow way from or to this server.</param>
-internal readonly record struct LinkNews(LogRange Committed, LeaderRoute? Route, LeaderNews? Leading, bool IsInTransit = false)
+internal readonly record struct PollResult(LogRange Committed, LeaderRoute? Route, LeaderNews? Leading, bool IsInTransit = false)
 {
     /// <summary>How many times slower the timeouts and repetitions of requests run during a transit. A request then probably waits
     /// behind other bytes, and a copy would only add to them. They do not stop, because the request can also be lost while a link

@@ -17,7 +17,7 @@ internal sealed class TypedRead<T>(OperationCode operation, string name, string 
 
     internal override OperationCode Operation => operation;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     internal override bool IsResult(ErrorCode error) =>
         error == ErrorCode.Ok || (error == ErrorCode.NoNode && operation == OperationCode.Exists);

@@ -115,7 +115,7 @@ internal sealed class RequestQueue(ClientContext context)
         for (int i = unanswered.Count - 1; i >= 0; i--)
         {
             var request = unanswered[i];
-            bool mayBeApplied = !request.IsRead && connection.MayHaveBeenSent(request);
+            bool mayBeApplied = !request.IsSafeToResend && connection.MayHaveBeenSent(request);
             if (_rejection is not null || request.IsConnectionScoped || (mayBeApplied && request.Number == 0)
                 || request.ConnectionLosses >= MaxConnectionLosses)
             {

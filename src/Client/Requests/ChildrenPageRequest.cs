@@ -19,7 +19,7 @@ internal sealed class ChildrenPageRequest(string chroot, string clientPath, stri
 
     internal override OperationCode Operation => OperationCode.GetChildrenPage;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

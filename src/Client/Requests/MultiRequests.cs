@@ -110,7 +110,7 @@ internal sealed class MultiReadRequest(string chroot, IReadOnlyList<(OperationCo
 
     internal override OperationCode Operation => OperationCode.MultiRead;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

@@ -25,8 +25,8 @@ internal abstract class PendingRequest
     /// <summary>The path as the caller passed it; null if the request has none.</summary>
     internal virtual string? ClientPath => null;
 
-    /// <summary>Whether it changes nothing, and is sent again after the connection was lost.</summary>
-    internal virtual bool IsRead => false;
+    /// <summary>Whether it is sent again without a number after the connection was lost.</summary>
+    internal virtual bool IsSafeToResend => false;
 
     /// <summary>Whether servers with the extension <c>once</c> accept a number for it.</summary>
     internal virtual bool IsWrite => false;

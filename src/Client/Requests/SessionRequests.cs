@@ -14,7 +14,7 @@ internal sealed class AuthRequest(Credential credential, bool isConnectionScoped
     internal override OperationCode Operation => OperationCode.Auth;
 
     // The identity belongs to the connection, so it must be sent again on a new one.
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     internal override bool IsConnectionScoped => isConnectionScoped;
 
@@ -54,7 +54,7 @@ internal sealed class ExtensionsRequest : PendingRequest<ServerExtensions>
 
     internal override OperationCode Operation => OperationCode.GetData;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     internal override bool IsConnectionScoped => true;
 
@@ -77,7 +77,7 @@ internal sealed class SyncRequest(string chroot, string clientPath) : PathReques
 
     internal override OperationCode Operation => OperationCode.Sync;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override Nothing Read(ErrorCode error, ref JuteReader body) => default;
 }
@@ -91,7 +91,7 @@ internal sealed class WhoAmIRequest : PendingRequest<IReadOnlyList<Identity>>
 
     internal override OperationCode Operation => OperationCode.WhoAmI;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

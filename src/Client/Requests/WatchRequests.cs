@@ -41,7 +41,7 @@ internal sealed class CheckWatchesRequest(string chroot, string clientPath, Watc
 
     internal override OperationCode Operation => OperationCode.CheckWatches;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

@@ -10,7 +10,7 @@ internal abstract class WatchingRequest<TResult> : PendingRequest<TResult>
     private Action<WatchEvent>? _watcher;
     private string _clientPath = string.Empty;
 
-    internal sealed override bool IsRead => true;
+    internal sealed override bool IsSafeToResend => true;
 
     internal sealed override string? ClientPath => _clientPath;
 
@@ -156,7 +156,7 @@ internal sealed class GetAclRequest(string chroot, string clientPath) : PathRequ
 
     internal override OperationCode Operation => OperationCode.GetAcl;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override ZnodeAcl Read(ErrorCode error, ref JuteReader body) =>
         new(AclVector.Read(ref body), Stat.Read(ref body));
@@ -170,7 +170,7 @@ internal sealed class GetEphemeralsRequest(string chroot, string clientPath)
 
     internal override OperationCode Operation => OperationCode.GetEphemerals;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override IReadOnlyList<string> Read(ErrorCode error, ref JuteReader body)
     {
@@ -188,7 +188,7 @@ internal sealed class CountDescendantsRequest(string chroot, string clientPath) 
 
     internal override OperationCode Operation => OperationCode.GetAllChildrenNumber;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override int Read(ErrorCode error, ref JuteReader body) => body.ReadInt();
 }

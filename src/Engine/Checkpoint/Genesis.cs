@@ -9,10 +9,10 @@ namespace Coordination.Engine.Checkpoint;
 internal static class Genesis
 {
     /// <summary>The state of a checkpoint that contains no log entries.</summary>
-    public static CheckpointState State { get; } = new(0, 0, 0, 0, LogFormat.CurrentLevel);
+    public static CheckpointState State { get; } = new(0, 0, 0, 0, LogFormat.InitialLevel);
 
     /// <summary>The znodes for a log that starts with a format level, parents first.</summary>
-    public static IEnumerable<ZnodeChange> Znodes(int formatLevel = LogFormat.CurrentLevel)
+    public static IEnumerable<ZnodeChange> Znodes(int formatLevel = LogFormat.InitialLevel)
     {
         yield return Put("/"u8);
         yield return Put("/zookeeper"u8);

@@ -11,7 +11,7 @@ internal static class LogFormat
 
     /// <summary>The level of a new log. Only forwarding needs a higher one, so other logs stay readable for more
     /// versions.</summary>
-    public const int CurrentLevel = 5;
+    public const int InitialLevel = 5;
 
     /// <summary>The highest level that this version supports.</summary>
     public const int MaxLevel = ForwardingLevel;

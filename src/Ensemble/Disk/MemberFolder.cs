@@ -24,7 +24,7 @@ internal sealed class MemberFolder
     private readonly Lock _memberFile = new();
     private volatile FolderFiles _files;
     private volatile RaftRow _raft;
-    private volatile bool _isShared;
+    private volatile bool _hasPeers;
     private volatile Exception? _readError;
     private bool _isClosed;
     // Rows before it count as trimmed, because one of them is damaged.
@@ -50,7 +50,7 @@ internal sealed class MemberFolder
     public IReadOnlyList<long> Former { get; }
 
     /// <summary>Whether other voters have the data of this folder, so that it can be repaired.</summary>
-    public bool IsShared => _isShared;
+    public bool HasPeers => _hasPeers;
 
     /// <summary>A read error of a shared folder, after which the member must stop; null if there was none.</summary>
     public Exception? ReadError => _readError;
@@ -82,7 +82,7 @@ internal sealed class MemberFolder
             : EnsembleJson.Decode<EnsembleState>(Encoding.UTF8.GetBytes(_raft.Ensemble));
         var state = new StoredState(_raft.Term, new MemberId(_raft.Vote.Server, _raft.Vote.Folder), commit, ensemble);
         var stored = new StoredMember(Id, state, committed, [.. log.Read(committed, long.MaxValue, CancellationToken.None)]);
-        _isShared = IsSharedIn(state);
+        _hasPeers = HasPeersIn(state);
         if (ensemble is null && Former.Count > 0)
         {
             _health.Emptied("the files of this server were damaged");
@@ -105,9 +105,9 @@ internal sealed class MemberFolder
                 _files.Folder.SqliteLog.Replace(write.Rows, write.Previous, raft);
             _raft = raft ?? _raft;
         }
-        if (write.State is not null && IsSharedIn(write.State) != _isShared)
+        if (write.State is not null && HasPeersIn(write.State) != _hasPeers)
         {
-            _isShared = !_isShared;
+            _hasPeers = !_hasPeers;
             RewriteMemberFile();
         }
     }
@@ -154,7 +154,7 @@ internal sealed class MemberFolder
         catch (Exception failure) when (DiskDamage.IsReadError(failure))
         {
             // The only voter continues for as long as it can.
-            if (_isShared)
+            if (_hasPeers)
                 _readError = failure;
             else if (_health.Unreadable(failure.Message))
                 _log.ReadFailed(failure.Message);
@@ -191,7 +191,7 @@ internal sealed class MemberFolder
             {
                 if (_isClosed)
                     return;
-                if (_isShared)
+                if (_hasPeers)
                     new MemberFile(_raft.Server, _raft.Folder, Former).Write(_files.Folder.Path);
                 else
                     MemberFile.Delete(_files.Folder.Path);
@@ -241,7 +241,7 @@ internal sealed class MemberFolder
     private static long NewFolderId() => (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
 
     // Without another voter, no leader could admit a new folder.
-    private bool IsSharedIn(StoredState state) => state.Ensemble is null
+    private bool HasPeersIn(StoredState state) => state.Ensemble is null
         ? state.Term > 0 || Former.Count > 0
         : state.Ensemble.Servers.Any(server => server.IsVoter && server.Id != _raft.Server);
 

@@ -23,7 +23,7 @@ internal sealed class Leader
         _raft = raft;
         Term = raft.Node.Term;
         Contacts = new Contacts(raft);
-        Writer = new WriterDesk(raft, Contacts);
+        Writer = new ForwardedInbox(raft, Contacts);
         var state = new StateWriter(raft);
         _turns = new TurnQueue(raft);
         _silos = new SiloRegistry(state, Term);
@@ -34,7 +34,7 @@ internal sealed class Leader
 
     public Contacts Contacts { get; }
 
-    public WriterDesk Writer { get; }
+    public ForwardedInbox Writer { get; }
 
     public bool HasTurn => _turns.IsHeld;
 

@@ -43,11 +43,11 @@ internal sealed partial class Member
 
     /// <inheritdoc cref="ILeaderLink.Poll"/>
     /// <returns>No rows, without reaching the tail, if the caller has to read them from the disk.</returns>
-    public LinkNews Poll(LogTail applied)
+    public PollResult Poll(LogTail applied)
     {
         (_polled, _isRowWaiting) = ((applied, CommitIndex, Route), false);
         var rows = Log.TryReadRecent(applied, CommitIndex);
-        return new LinkNews(
+        return new PollResult(
             new LogRange(rows ?? [], ReachesTail: rows is not null), Route,
             _leader is null ? null : new LeaderNews(_leader.Term, Log.Tail, _leader.Writer.TakeRequests()), _raft.IsInTransit);
     }

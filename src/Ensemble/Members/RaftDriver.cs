@@ -72,8 +72,8 @@ internal sealed class RaftDriver
     /// <summary>Whether rows or requests are on a slow way from or to this member.</summary>
     public bool IsInTransit => Now - _lastTransit <= Options.ContactTimeout;
 
-    /// <summary>The ticks for the timeouts and repetitions of requests. See <see cref="LinkNews.TransitSlowdown"/>.</summary>
-    public long RequestTime => _requestTime / LinkNews.TransitSlowdown;
+    /// <summary>The ticks for the timeouts and repetitions of requests. See <see cref="PollResult.TransitSlowdown"/>.</summary>
+    public long RequestTime => _requestTime / PollResult.TransitSlowdown;
 
     /// <summary>Messages of this member to itself.</summary>
     public Queue<Message> Inbox { get; } = [];
@@ -119,7 +119,7 @@ internal sealed class RaftDriver
     public void Tick()
     {
         Now++;
-        _requestTime += IsInTransit ? 1 : LinkNews.TransitSlowdown;
+        _requestTime += IsInTransit ? 1 : PollResult.TransitSlowdown;
         Node.ReportFlushTime((int)(Flushes.Expected / Options.TickLength));
         Node.Tick();
         Drain();

@@ -120,7 +120,7 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public void Detach() => gate.Post(static member => member.DetachSilo());
 
-    public LinkNews Poll(LogTail applied)
+    public PollResult Poll(LogTail applied)
     {
         var news = Call(member => member.Poll(applied));
         return news.Committed.ReachesTail ? news : news with { Committed = ReadCommitted(applied) };

@@ -151,7 +151,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     // of, such as a recovered one, must not be replaced.
     public override Exception Explain(Exception failure) => (_memberFailure ?? failure) switch
     {
-        LogCorruptException damage when _node?.IsShared ?? HasMemberFile => new DataFolderException(
+        LogCorruptException damage when _node?.HasPeers ?? HasMemberFile => new DataFolderException(
             $"{damage.Message}. If a restart does not help while the other servers serve clients, move the data folder aside and "
             + "run 'coordination ensemble replace'",
             damage),

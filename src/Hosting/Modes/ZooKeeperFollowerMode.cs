@@ -32,7 +32,7 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
     {
         var options = setup.Options;
         if (KnownOptions.IsCluster(options.Values) || options.FirstZxid != 0
-            || options[KnownOptions.FormatLevel] < LogFormat.CurrentLevel)
+            || options[KnownOptions.FormatLevel] < LogFormat.InitialLevel)
         {
             throw new OptionException("migrate follow cannot be used with --database, --ensemble, --first-zxid or --format-level");
         }

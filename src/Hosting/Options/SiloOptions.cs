@@ -60,7 +60,7 @@ internal sealed record SiloOptions(IConfiguration Values)
     public TlsOptions? SiloTls { get; init; } = TlsOptionsReader.ReadForSilos(Values);
 
     /// <summary>The format level of a new log. An ensemble raises it when it knows the versions of all servers.</summary>
-    public int FirstFormatLevel => Math.Min(this[KnownOptions.FormatLevel], LogFormat.CurrentLevel);
+    public int FirstFormatLevel => Math.Min(this[KnownOptions.FormatLevel], LogFormat.InitialLevel);
 
     public IPEndPoint ClientEndPoint =>
         HasClientPort ? new(this[KnownOptions.ClientAddress], this[KnownOptions.ClientPort]) : new(IPAddress.Any, 0);

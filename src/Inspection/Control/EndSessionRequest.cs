@@ -30,7 +30,7 @@ internal sealed class EndSessionRequest(long session, bool isDryRun, bool isForw
 
     internal override OperationCode Operation => OperationCode.EndSession;
 
-    internal override bool IsRead => isDryRun;
+    internal override bool IsSafeToResend => isDryRun;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

@@ -27,7 +27,7 @@ internal sealed class RestrictRequest(RestrictionChange change) : PendingRequest
 
     internal override OperationCode Operation => OperationCode.Restrict;
 
-    internal override bool IsRead => change.Client is "";
+    internal override bool IsSafeToResend => change.Client is "";
 
     protected override void WriteBody(JuteBuffer buffer)
     {

@@ -13,7 +13,7 @@ internal sealed class TopRequest(TopQuery query) : PendingRequest<TopReport>
 
     internal override string ClientPath => query.Path;
 
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     protected override void WriteBody(JuteBuffer buffer)
     {

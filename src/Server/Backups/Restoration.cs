@@ -42,7 +42,7 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
         if (Log is not null)
             epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf((await Log.ReadTailAsync(cancellationToken)).LastZxid), now));
         // Any level can store the backup of a lower one, and the rows of the log may need a higher one.
-        var (log, state) = NewLog.BeginAt(Zxid.FirstOf(epoch), LogFormat.CurrentLevel, now);
+        var (log, state) = NewLog.BeginAt(Zxid.FirstOf(epoch), LogFormat.InitialLevel, now);
         return new RestoredContent(log, state, ReadAsync(state, cancellationToken));
     }
 

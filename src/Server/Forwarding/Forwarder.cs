@@ -52,7 +52,7 @@ internal sealed partial class Forwarder(
     public TimeSpan Step()
     {
         var elapsed = time.GetElapsedTime(_lastStep, _lastStep = time.GetTimestamp());
-        int slowdown = _isInTransit ? LinkNews.TransitSlowdown : 1;
+        int slowdown = _isInTransit ? PollResult.TransitSlowdown : 1;
         _stall = _awaited == 0 ? TimeSpan.Zero : _stall + ((elapsed < _maxStallPerStep ? elapsed : _maxStallPerStep) / slowdown);
         _stream.Wait(elapsed / slowdown);
         TakeSubmitted();

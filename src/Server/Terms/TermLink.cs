@@ -26,7 +26,7 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
     {
     }
 
-    public LinkNews Poll(LogTail applied) => new(
+    public PollResult Poll(LogTail applied) => new(
         new LogRange([], ReachesTail: true), new LeaderRoute(OnlyTerm, Connection: 0),
         inbox is null ? null : new LeaderNews(OnlyTerm, applied, inbox.Take()));
 

@@ -34,7 +34,7 @@ internal sealed class BackupWriter : IDisposable
         _block.WriteLong(state.Zxid);
         _block.WriteInt(state.Epoch);
         // The higher level of an ensemble concerns only its rows, so earlier versions can restore its backups.
-        _block.WriteInt(state.FormatLevel == LogFormat.ForwardingLevel ? LogFormat.CurrentLevel : state.FormatLevel);
+        _block.WriteInt(state.FormatLevel == LogFormat.ForwardingLevel ? LogFormat.InitialLevel : state.FormatLevel);
         _block.WriteLong(state.Position);
         _block.WriteLong((long)(state.Checksum >> 64));
         _block.WriteLong((long)(ulong)state.Checksum);

@@ -116,7 +116,7 @@ public sealed class MalformedLogTests
     private static byte[] Body(Action<JuteBuffer> change)
     {
         using var buffer = new JuteBuffer();
-        buffer.WriteByte(LogFormat.CurrentLevel);
+        buffer.WriteByte(LogFormat.InitialLevel);
         buffer.WriteInt(1);
         buffer.WriteLong(s_header.Zxid);
         buffer.WriteLong(s_header.Time);

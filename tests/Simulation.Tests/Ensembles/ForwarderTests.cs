@@ -248,12 +248,12 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
 
     void ILeaderLink.Detach() => throw new NotSupportedException();
 
-    LinkNews ILeaderLink.Poll(LogTail applied)
+    PollResult ILeaderLink.Poll(LogTail applied)
     {
         int term = Zxid.EpochOf(_log[^1].LastZxid);
         byte[][] received = _holdsMessages ? [] : [.. _forwarded];
         _forwarded.RemoveRange(0, received.Length);
-        return new LinkNews(
+        return new PollResult(
             new LogRange(_log[(int)applied.Position..(_commit ?? _log.Count)], true), new LeaderRoute(term, 0),
             new LeaderNews(term, _log[^1].AsTail(), received));
     }

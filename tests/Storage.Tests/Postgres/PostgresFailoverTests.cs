@@ -45,7 +45,7 @@ public sealed class PostgresFailoverTests
     {
         await using var database = await PostgresDatabase.OpenAsync(
             connectionString, "cluster", Genesis.State, Genesis.Znodes(), default);
-        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.CurrentLevel);
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
         await database.Silos.RegisterAsync(silo, default);
         var tail = await database.Log.AppendAsync(default, "one");
         // Several connections of the pool, which are all idle when the primary freezes.

@@ -69,7 +69,7 @@ public sealed class PostgresSessionTests(PostgresFixture fixture)
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => database.Log.ReadTailAsync(default).AsTask()));
         Assert.Equal(["one", "two", "three"], (await database.Log.ReadAllAsync()).Texts());
         Assert.Equal(Genesis.State, await database.Checkpoint.FlushAsync(default));
-        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.CurrentLevel);
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
         await database.Silos.RegisterAsync(silo, default);
         Assert.True(await database.Silos.SendHeartbeatAsync(silo.Identity, default));
         // Notices that are sent before LISTEN are lost.

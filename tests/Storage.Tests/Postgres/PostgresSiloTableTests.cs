@@ -49,7 +49,7 @@ public sealed class PostgresSiloTableTests(PostgresFixture fixture)
     }
 
     private static SiloEntry Entry() =>
-        new(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.CurrentLevel);
+        new(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
 
     private async Task RunAsync(string text)
     {

@@ -79,7 +79,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
     [Fact]
     public async Task Heartbeat_without_its_standby_fails()
     {
-        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.CurrentLevel);
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
         await _database.Silos.RegisterAsync(silo, default);
         await using var connection = await ConnectAsync();
         await _server.WaitForStandbyAsync("missing");

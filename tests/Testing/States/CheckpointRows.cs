@@ -22,7 +22,7 @@ internal sealed class CheckpointRows
 
     public CheckpointState State { get; private set; }
 
-    public static CheckpointRows Genesis(int formatLevel = LogFormat.CurrentLevel)
+    public static CheckpointRows Genesis(int formatLevel = LogFormat.InitialLevel)
     {
         var rows = new CheckpointRows(null);
         rows.State = rows.State with { FormatLevel = formatLevel };

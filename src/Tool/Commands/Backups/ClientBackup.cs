@@ -29,7 +29,7 @@ internal sealed class ClientBackup(CoordinationClient client)
     {
         await client.SyncAsync(cancellationToken: cancellationToken);
         _firstZxid = client.LastZxidSeen;
-        var state = new CheckpointState(0, _firstZxid, 0, Zxid.EpochOf(_firstZxid), LogFormat.CurrentLevel);
+        var state = new CheckpointState(0, _firstZxid, 0, Zxid.EpochOf(_firstZxid), LogFormat.InitialLevel);
         using var writer = new BackupWriter(destination, new BackupHeader(state, DateTimeOffset.UtcNow, BackupOrigin.Client));
         await foreach (var znode in new TreeReader(client) { WithData = true, WithAcl = true }.ReadAsync("/", cancellationToken))
         {

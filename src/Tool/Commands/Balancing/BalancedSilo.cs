@@ -75,7 +75,7 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
         internal override OperationCode Operation => OperationCode.Balance;
 
         // Sent again later, the others would extend a rejection, or disconnect a session that the silo no longer rejects.
-        internal override bool IsRead => command is not (BalanceCommand.Reject or BalanceCommand.Disconnect);
+        internal override bool IsSafeToResend => command is not (BalanceCommand.Reject or BalanceCommand.Disconnect);
 
         protected override void WriteBody(JuteBuffer buffer)
         {

@@ -15,7 +15,7 @@ internal sealed class EnsembleRequest(OperatorCommand command, string servers) :
     internal override OperationCode Operation => OperationCode.Ensemble;
 
     // Repeating a command has no further effect.
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     /// <exception cref="ToolException">The server is not a member of an ensemble, or the client may not change it.</exception>
     public static async Task<CommandResult> SendAsync(

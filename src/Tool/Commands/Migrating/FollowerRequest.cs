@@ -13,7 +13,7 @@ internal sealed class FollowerRequest(FollowerCommand command, long number = 0, 
     internal override OperationCode Operation => OperationCode.Migrate;
 
     // The takeover closes all read-only connections. The repeated request returns its result.
-    internal override bool IsRead => true;
+    internal override bool IsSafeToResend => true;
 
     /// <summary>Reads the status of a server; null if it is not a silo that was started as a follower.</summary>
     /// <exception cref="ToolException">The client may not control it.</exception>

@@ -49,7 +49,7 @@ public sealed class RestoredEpochTests
     private static async Task<int> RestoreAsync(int epoch, DateTimeOffset saved, DateTimeOffset now)
     {
         using var file = new MemoryStream();
-        var state = new CheckpointState(1, Zxid.FirstOf(epoch), 0, epoch, LogFormat.CurrentLevel);
+        var state = new CheckpointState(1, Zxid.FirstOf(epoch), 0, epoch, LogFormat.InitialLevel);
         using (var writer = new BackupWriter(file, new BackupHeader(state, saved, BackupOrigin.Store)))
             writer.Complete();
         file.Position = 0;

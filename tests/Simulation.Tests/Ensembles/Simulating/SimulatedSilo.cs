@@ -92,7 +92,7 @@ internal sealed class SimulatedSilo(SimulatedServer server, World world)
     private void Register(Member member)
     {
         var entry = new SiloEntry(
-            new Guid(world.Random.Next(), 0, 0, new byte[8]), "", SiloRole.Participant, LogFormat.CurrentLevel);
+            new Guid(world.Random.Next(), 0, 0, new byte[8]), "", SiloRole.Participant, LogFormat.InitialLevel);
         Execute(member, new Command(CommandKind.Register) { Entry = entry }, result =>
         {
             _order = result?.State.Silos.FirstOrDefault(silo => silo.Entry == entry)?.Order ?? 0;

@@ -97,7 +97,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
             _member.DetachSilo();
     }
 
-    public LinkNews Poll(LogTail applied)
+    public PollResult Poll(LogTail applied)
     {
         var news = _member.Poll(applied);
         if (news.Leading?.Forwarded.Sum(static message => (long)message.Length) > MaxWaitingBytes)

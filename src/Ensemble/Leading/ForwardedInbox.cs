@@ -9,7 +9,7 @@ namespace Coordination.Ensemble.Leading;
 
 /// <summary>What the leader keeps for the single writer in its silo, which can start, end and start again within the term. It
 /// hands the leadership over while there is no such writer.</summary>
-internal sealed class WriterDesk(RaftDriver raft, Contacts contacts)
+internal sealed class ForwardedInbox(RaftDriver raft, Contacts contacts)
 {
     private const int CostOfMessage = 64;
 
