@@ -26,7 +26,6 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
     /// <remarks>The search begins with a seed that detects the defect, to save time.</remarks>
     [Theory]
     [InlineData(typeof(WritesBeforeTheTermEnds), 10)]
-    [InlineData(typeof(AcceptsAnyNumber), 573)]
     [InlineData(typeof(PublishesEarly), 1)]
     [InlineData(typeof(OmitsRejections), 1)]
     public void Broken_rule_is_detected(Type rules, int firstSeed) =>
@@ -56,6 +55,24 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
                 new Fault(TimeSpan.FromSeconds(5), FaultKind.DisturbGrainCalls, seed, TimeSpan.FromSeconds(2)),
             ],
             Mutations.None));
+
+    /// <remarks>The inbox drops a repeated message. So the rule matters only for one that has both old and new requests: after a
+    /// lost call, while earlier requests wait for the database.</remarks>
+    [Fact]
+    public void Request_that_is_accepted_twice_is_detected() => Search(
+        typeof(AcceptsAnyNumber), 13,
+        static seed => new SimulationRun(
+            seed, s_patient with { DatabaseLatency = TimeSpan.FromMilliseconds(4) },
+            [
+                new Fault(TimeSpan.FromSeconds(1), FaultKind.SlowDatabase, seed, TimeSpan.FromSeconds(18)),
+                .. Enumerable.Range(0, 3).Select(static silo =>
+                    new Fault(TimeSpan.FromSeconds(10), FaultKind.DisturbGrainCalls, silo, TimeSpan.FromSeconds(8))),
+            ],
+            Mutations.None));
+
+    [Fact]
+    public void Silo_that_a_restore_brings_back_does_not_hold_the_format_level() =>
+        Assert.Null(SimulationRun.Of(939, hasLogGrain: true).Play().Failure);
 
     [Fact]
     public void Same_seed_repeats_the_run()

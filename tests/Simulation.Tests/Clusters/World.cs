@@ -122,10 +122,11 @@ internal sealed class World : IDisposable
 
     // A silo raises the format level only after it has read the table of silos. So no silo may be unable to read the new level if
     // it was registered before the last read of each silo. The check allows for the time that a raise may be in flight during an
-    // outage. A silo that registers later ends when it reads the new level. A silo that was declared dead is ignored.
+    // outage. A silo that registers later ends when it reads the new level. A silo that was declared dead is ignored, also if a
+    // restore has brought its record back: it is then like one that registers later.
     private void CheckFormatLevel(int level)
     {
-        var identities = Database.Silos.Select(record => record.Identity).ToHashSet();
+        var identities = Database.Silos.Select(record => record.Identity).Except(Database.DeclaredDead).ToHashSet();
         var entered = Silos.Where(silo => silo.EnteredAt is not null && identities.Contains(silo.Replica.Identity)).ToList();
         if (entered.Count == 0)
             return;

@@ -170,9 +170,19 @@ internal sealed class SimulatedDatabase(Simulator simulator)
     }
 
     /// <summary>Removes a silo unless its heartbeat has changed.</summary>
-    public bool Remove(SiloRecord silo) =>
-        _silos.TryGetValue(silo.Number, out var entered) && entered.Identity == silo.Identity
-        && entered.Heartbeat == silo.Heartbeat && _silos.Remove(silo.Number);
+    public bool Remove(SiloRecord silo)
+    {
+        if (!_silos.TryGetValue(silo.Number, out var entered) || entered.Identity != silo.Identity
+            || entered.Heartbeat != silo.Heartbeat)
+        {
+            return false;
+        }
+        DeclaredDead.Add(silo.Identity);
+        return _silos.Remove(silo.Number);
+    }
+
+    /// <summary>The silos that others have removed, also those that a restore has brought back.</summary>
+    public HashSet<Guid> DeclaredDead { get; } = [];
 
     private void Insert(in LogRow row)
     {
