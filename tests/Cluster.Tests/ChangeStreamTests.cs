@@ -40,6 +40,8 @@ public sealed class ChangeStreamTests(ITestOutputHelper output)
         await writers.StopAsync();
         cluster.AssertAllRun();
         await using var client = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
+        // The followers can need longer than a session timeout to catch up.
+        client.KeepAlive(s_ping);
         end.SetResult((await client.SyncAsync("/")).Zxid);
         await following.WaitAsync(s_maxWait);
         foreach (var follower in followers)
