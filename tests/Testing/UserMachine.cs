@@ -29,8 +29,8 @@ public sealed class UserMachine : IDisposable
 
     /// <summary>Runs commands until one fails, with the packages that were built for the test.</summary>
     /// <returns>What they wrote.</returns>
-    public Task<string> RunWithNewPackagesAsync(string folder, string commands) =>
-        RunAsync(folder, $"export NUGET_PACKAGES='{_cache}'\n{commands}");
+    public Task<string> RunWithNewPackagesAsync(string folder, string commands, TimeSpan? timeout = null) =>
+        RunAsync(folder, $"export NUGET_PACKAGES='{_cache}'\n{commands}", timeout);
 
     /// <summary>Runs commands until one fails.</summary>
     /// <returns>What they wrote.</returns>

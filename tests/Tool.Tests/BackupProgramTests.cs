@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
+using Coordination.Testing.RawProtocol;
 using static Coordination.Tool.Tests.DataTesting;
 
 namespace Coordination.Tool.Tests;
@@ -25,12 +26,13 @@ public sealed class BackupProgramTests : IDisposable
         string bucket = Directory.CreateDirectory(_files.Combine("s3/backups")).FullName;
         await File.WriteAllTextAsync(
             _files.Combine("rclone.conf"),
-            $"[s3]\ntype=s3\nprovider=Rclone\nendpoint=http://127.0.0.1:{port}\naccess_key_id=id\nsecret_access_key=secret\n");
+            $"[s3]\ntype=s3\nprovider=Rclone\nendpoint=http://127.0.0.1:{port}\n"
+            + "access_key_id=tester\nsecret_access_key=password\n");
         string rclone = $"rclone --config '{_files.Combine("rclone.conf")}'";
         using var stopping = new CancellationTokenSource();
         var serving = ClientProgram.RunAsync(
             new ProcessStartInfo(
-                "rclone", ["serve", "s3", _files.Combine("s3"), "--addr", $"127.0.0.1:{port}", "--auth-key", "id,secret"]),
+                "rclone", ["serve", "s3", _files.Combine("s3"), "--addr", $"127.0.0.1:{port}", "--auth-key", "tester,password"]),
             "rclone", TimeSpan.FromMinutes(5), static _ => Task.FromResult<string?>(null), stopping.Token);
         try
         {

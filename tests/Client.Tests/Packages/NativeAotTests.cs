@@ -20,7 +20,7 @@ public sealed class NativeAotTests(PackedLibraries packages)
 
         sealed class Producer([FromKeyedServices("work")] DistributedQueue queue) : IRecurringJob
         {
-            public Task RunAsync(JobTick tick, CancellationToken token) => queue.PutAsync("tick"u8.ToArray(), token);
+            public async Task RunAsync(JobTick tick, CancellationToken token) => await queue.PutAsync("tick"u8.ToArray(), token);
         }
 
         sealed class Consumer(ICoordinationClient client, IHostApplicationLifetime lifetime) : IQueueWorker
@@ -55,7 +55,8 @@ public sealed class NativeAotTests(PackedLibraries packages)
               </ItemGroup>
             </Project>
             """);
-        string output = await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet publish Native -o out");
+        string output = await packages.Machine.RunWithNewPackagesAsync(
+            folder, "dotnet publish Native -o out", TimeSpan.FromMinutes(10));
         Assert.False(output.Contains("warning IL"), output);
         await using var silo = await TestSilo.StartAsync();
         string settings = $"--ConnectionStrings:Coordination={silo.ConnectionString} --Coordination:Client:SessionTimeout=0:0:17";
