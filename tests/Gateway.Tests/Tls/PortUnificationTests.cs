@@ -10,7 +10,8 @@ public sealed class PortUnificationTests
     public async Task Client_port_accepts_both_and_checks_certificates()
     {
         await using var server = await TlsServer.StartAsync(
-            "--client-port-unification", "true", "--secure-client-port", "0", "--connect-timeout", "3000");
+            "--client-port-unification", "true", "--secure-client-port", "0", "--connect-timeout", "60000",
+            "--tls-handshake-timeout", "60000");
         var port = server.Process.ClientEndPoint;
         using var silent = new TcpClient();
         await silent.ConnectAsync(port);
@@ -24,6 +25,15 @@ public sealed class PortUnificationTests
 
         using var anonymous = new TlsTunnel(port, null);
         await Assert.ThrowsAsync<ConnectionLostException>(() => RawZooKeeperClient.ConnectAsync(anonymous.EndPoint));
+    }
+
+    [SiloFact(Timeout = 180_000)]
+    public async Task Silent_connection_is_closed_after_the_connect_timeout()
+    {
+        await using var server = await TlsServer.StartAsync(
+            "--client-port-unification", "true", "--secure-client-port", "0", "--connect-timeout", "3000");
+        using var silent = new TcpClient();
+        await silent.ConnectAsync(server.Process.ClientEndPoint);
         await server.Process.ExpectOutputAsync("no connect request within 3 s");
     }
 
