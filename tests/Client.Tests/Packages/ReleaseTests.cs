@@ -30,18 +30,18 @@ public sealed class ReleaseTests : IDisposable
         int port = FreePort.Take(), http = FreePort.Take();
         string[] serve = ["serve", $"--client-port={port}", $"--http-port={http}", "--gateway-port=0", "--data-dir"];
         string[] get = ["get", "/jobs/report", "--servers", $"127.0.0.1:{port}"];
-        await using (var silo = new RunningProgram(InRoot([.. serve, "/work/data"])))
+        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/first"])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
             string program = (await DocumentationPage.ReadCodeAsync("README.md"))["python"].Single().Replace("2181", $"{port}");
             await ClientProgram.RunAsync(new("/usr/bin/python3", ["-c", program]), "python3-kazoo", Wait.Timeout);
             using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             Assert.Contains("jobs", await browser.GetStringAsync($"http://127.0.0.1:{http}/"));
-            await RunAsync(0, "backup", "/work/backup", "--data-dir", "/work/data");
+            await RunAsync(0, "backup", "/data/backup", "--data-dir", "/data/first");
         }
-        await RunAsync(0, "verify", "/work/backup");
-        await RunAsync(0, "restore", "/work/backup", "--data-dir", "/work/restored");
-        await using (var silo = new RunningProgram(InRoot([.. serve, "/work/restored"])))
+        await RunAsync(0, "verify", "/data/backup");
+        await RunAsync(0, "restore", "/data/backup", "--data-dir", "/data/restored");
+        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/restored"])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
             Assert.Equal("running", (await RunAsync(0, get)).Trim());
@@ -49,8 +49,8 @@ public sealed class ReleaseTests : IDisposable
 
         // To the loader, this is what a system with an older glibc looks like.
         await UserMachine.RunAsync(Root, "sed -i s/GLIBC_2.34/GLIBC_2.99/ opt/coordination/libe_sqlite3.so");
-        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, [.. serve, "/work/new"]));
-        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, "backup", "-", "--data-dir", "/work/data"));
+        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, [.. serve, "/data/new"]));
+        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, "backup", "-", "--data-dir", "/data/first"));
     }
 
     // The user has no name and no home, as in OpenShift.
