@@ -166,7 +166,7 @@ internal sealed class ZooKeeperConnectionHandler(
 
     private ConnectRequest? TryReadConnect(ReadOnlySequence<byte> input, out SequencePosition consumed)
     {
-        var frames = new FrameSplitter(input, options.MaxFrameLength);
+        using var frames = new FrameSplitter(input, options.MaxFrameLength);
         consumed = input.Start;
         if (!frames.TryPeek(out var frame))
             return null;

@@ -44,6 +44,25 @@ public class LogDamageTests
     }
 
     [Theory]
+    [InlineData("body = CAST(substr(body, 1, 9999) || 'x' AS BLOB)")]
+    [InlineData("checksum = zeroblob(16)")]
+    [InlineData("first_zxid = 1")]
+    [InlineData("last_zxid = 1000")]
+    public async Task Large_row_that_is_damaged_after_its_append_is_reported(string damage)
+    {
+        using var folder = new TempFolder();
+        string path = folder.File("log.db");
+        SqliteLog.Create(path, Guid.NewGuid());
+        await using var log = SqliteLog.Open(path);
+        await log.AppendAsync(default(LogTail), [.. Enumerable.Repeat(new string('a', 10_000), 5)]);
+        Assert.Equal(5, (await log.ReadAllAsync()).Count);
+        LogRows.ExecuteOnFile(path, $"UPDATE log SET {damage} WHERE position = 3");
+
+        var failure = await Assert.ThrowsAsync<LogCorruptException>(() => log.ReadAllAsync());
+        Assert.Contains("position 3 is corrupt", failure.Message);
+    }
+
+    [Theory]
     [InlineData("UPDATE log SET body = x'00' WHERE position = 20", 20)]
     [InlineData("UPDATE log SET checksum = zeroblob(16) WHERE position = 20", 20)]
     [InlineData("UPDATE log SET first_zxid = 1 WHERE position = 20", 20)]

@@ -11,6 +11,8 @@ internal ref struct FrameSplitter
     private readonly int _maxFrameLength;
     private ReadOnlySequence<byte> _left;
     private ReadOnlySpan<byte> _first;
+    // A rented array for the frame that spans segments.
+    private byte[]? _copy;
 
     public FrameSplitter(ReadOnlySequence<byte> input, int maxFrameLength)
     {
@@ -26,7 +28,7 @@ internal ref struct FrameSplitter
     public int Taken { get; private set; }
 
     /// <summary>Looks at the next frame without taking it.</summary>
-    /// <param name="frame">The frame without its length.</param>
+    /// <param name="frame">The frame without its length. It is valid until the next call, or <see cref="Dispose"/>.</param>
     /// <returns>False if it is incomplete.</returns>
     /// <exception cref="FrameLengthException">The length is negative or beyond the limit.</exception>
     public bool TryPeek(out ReadOnlySpan<byte> frame)
@@ -55,6 +57,13 @@ internal ref struct FrameSplitter
         _first = _left.FirstSpan;
     }
 
+    public void Dispose()
+    {
+        if (_copy is not null)
+            ArrayPool<byte>.Shared.Return(_copy);
+        _copy = null;
+    }
+
     private bool TryPeekAcrossSegments(out ReadOnlySpan<byte> frame)
     {
         frame = default;
@@ -68,7 +77,10 @@ internal ref struct FrameSplitter
             throw new FrameLengthException(length, _maxFrameLength);
         if (rest.Length - LengthBytes < length)
             return false;
-        frame = rest.Slice(LengthBytes, length).ToArray();
+        Dispose();
+        _copy = ArrayPool<byte>.Shared.Rent(length);
+        rest.Slice(LengthBytes, length).CopyTo(_copy);
+        frame = _copy.AsSpan(0, length);
         return true;
     }
 }

@@ -39,6 +39,7 @@ internal sealed class RequestReader(
             channel.LogClosing(e.Message);
             step = RequestStepKind.Close;
         }
+        frames.Dispose();
         consumed = frames.Position;
         if (frames.Taken > 0)
         {

@@ -16,6 +16,8 @@ internal sealed partial class BatchQueue(
     private const int MaxRowRequests = 4096;
     private const int MaxShortOperations = 512;
     private const int MaxFree = 4;
+    // Writing them takes longer than a flush, so waiting for more would save little.
+    private const int ManyBatches = 16;
 
     // Batches that wait to be committed. _open collects the next one; _free contains empty ones for reuse.
     private readonly Queue<PipelineBatch> _full = new();
@@ -57,11 +59,13 @@ internal sealed partial class BatchQueue(
 
     private bool HasWorkInGate => _full.Count > 0 || _open.Items.Count > 0 || _catchUpTo > replica.LastZxid;
 
+    private bool HasManyBatches => _full.Count >= ManyBatches;
+
     /// <remarks>The caller holds the gate.</remarks>
     public void Add(ReadOnlySpan<WriteRequest> requests)
     {
         Validate(requests);
-        if (capacity.Requests >= _awaitedRequests || _full.Count > 0)
+        if (capacity.Requests >= _awaitedRequests || HasManyBatches)
             Monitor.Pulse(gate);
     }
 
@@ -120,13 +124,13 @@ internal sealed partial class BatchQueue(
         }
     }
 
-    /// <summary>Waits until a number of requests is in flight, or a batch is full, or there is other work.</summary>
+    /// <summary>Waits until a number of requests is in flight, or many batches are full, or there is other work.</summary>
     /// <returns>False if one of these was true already.</returns>
     public bool TryAwaitRequests(int requests, TimeSpan longest)
     {
         lock (gate)
         {
-            if (capacity.Requests >= requests || _full.Count > 0 || _catchUpTo > replica.LastZxid || gate.IsStopped)
+            if (capacity.Requests >= requests || HasManyBatches || _catchUpTo > replica.LastZxid || gate.IsStopped)
                 return false;
             _awaitedRequests = requests;
             Monitor.Wait(gate, longest);

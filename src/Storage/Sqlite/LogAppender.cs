@@ -38,11 +38,11 @@ internal sealed class LogAppender : IDisposable
             LogFile.Format.Check(_database);
             _database.Execute($"PRAGMA cache_spill = {MaxUnwrittenPages}");
             _reader = new LogReader(_database);
-            const string append = "INSERT INTO log SELECT ?1, ?2, ?3, ?4, ?5 WHERE ";
-            const string unlessTaken = " ON CONFLICT (position) DO NOTHING";
-            _appendFirst = _database.Prepare($"{append} NOT EXISTS (SELECT 1 FROM log) {unlessTaken}");
-            _appendNext = _database.Prepare(
-                $"{append} EXISTS (SELECT 1 FROM log WHERE position = ?1 - 1 AND checksum = ?6) {unlessTaken}");
+            // Without the predecessor the checksum is null, so the row is ignored, as it is at a position that is taken. With
+            // INSERT ... SELECT, SQLite would copy the body through a temporary table.
+            const string append = "INSERT OR IGNORE INTO log VALUES (?1, ?2, ?3, (SELECT ?4 WHERE";
+            _appendFirst = _database.Prepare($"{append} NOT EXISTS (SELECT 1 FROM log)), ?5)");
+            _appendNext = _database.Prepare($"{append} EXISTS (SELECT 1 FROM log WHERE position = ?1 - 1 AND checksum = ?6)), ?5)");
             _begin = _database.Prepare("BEGIN IMMEDIATE");
             _commit = _database.Prepare("COMMIT");
             _rollBack = _database.Prepare("ROLLBACK");

@@ -8,6 +8,7 @@ internal sealed class LogReader : IDisposable
     private const int ChunkBytes = 1 << 20;
 
     private readonly SqliteDatabase _database;
+    private readonly KnownRows? _known;
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _end;
     private readonly SqliteStatement _tail;
@@ -16,9 +17,10 @@ internal sealed class LogReader : IDisposable
     private readonly SqliteStatement _rows;
     private readonly SqliteStatement _lengths;
 
-    public LogReader(SqliteDatabase database)
+    public LogReader(SqliteDatabase database, KnownRows? known = null)
     {
         _database = database;
+        _known = known;
         _begin = database.Prepare("BEGIN");
         _end = database.Prepare("COMMIT");
         _tail = database.Prepare("SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1");
@@ -142,8 +144,10 @@ internal sealed class LogReader : IDisposable
                 if (!Step(after.Position + 1) || _rows.Number(0) != after.Position + 1)
                     throw Missing(after.Position + 1);
                 byte[] body = _rows.Bytes(4).ToArray();
-                var row = after.Next(_rows.Number(1), _rows.Number(2), body);
-                if (row.Checksum != _rows.Checksum(3) || body.Length == 0)
+                var row = new LogRow(after.Position + 1, _rows.Number(1), _rows.Number(2), body, _rows.Checksum(3));
+                bool isIntact = _known?.Contains(row, after) == true
+                    || after.Next(row.FirstZxid, row.LastZxid, body).Checksum == row.Checksum;
+                if (!isIntact || body.Length == 0)
                     throw Damaged(row.Position);
                 rows.Add(row);
                 bytes += body.Length;

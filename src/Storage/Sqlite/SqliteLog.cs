@@ -8,10 +8,12 @@ internal sealed class SqliteLog : ILog
     private const int DefaultWalLimitPages = 2048;
     private const int ReaderCacheKilobytes = 512;
     private const int TrimmedRows = 256;
-    private const int TrimmedBytes = 1 << 20;
+    // Each step is a flush for which appends wait, so it is as long as a full append.
+    private const int TrimmedBytes = 4 << 20;
 
     private readonly string _path;
     private readonly FailureLatch _latch = new();
+    private readonly KnownRows _known = new();
     private readonly Lock _appendGate = new();
     private readonly LogAppender _appender;
     private readonly Lock _tailGate = new();
@@ -76,6 +78,7 @@ internal sealed class SqliteLog : ILog
     public ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         LogAppends.Check(rows, expected);
+        _known.Add(rows, expected);
         lock (_appendGate)
         {
             ThrowIfUnusable();
@@ -189,6 +192,7 @@ internal sealed class SqliteLog : ILog
     /// <inheritdoc cref="LogAppender.Replace"/>
     internal void Replace(IReadOnlyList<LogRow> rows, LogTail previous, RaftRow? raft)
     {
+        _known.Add(rows, previous);
         lock (_appendGate)
         {
             ThrowIfUnusable();
@@ -288,7 +292,7 @@ internal sealed class SqliteLog : ILog
             Interlocked.Exchange(ref _spareReader, null)?.Dispose();
     }
 
-    private LogReader OpenReader() => new(SqliteDatabase.Open(_path, SqliteAccess.Read, ReaderCacheKilobytes));
+    private LogReader OpenReader() => new(SqliteDatabase.Open(_path, SqliteAccess.Read, ReaderCacheKilobytes), _known);
 
     private void Close()
     {

@@ -6,6 +6,10 @@ namespace Coordination.Storage.Sqlite;
 /// makes commits faster: if the file grows, each sync also writes metadata.</remarks>
 internal sealed class WalCheckpointer : IDisposable
 {
+    // Large commits add megabytes during a copy. The thread then copies again, but not for ever, because the WAL grows meanwhile.
+    private const int MaxRemainderPages = 256;
+    private const int MaxCopies = 3;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SqliteDatabase _database;
@@ -17,7 +21,9 @@ internal sealed class WalCheckpointer : IDisposable
     private volatile bool _stopping;
     private volatile bool _copying;
     private int _pages;
-    private bool _remainderDue;
+    // The thread's copies of the current WAL, and the value of _pages when the last one began.
+    private int _copies;
+    private int _pagesAtCopy;
 
     /// <param name="database">A connection for the thread.</param>
     /// <param name="latch">Receives a failure after which the file must not be used any more.</param>
@@ -41,15 +47,15 @@ internal sealed class WalCheckpointer : IDisposable
         _pages += pages;
         if (_copying || _pages < _limitPages)
             return;
-        if (!_remainderDue)
+        if (_copies == 0 || (_copies < MaxCopies && _pages - pages - _pagesAtCopy > MaxRemainderPages))
         {
             // This commit is the one that CheckpointWal requires between two calls.
-            _remainderDue = true;
+            (_copies, _pagesAtCopy) = (_copies + 1, _pages);
             _copying = true;
             _due.Set();
             return;
         }
-        _remainderDue = false;
+        _copies = 0;
         // If a long read or a full disk prevents the copy, the next attempt follows after half the limit.
         _pages = _limitPages / 2;
         try

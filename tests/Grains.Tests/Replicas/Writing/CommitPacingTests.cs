@@ -30,23 +30,24 @@ public sealed class CommitPacingTests
 
     [Theory]
     [InlineData("requests")]
-    [InlineData("full row")]
+    [InlineData("full rows")]
     [InlineData("stop")]
     public async Task Wait_ends_early(string reason)
     {
         await using var writer = new WriterInProcess(new MemoryLog());
         var waiting = Task.Factory.StartNew(
-            () => writer.Pipeline.Batches.TryAwaitRequests(4, TimeSpan.FromHours(1)),
+            () => writer.Pipeline.Batches.TryAwaitRequests(20, TimeSpan.FromHours(1)),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         writer.Submit(Writes.Create("/a"));
         await Wait.AssertPendingAsync(waiting);
 
-        var set = Writes.Set("/a", reason == "full row" ? new string('x', 100_000) : "x");
+        var set = Writes.Set("/a", reason == "full rows" ? new string('x', 100_000) : "x");
         writer.Submit(set, set);
-        if (reason == "requests")
-            writer.Submit(set);
-        else if (reason == "stop")
+        await Wait.AssertPendingAsync(waiting);
+        if (reason == "stop")
             writer.Pipeline.Stop();
+        else
+            writer.Submit([.. Enumerable.Repeat(set, reason == "requests" ? 17 : 15)]);
         await Wait.ForAsync(waiting);
     }
 }
