@@ -1,7 +1,8 @@
 using Coordination.Engine.Requests;
-using Coordination.Server;
-using Coordination.Server.Writing;
 using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Server.Background;
+using Coordination.Server.Writing;
 using Coordination.Storage;
 
 namespace Coordination.Gateway.Serving;
@@ -21,7 +22,7 @@ internal sealed class FullDiskMonitor(
         {
             while (true)
             {
-                await Task.Delay(_period, time, cancellationToken);
+                await Polling.PauseAsync(_period, time, cancellationToken);
                 if (!log.IsWritable)
                     log.CheckWritable();
                 sessions.EndSilent();

@@ -4,6 +4,7 @@ using Coordination.Gateway.Sharing;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Background;
 
 namespace Coordination.Hosting.Activity;
 
@@ -23,7 +24,7 @@ internal sealed class StoredRestrictions(Replica replica, ClientRestrictions res
         while (true)
         {
             Apply();
-            await Task.Delay(_interval, time, cancellationToken);
+            await Polling.PauseAsync(_interval, time, cancellationToken);
         }
     }
 

@@ -94,7 +94,7 @@ internal sealed partial class Checkpointer(
         {
             try
             {
-                await Task.Delay(options.PollInterval * Math.Min(1 + failures, MaxRetryPolls), time, cancellationToken);
+                await Polling.PauseAsync(options.PollInterval * Math.Min(1 + failures, MaxRetryPolls), time, cancellationToken);
                 if (!await AdvanceIfDueAsync(cancellationToken))
                     continue;
                 if (failures > 0)

@@ -25,7 +25,7 @@ internal sealed partial class DiskSpaceMonitor(
         do
         {
             Refresh();
-            await Task.Delay(_interval, time, cancellationToken);
+            await Polling.PauseAsync(_interval, time, cancellationToken);
         }
         while (Latest is not null || _task is not null);
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken);

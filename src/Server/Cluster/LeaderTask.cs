@@ -24,7 +24,7 @@ internal sealed class LeaderTask(ClusterView cluster, SiloWriter writer, SiloLea
                     await WriteAsync(write, written, cancellationToken);
                 else
                     task.Succeeded();
-                await Task.Delay(Interval(), time, cancellationToken);
+                await Polling.PauseAsync(Interval(), time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

@@ -1,3 +1,4 @@
+using Coordination.Server.Background;
 using Coordination.Server.Writing;
 using Microsoft.Extensions.Logging;
 
@@ -39,7 +40,7 @@ internal sealed partial class MemoryMonitor(
         while (!cancellationToken.IsCancellationRequested)
         {
             Check(MeasureState());
-            await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Polling.PauseAsync(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
