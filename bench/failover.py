@@ -4,15 +4,17 @@
     bench/failover.py [ROUNDS] [FAULT...]
 
 The silos are an ensemble. That needs root: each server has a network namespace of its own. If the variable DATABASE has a
-connection string, they use PostgreSQL instead, run on 127.0.0.1, and can only be killed.
+connection string, they use PostgreSQL instead, run on 127.0.0.1, and cannot be disconnected. Their leader is then the silo of
+the log grain.
 
 The tree has 100,000 znodes. During each fault, 20 sessions with 4 sets in flight load the other two silos, and one more client of
 each sends one set after the other. The result of a round is the longest time without a response to these two. On PostgreSQL, 10
-such sessions also load the silo that fails, so that it can hold the lock of the log.
+such sessions also load the silo that fails. A term that ends soon delays the next, so a round can take a minute.
 """
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import socket
 import statistics
@@ -32,7 +34,7 @@ SERVERS = (1, 2, 3)
 FAULTS = ("follower-killed", "leader-killed", "leader-frozen", "leader-disconnected")
 DATABASE = os.environ.get("DATABASE")
 if DATABASE:
-    FAULTS = FAULTS[:2]
+    FAULTS = FAULTS[:3]
 CLUSTER = f"benchmark_{int(time.time())}"
 
 
@@ -82,12 +84,12 @@ def start(work, server):
     host, port = address_of(server)
     command = ["dotnet", SILO, "--http-port", "0", "--client-address", host, "--client-port", str(port)]
     if DATABASE:
-        command += ["--database", DATABASE, "--cluster", CLUSTER]
+        command += ["--database", DATABASE, "--cluster", CLUSTER, "--forward-writes", "true"]
     else:
         ensemble = ",".join(f"{each}={NETWORK}.{each}:2888" for each in SERVERS)
         command = ["ip", "netns", "exec", f"{NAME}s{server}", *command, "--data-dir", work / str(server), "--ensemble", ensemble,
                    "--server-id", str(server), "--ensemble-secret-file", work / "secret"]
-    with open(work / f"{server}.log", "a") as log:
+    with open(work / f"{server}.log", "w") as log:
         return subprocess.Popen(command, stdout=log, stderr=log)
 
 
@@ -114,6 +116,18 @@ def wait_for_leader():
     sys.exit(f"The silos do not serve: {modes}")
 
 
+def wait_for_log_grain(work):
+    """Returns the silo that writes for all. A term begins after a write."""
+    for _ in range(120):
+        Probe(1).longest_wait(0, after=0.5)
+        states = [re.findall("log grain on (this|another) silo|Taking turns", (work / f"{server}.log").read_text())[-1:]
+                  for server in SERVERS]
+        if sorted(states) == [["another"], ["another"], ["this"]]:
+            return SERVERS[states.index(["this"])]
+        time.sleep(0.5)
+    sys.exit(f"The silos do not forward: {states}")
+
+
 class Probe(threading.Thread):
     """Sets the data of the root, and records when each response arrives."""
 
@@ -138,7 +152,8 @@ class Probe(threading.Thread):
         self.call(struct.pack(">ii", 2, -11))
         self.is_complete = True
 
-    def longest_wait(self, since):
+    def longest_wait(self, since, after=0.0):
+        time.sleep(after)
         self.is_stopping = True
         self.join()
         if not self.is_complete:
@@ -148,6 +163,8 @@ class Probe(threading.Thread):
 
 def measure(work, processes, fault):
     leader = wait_for_leader()
+    if DATABASE:
+        leader = wait_for_log_grain(work)
     victim = leader % 3 + 1 if fault == "follower-killed" else leader
     others = [server for server in SERVERS if server != victim]
     loads = [start_load(work, servers) for servers in ([others, [victim]] if DATABASE else [others])]

@@ -14,6 +14,8 @@ OBSERVER_ID = 4
 SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
     netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
+# A variable, because builds without the log grain would reject the option.
+FORWARDING = ["env", f"COORDINATION_FORWARD_WRITES={os.environ.get('COORDINATION_FORWARD_WRITES', 'true')}"]
 MAX_START_SECONDS = 600
 MAX_BUSY_SECONDS = 1800
 # A silo begins its checkpoint up to 1.25 s after the last write.
@@ -163,7 +165,7 @@ class Silos(Servers):
                 own += ["--data-dir", machine.folder / f"data{id}"]
             if is_ensemble:
                 own += ["--server-id", id]
-            self.commands.append(["dotnet", assembly, *shared, *own])
+            self.commands.append([*(FORWARDING if mode == "postgres" else []), "dotnet", assembly, *shared, *own])
 
     def start_database(self):
         """Returns the connection string."""

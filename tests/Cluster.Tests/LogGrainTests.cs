@@ -113,6 +113,14 @@ public sealed class LogGrainTests
     }
 
     [Fact]
+    public async Task Observers_alone_take_turns_and_say_why()
+    {
+        await using var cluster = await PostgresCluster.StartAsync(
+            s_options with { Arguments = static _ => ["--forward-writes", "true", "--peer-type", "observer"] });
+        await Wait.UntilAsync(async () => (await DiagnoseAsync(cluster)).Contains("all silos are observers"), () => cluster.Output);
+    }
+
+    [Fact]
     public async Task Third_release_is_upgraded_under_load_and_can_return()
     {
         var released = (await ReleasedVersion.ThirdAsync()).Silo;

@@ -1,9 +1,11 @@
+using System.Runtime.CompilerServices;
 using Coordination.Grains;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Server;
 using Coordination.Server.Sessions;
 using Coordination.Server.Terms;
+using Orleans;
 
 namespace Coordination.Hosting.Modes;
 
@@ -18,8 +20,14 @@ internal static class LogGrainWriting
         .AddSingleton<IMetricSource, TermMetrics>().AddChecks<LogGrainChecks>();
 
     // The caller is the thread that applies rows, or a task. Neither waits while Orleans does not run.
-    private static LogGrainCall CallThrough(GrainReadiness orleans) => message =>
-        orleans.Grains?.GetGrain<ILogWriterGrain>(0).AnswerAsync(message) ?? Task.FromResult<byte[]?>(null);
+    // Creating a reference costs a tenth of a call, so each start of Orleans has one.
+    private static LogGrainCall CallThrough(GrainReadiness orleans)
+    {
+        var references = new ConditionalWeakTable<IGrainFactory, ILogWriterGrain>();
+        return message => orleans.Grains is { } grains
+            ? references.GetValue(grains, static factory => factory.GetGrain<ILogWriterGrain>(0)).AnswerAsync(message)
+            : Task.FromResult<byte[]?>(null);
+    }
 
     private sealed class TermMetrics(TermDriver terms) : IMetricSource
     {

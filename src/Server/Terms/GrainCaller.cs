@@ -36,6 +36,9 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
         }
     }
 
+    /// <summary>Whether the cluster has a silo on which the grain stays.</summary>
+    public bool HasParticipant => cluster.Silos.Any(static silo => silo.Entry.Role == SiloRole.Participant);
+
     /// <summary>Whether a call with requests of a term has failed, or has reached an activation that does not write it.</summary>
     public bool IsRefused(Guid term)
     {
@@ -47,7 +50,8 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
     public Task RunAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(Enumerable.Range(0, Polls).Select(_ => KeepPollingAsync(cancellationToken)));
 
-    /// <param name="requests">A <see cref="Forwarding.ForwardMessage"/>.</param>
+    /// <param name="requests">A <see cref="Forwarding.ForwardMessage"/>, or nothing to find out whether it would be
+    /// refused.</param>
     public void Send(Guid term, byte[] requests) => _ = SendAsync(term, requests);
 
     /// <summary>Takes the received row after a position, and drops earlier ones. The caller checks it against the chain.</summary>
@@ -83,7 +87,7 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
         {
             while (!cancellationToken.IsCancellationRequested)
             {
-                if (cluster.Silos.Count < 2 || !await TryPollAsync(cancellationToken))
+                if (cluster.Silos.Count < 2 || !HasParticipant || !await TryPollAsync(cancellationToken))
                     await Task.Delay(_retryDelay, time, cancellationToken);
             }
         }

@@ -41,7 +41,8 @@ internal sealed class GrainEndpoint(MessageSealer sealer, TermRules rules, TimeP
         switch (call.Kind)
         {
             case MessageKind.Requests when _inbox is { } inbox && rules.IsValidIn(id, inbox.Term):
-                inbox.Add(content[IdLength..]);
+                if (content.Length > IdLength)
+                    inbox.Add(content[IdLength..]);
                 return Reply(call, isAccepted: true, []);
             case MessageKind.Poll when id == sealer.Silo:
                 return await Feeds.PollAsync(call) is { } rows ? Reply(call, isAccepted: true, rows) : null;

@@ -58,6 +58,7 @@ internal sealed partial class TermDriver
     /// silo sees the polls of all, and a term begins only after a write.</summary>
     public string? FindReasonForTurns() =>
         _isForwarding || _cluster.Silos.Count < 2 ? null
+        : !_caller.HasParticipant ? "all silos are observers"
         : !_caller.IsConnected ? "this silo cannot reach the log grain"
         : _endpoint.IsActive ? FindObstacle() ?? (_times.IsPaused ? _lastReason : null)
         : null;
@@ -190,6 +191,8 @@ internal sealed partial class TermDriver
             committer.ApplyMissedRows(willAppend: false);
         if (forwarder.Stall < waited)
             _times.Decided(waited);
+        else if (_times.TryProbe(waited))
+            link.Probe();
         if (_replica.Tail == applied)
             wait(longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
     }

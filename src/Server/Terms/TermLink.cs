@@ -38,6 +38,13 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
             inbox.Add(requests);
     }
 
+    /// <summary>Asks another silo whether it still writes the term.</summary>
+    public void Probe()
+    {
+        if (inbox is null)
+            caller.Send(id, []);
+    }
+
     public Dictionary<Guid, long> ReadNextNumbers() => [];
 
     // The database is free whenever the forwarder runs.

@@ -8,6 +8,7 @@ internal sealed class TermTimes(TimeProvider time)
     // Longer than a usual garbage collection of the writer.
     private static readonly TimeSpan _minTimeout = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan _maxTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _minProbeInterval = TimeSpan.FromMilliseconds(30);
     private static readonly TimeSpan _firstPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxPause = TimeSpan.FromMinutes(1);
 
@@ -15,10 +16,23 @@ internal sealed class TermTimes(TimeProvider time)
     private TimeSpan _pause;
     private long _began;
     private long _ended;
+    private long _probed;
 
     /// <summary>How long requests wait without a decision before their silo ends the term.</summary>
     public TimeSpan Timeout =>
         TimeSpan.FromTicks(Math.Clamp(DecisionsPerTimeout * _usualWait.Ticks, _minTimeout.Ticks, _maxTimeout.Ticks));
+
+    /// <summary>Whether requests have waited for so long that their silo asks whether the writer is still there. It then asks
+    /// again after the same time.</summary>
+    /// <remarks>Orleans does not fail the waiting polls when their silo is killed, but it fails the next call at once.</remarks>
+    public bool TryProbe(TimeSpan stall)
+    {
+        var interval = TimeSpan.FromTicks(Math.Max(2 * _usualWait.Ticks, _minProbeInterval.Ticks));
+        if (stall < interval || time.GetElapsedTime(_probed) < interval)
+            return false;
+        _probed = time.GetTimestamp();
+        return true;
+    }
 
     public bool IsPaused => time.GetElapsedTime(_ended) < _pause;
 

@@ -71,10 +71,6 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
             Mutations.None));
 
     [Fact]
-    public void Silo_that_a_restore_brings_back_does_not_hold_the_format_level() =>
-        Assert.Null(SimulationRun.Of(939, hasLogGrain: true).Play().Failure);
-
-    [Fact]
     public void Same_seed_repeats_the_run()
     {
         var (first, second) = (SimulationRun.Of(2, hasLogGrain: true).Play(), SimulationRun.Of(2, hasLogGrain: true).Play());

@@ -22,9 +22,27 @@ internal sealed record SimulationRun(int Seed, SimulationShape Shape, IReadOnlyL
         return new SimulationRun(seed, shape, FaultPlan.Of(random, shape), mutations ?? Mutations.None);
     }
 
-    public SimulationOutcome Play()
+    /// <summary>Creates a run with the log grain that takes a fraction of the time, for series of many seeds.</summary>
+    public static SimulationRun ShortOf(int seed)
+    {
+        var random = new Random(seed);
+        var shape = SimulationShape.Of(random);
+        shape = shape with
+        {
+            HasLogGrain = true,
+            Silos = Math.Max(2, shape.Silos),
+            FaultTime = TimeSpan.FromSeconds(random.Next(8, 13)),
+            ThinkTime = TimeSpan.FromMilliseconds(random.Next(30, 200)),
+            IsRecoveryQuiet = true,
+        };
+        return new SimulationRun(seed, shape, FaultPlan.Of(random, shape), Mutations.None);
+    }
+
+    /// <param name="isTraced">Whether the outcome has a trace. That does not change the run.</param>
+    public SimulationOutcome Play(bool isTraced = true)
     {
         using var world = new World(Seed, Shape, Mutations);
+        world.Simulator.IsTraced = isTraced;
         world.Start(Faults);
         world.Simulator.RunUntil(Shape.FaultTime);
         if (ChecksDeadClients)

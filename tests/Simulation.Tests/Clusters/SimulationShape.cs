@@ -54,6 +54,9 @@ internal sealed record SimulationShape
     /// <summary>Whether silos forward their writes to the log grain when they can.</summary>
     public bool HasLogGrain { get; init; }
 
+    /// <summary>Whether clients only ping during the recovery, except for its start and for the write that proves it.</summary>
+    public bool IsRecoveryQuiet { get; init; }
+
     /// <summary>Creates the shape of a seed.</summary>
     public static SimulationShape Of(Random random)
     {

@@ -13,6 +13,7 @@ namespace Coordination.Simulation.Tests.Clusters;
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     private const int MaxTraceLines = 60;
+    private const int DefaultShortRuns = 40;
 
     private static readonly TimeSpan _maxShrinkTime = TimeSpan.FromSeconds(20);
 
@@ -21,6 +22,24 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Guarantees_hold_with_the_log_grain() => Run(hasLogGrain: true);
+
+    /// <remarks>COORDINATION_SIMULATION_SEEDS is the number of runs.</remarks>
+    [Fact]
+    public void Guarantees_hold_in_short_runs_with_the_log_grain()
+    {
+        var settings = SimulationSettings.FromEnvironment();
+        int runs = Seeds.Number("COORDINATION_SIMULATION_SEEDS") ?? (settings.Duration is null ? 1 : DefaultShortRuns);
+        var counts = new CheckCounts();
+        foreach (var run in Enumerable.Range(settings.FirstSeed, runs).Select(SimulationRun.ShortOf))
+        {
+            var outcome = run.Play(isTraced: false);
+            if (outcome.Failure is not null)
+                Assert.Fail(Describe(run, run.Play(), settings, nameof(Guarantees_hold_in_short_runs_with_the_log_grain)));
+            counts.Add(outcome.Counts);
+        }
+        output.WriteLine($"{runs} runs from seed {settings.FirstSeed} on: {counts}");
+        Assert.True(runs < DefaultShortRuns || counts.Terms > runs, "the runs have too few terms");
+    }
 
     private void Run(bool hasLogGrain, [CallerMemberName] string test = "")
     {

@@ -83,6 +83,27 @@ public sealed class GrainEndpointTests
     }
 
     [Fact]
+    public async Task Probe_is_accepted_only_by_the_writer_of_its_term()
+    {
+        byte[] Probe(Guid term) => _silo.Seal(MessageKind.Requests, term.ToByteArray(), out _);
+        Assert.True(Open(await _endpoint.AnswerAsync(Probe(_inbox.Term))).IsAccepted);
+        Assert.False(Open(await _endpoint.AnswerAsync(Probe(Guid.NewGuid()))).IsAccepted);
+        Assert.Empty(_inbox.Take());
+    }
+
+    [Fact]
+    public void Silo_probes_once_for_each_interval_without_a_decision()
+    {
+        var (times, interval) = (new TermTimes(_time), TimeSpan.FromMilliseconds(30));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(times.TryProbe(interval / 2));
+        Assert.True(times.TryProbe(interval));
+        Assert.False(times.TryProbe(interval));
+        _time.Advance(interval);
+        Assert.True(times.TryProbe(2 * interval));
+    }
+
+    [Fact]
     public void Row_of_another_history_does_not_follow()
     {
         var (rules, other) = (new TermRules(), default(LogTail).Next(1, 1, "restored"u8.ToArray()));

@@ -209,13 +209,21 @@ internal sealed class SimulatedClient
     private void Think()
     {
         Process.Schedule(_simulator.Between(TimeSpan.Zero, 2 * _world.Shape.ThinkTime), Think);
-        if (!_isConnected || _isClosing || _inFlight.Count >= _world.Shape.MaxInFlight)
+        if (!_isConnected || _isClosing || _inFlight.Count >= _world.Shape.MaxInFlight || IsQuiet())
             return;
         int requests = _simulator.Random.Next(1, 4);
         while (requests-- > 0 && !_isClosing)
             Send(NextRequest());
         if (!_isClosing && _simulator.Happens(ResendProbability) && _numbered.OneToSendAgain() is { } again)
             Send(again);
+    }
+
+    private bool IsQuiet()
+    {
+        var shape = _world.Shape;
+        var recovered = shape.FaultTime + shape.RecoveryTime / 2;
+        return shape.IsRecoveryQuiet && _simulator.Now > shape.FaultTime + TimeSpan.FromSeconds(1)
+            && (_simulator.Now <= recovered || LastWrite > recovered);
     }
 
     // A read-only silo rejects the close of a session in the log.

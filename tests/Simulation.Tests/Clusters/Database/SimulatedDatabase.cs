@@ -93,7 +93,7 @@ internal sealed class SimulatedDatabase(Simulator simulator)
 
     /// <summary>Reads the next rows that were not trimmed.</summary>
     public List<LogRow> ReadAfter(long position, long through, int maxRows) =>
-        [.. _rows.Where(row => row.Position > Math.Max(position, LastTrimmed.Position) && row.Position <= through).Take(maxRows)];
+        [.. _rows.Skip((int)Math.Max(position, LastTrimmed.Position)).Take(maxRows).Where(row => row.Position <= through)];
 
     /// <summary>Finds the first position from which on the rows have at most a number of bytes.</summary>
     public long FindFirstOfLast(long bytes)

@@ -29,7 +29,7 @@ internal sealed class Simulator
     public IReadOnlyList<string> Trace => _trace;
 
     /// <summary>Whether <see cref="Log"/> records its lines.</summary>
-    public bool IsTraced { get; init; } = true;
+    public bool IsTraced { get; set; } = true;
 
     /// <summary>Schedules a step.</summary>
     /// <param name="delay">The delay.</param>
