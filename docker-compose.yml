@@ -26,6 +26,7 @@ x-environment: &environment
   COORDINATION_DATABASE: Host=database;Username=coordination;Database=coordination
   # Not in the connection string, where semicolons, quotes and spaces have a meaning.
   PGPASSWORD: ${COORDINATION_PASSWORD:?the password of the database}
+  COORDINATION_FORWARD_WRITES: "true"
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
   COORDINATION_TLS_CERTIFICATE: /certificates/silo.pem

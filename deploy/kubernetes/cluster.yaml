@@ -93,6 +93,8 @@ spec:
           image: coordination:0.3.0
           imagePullPolicy: IfNotPresent
           env:
+            - name: COORDINATION_FORWARD_WRITES
+              value: "true"
             - name: COORDINATION_DATABASE
               valueFrom:
                 secretKeyRef:

@@ -125,6 +125,8 @@ spec:
               value: {{ quote .Values.ensemble.autoReplace }}
             {{- end }}
             {{- if $hasDatabase }}
+            - name: COORDINATION_FORWARD_WRITES
+              value: "true"
             - name: COORDINATION_DATABASE
               valueFrom:
                 secretKeyRef:
