@@ -1,8 +1,10 @@
 using System.Net;
 using Coordination.Grains.Subscriptions;
 using Coordination.Hosting;
+using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
+using Coordination.Testing.Reminders;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Runtime;
@@ -17,27 +19,11 @@ public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassF
     private static readonly GrainId s_grain = GrainId.Create("job", "a/\u0001é");
 
     [Fact]
-    public async Task Reminders_are_found_by_grain_and_by_range()
-    {
-        var table = server.Services.GetRequiredService<IReminderTable>();
-        var entry = new ReminderEntry
-        {
-            GrainId = s_grain, ReminderName = "daily", StartAt = DateTime.UnixEpoch, Period = TimeSpan.FromDays(1),
-        };
-        string first = (await table.UpsertRow(entry))!;
-        string second = (await table.UpsertRow(entry))!;
-        uint hash = s_grain.GetUniformHashCode();
+    public Task Reminder_table_keeps_the_rules() =>
+        ReminderTableRules.CheckAsync(server.Services.GetRequiredService<IReminderTable>());
 
-        var read = Assert.Single((await table.ReadRows(s_grain)).Reminders);
-        Assert.Equal(
-            (s_grain, "daily", entry.StartAt, entry.Period, second),
-            (read.GrainId, read.ReminderName, read.StartAt, read.Period, read.ETag));
-        Assert.Single((await table.ReadRows(hash, hash)).Reminders);
-        Assert.Empty((await table.ReadRows(hash, hash - 1)).Reminders);
-        Assert.False(await table.RemoveRow(s_grain, "daily", first));
-        Assert.True(await table.RemoveRow(s_grain, "daily", second));
-        Assert.Null(await table.ReadRow(s_grain, "daily"));
-    }
+    [Fact]
+    public Task Reminder_table_of_a_standalone_silo_keeps_the_rules() => ReminderTableRules.CheckAsync(new MemoryReminderTable());
 
     [Fact]
     public async Task Grain_state_is_written_only_by_its_last_reader()

@@ -1,6 +1,7 @@
 namespace Coordination.Testing;
 
 /// <summary>A clock that only <see cref="Advance"/> moves. It calls the timers that become due.</summary>
+/// <remarks>FakeTimeProvider does not show its timers, for which tests wait before they advance.</remarks>
 public sealed class ManualTimeProvider : TimeProvider
 {
     private readonly Lock _lock = new();

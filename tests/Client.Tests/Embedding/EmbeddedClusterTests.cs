@@ -55,7 +55,8 @@ public sealed class EmbeddedClusterTests : EmbeddingTest
         await Task.WhenAll(copies[1..].Select(static copy => copy.StopAsync()));
         var writing = copies[0].Client.CreateAsync("/unconfirmed").AsTask();
         var elapsed = await MeasureAsync(DisposeAsync(copies[0]));
-        await Assert.ThrowsAnyAsync<Exception>(() => writing);
+        var failure = await Record.ExceptionAsync(() => writing);
+        Assert.True(failure is ObjectDisposedException or ConnectionLossException or SessionExpiredException, $"{failure}");
         Assert.DoesNotContain(copies[0].Log.Warnings, static line => line.StartsWith("Abandoning"));
         Timing.ExpectAtMost(elapsed, s_maxStop);
     });

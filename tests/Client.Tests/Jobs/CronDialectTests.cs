@@ -88,7 +88,7 @@ public sealed class CronDialectTests
     [InlineData("Australia/Sydney")]
     public void Expression_without_a_dialect_keeps_the_ticks_of_Cronos(string id)
     {
-        var (random, zone) = (new Random(1), TimeZoneInfo.FindSystemTimeZoneById(id));
+        var (random, zone) = (new Random(1), CronSchedule.FindTimeZone(id)!);
         var changes = ChangesOf(zone);
         for (int i = 0; i < 300; i++)
         {
@@ -105,7 +105,7 @@ public sealed class CronDialectTests
     [Fact]
     public void Ticks_follow_the_clock_of_every_zone()
     {
-        var zones = TimeZoneInfo.GetSystemTimeZones().Append(TimeZoneInfo.FindSystemTimeZoneById("Europe/Dublin"));
+        var zones = TimeZoneInfo.GetSystemTimeZones().Append(CronSchedule.FindTimeZone("Europe/Dublin")!);
         foreach (var zone in zones)
         {
             foreach (var change in ChangesOf(zone).Append(At("00:00")))

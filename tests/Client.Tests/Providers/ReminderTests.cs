@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Coordination.Testing.Reminders;
 using Orleans;
 using Orleans.Runtime;
 
@@ -19,43 +20,23 @@ public sealed class ReminderTests(Servers servers, ITestOutputHelper output) : P
 
     [Theory]
     [BothServers]
-    public async Task Upsert_replaces_a_reminder_and_remove_needs_its_etag(ServerKind kind)
-    {
-        var table = Open(kind).Reminders;
-        await table.StartAsync();
-        Assert.Null(await table.ReadRow(s_grain, "r"));
-        Assert.Empty((await table.ReadRows(s_grain)).Reminders);
-        Assert.Empty((await table.ReadRows(0, 0)).Reminders);
-        string first = (await table.UpsertRow(Reminder(s_grain, "r")))!;
-        var entry = Reminder(s_grain, "r");
-        (entry.Period, entry.ETag) = (TimeSpan.MaxValue, "ignored");
-        entry.ETag = await table.UpsertRow(entry);
-
-        Assert.Equal(FieldsOf(entry), FieldsOf((await table.ReadRow(s_grain, "r"))!));
-        Assert.False(await table.RemoveRow(s_grain, "r", first));
-        Assert.False(await table.RemoveRow(s_grain, "other", entry.ETag!));
-        Assert.True(await table.RemoveRow(s_grain, "r", entry.ETag!));
-        Assert.False(await table.RemoveRow(s_grain, "r", entry.ETag!));
-        await table.UpsertRow(Reminder(s_grain, "r"));
-        Assert.False(await table.RemoveRow(s_grain, "r", first));
-        Assert.NotNull(await table.ReadRow(s_grain, "r"));
-        await table.TestOnlyClearTable();
-        Assert.Null(await table.ReadRow(s_grain, "r"));
-    }
+    public Task Table_keeps_the_rules(ServerKind kind) => ReminderTableRules.CheckAsync(Open(kind).Reminders);
 
     [Theory]
     [BothServers]
-    public async Task Concurrent_changes_of_one_grain_all_succeed(ServerKind kind)
+    public async Task Etag_does_not_repeat_after_a_removal(ServerKind kind)
     {
         var table = Open(kind).Reminders;
-        var etags = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => table.UpsertRow(Reminder(s_grain, "same"))));
-        Assert.Equal(8, etags.OfType<string>().Distinct().Count());
-        Assert.Contains((await table.ReadRow(s_grain, "same"))!.ETag, etags);
-
-        var removed = await Task.WhenAll(Enumerable.Range(0, 8).Select(
-            async i => await table.RemoveRow(s_grain, $"{i}", (await table.UpsertRow(Reminder(s_grain, $"{i}")))!)));
-        Assert.DoesNotContain(false, removed);
-        Assert.Single((await table.ReadRows(s_grain)).Reminders);
+        await table.StartAsync();
+        string first = (await table.UpsertRow(Reminder(s_grain, "r")))!;
+        Assert.True(await table.RemoveRow(s_grain, "r", first));
+        var entry = Reminder(s_grain, "r");
+        entry.Period = TimeSpan.MaxValue;
+        entry.ETag = await table.UpsertRow(entry);
+        Assert.False(await table.RemoveRow(s_grain, "r", first));
+        Assert.Equal(FieldsOf(entry), FieldsOf((await table.ReadRow(s_grain, "r"))!));
+        await table.TestOnlyClearTable();
+        Assert.Null(await table.ReadRow(s_grain, "r"));
     }
 
     [Theory]
@@ -72,32 +53,6 @@ public sealed class ReminderTests(Servers servers, ITestOutputHelper output) : P
             AssertSame(group, await table.ReadRows(group.Key));
         AssertSame(entries, await Open(kind, "--Orleans:ClusterId=next").Reminders.ReadRows(0, 0));
         Assert.Empty((await Open(kind, "--Orleans:ServiceId=other").Reminders.ReadRows(0, 0)).Reminders);
-    }
-
-    [Theory]
-    [BothServers]
-    public async Task Range_excludes_its_beginning_and_wraps_around(ServerKind kind)
-    {
-        var table = Open(kind).Reminders;
-        // Three neighbors in each of the first, the last and two adjacent buckets.
-        uint[] buckets = [0x000, 0x7ff, 0x800, 0xfff];
-        var entries = buckets.SelectMany(static bucket => Enumerable.Range(0, int.MaxValue).Select(static i => Grain(i))
-            .Where(grain => grain.GetUniformHashCode() >> 20 == bucket).Take(3))
-            .Select(static grain => Reminder(grain, "r")).ToList();
-        foreach (var entry in entries)
-            entry.ETag = await table.UpsertRow(entry);
-        uint[] ends =
-        [
-            0, 0x7fff_ffff, 0x8000_0000, uint.MaxValue,
-            .. entries.Where(static (_, i) => i % 3 == 1).Select(static entry => entry.GrainId.GetUniformHashCode())
-                .SelectMany(static hash => new[] { hash - 1, hash }),
-        ];
-
-        await Task.WhenAll(ends.SelectMany(begin => ends.Select(async end => AssertSame(
-            entries.Where(entry => entry.GrainId.GetUniformHashCode() - begin - 1 <= end - begin - 1),
-            await table.ReadRows(begin, end)))));
-        foreach (var entry in entries)
-            AssertSame([entry], await table.ReadRows(entry.GrainId));
     }
 
     [Trait("Length", "long")]

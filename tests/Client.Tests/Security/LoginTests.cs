@@ -42,6 +42,19 @@ public sealed class LoginTests(Servers servers) : ClientTest(servers)
         await ReachAsync(wrong, SessionState.AuthenticationFailed);
     }
 
+    [Trait("Length", "long")]
+    [Fact]
+    public async Task Sasl_user_and_password_are_encoded_separately()
+    {
+        using var directory = new TemporaryDirectory();
+        string users = directory.Combine("users.txt");
+        await File.WriteAllTextAsync(users, "安:été");
+        await using var server = await Servers.StartAsync(ServerKind.Silo, null, "--sasl-users-file", users);
+        await using var client = await ConnectAsync(Options(server.HostAndPort) with { Sasl = new SaslCredential("安", "été") });
+        await client.CreateAsync("/own", "mine", new CreateOptions { Acl = [new Acl(Permissions.All, new Identity("sasl", "安"))] });
+        Assert.Equal("mine", (await client.GetDataAsync("/own")).Text);
+    }
+
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

@@ -1,3 +1,4 @@
+using Coordination.Testing.Reminders;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -49,30 +50,8 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reminders_are_read_by_grain_and_by_range()
-    {
-        var table = _host.Services.GetRequiredService<IReminderTable>();
-        var grain = GrainId.Create("kind", "key");
-        var start = new DateTime(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
-        var entry = new ReminderEntry { GrainId = grain, ReminderName = "one", StartAt = start, Period = TimeSpan.FromMinutes(2) };
-        string? first = await table.UpsertRow(entry);
-        entry.Period = TimeSpan.FromDays(40);
-        string? second = await table.UpsertRow(entry);
-        Assert.NotEqual(first, second);
-
-        var read = (await table.ReadRow(grain, "one"))!;
-        Assert.Equal((grain, "one", start, TimeSpan.FromDays(40)), (read.GrainId, read.ReminderName, read.StartAt, read.Period));
-        uint hash = grain.GetUniformHashCode();
-        Assert.Single((await table.ReadRows(grain)).Reminders);
-        Assert.Single((await table.ReadRows(hash - 1, hash)).Reminders);
-        Assert.Empty((await table.ReadRows(hash, hash + 1)).Reminders);
-        Assert.Single((await table.ReadRows(hash + 1, hash)).Reminders);
-        Assert.Single((await table.ReadRows(0, 0)).Reminders);
-
-        Assert.False(await table.RemoveRow(grain, "one", first!));
-        Assert.True(await table.RemoveRow(grain, "one", second!));
-        Assert.Null(await table.ReadRow(grain, "one"));
-    }
+    public Task Reminder_table_keeps_the_rules() =>
+        ReminderTableRules.CheckAsync(_host.Services.GetRequiredService<IReminderTable>());
 
     [Fact]
     public async Task Grain_state_is_stored_by_grain()

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Coordination.Engine.Security;
 
 namespace Coordination.Engine.Tests.Security;
@@ -14,8 +15,11 @@ public sealed class DigestAlgorithmTests
     [InlineData("SHA-512", "super:cMAGk13FCMtJkaVQImGEKhjqoGELCiVjYdIhiD8stB1FnIpdGeFvKwAHh5mf4tUYmBR2ZY9181dZTXEHMlkVhg==")]
     [InlineData("SHA3-256", "super:cRy/KPYuDpW/dtsepniTMpuiuupnWgdU9txltIfv3hA=")]
     [InlineData("MD5", "super:yzhcGieXAe2NBWh0Znxa3g==")]
-    public void FromCredentials_matches_ZooKeeper(string name, string expected) =>
+    public void FromCredentials_matches_ZooKeeper(string name, string expected)
+    {
+        SkipException.ThrowIf(name == "SHA3-256" && !SHA3_256.IsSupported, "macOS and older Windows have no SHA3");
         Assert.Equal(expected, DigestIdentity.FromCredentials("super:test"u8, DigestAlgorithm.Find(name)!).Id);
+    }
 
     [Fact]
     public void Find_returns_null_for_unsupported_algorithm() => Assert.Null(DigestAlgorithm.Find("MD2"));

@@ -58,7 +58,8 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         var tail = await _database.Log.AppendAsync(default, "one");
         await _server.KillAsync();
         var row = LogRows.After(tail, "two");
-        await Assert.ThrowsAnyAsync<Exception>(() => _database.Log.AppendAsync(row, tail).AsTask());
+        // The silo cannot know that its connection had ended before the row was sent.
+        await Assert.ThrowsAsync<LogOutcomeUnknownException>(() => _database.Log.AppendAsync(row, tail).AsTask());
         await Assert.ThrowsAsync<LogUnavailableException>(() => _database.Log.AppendAsync(row, tail).AsTask());
         await Assert.ThrowsAsync<LogUnavailableException>(() => _database.Log.ReadTailAsync(default).AsTask());
         await _server.StartAgainAsync();

@@ -1,0 +1,214 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using Coordination.Deployment.Tests.Packages;
+
+namespace Coordination.Deployment.Tests.Kubernetes;
+
+/// <summary>What Helm makes of the chart without a cluster.</summary>
+[Trait("Length", "long")]
+public sealed class ChartTests
+{
+    public const string Chart = "deploy/helm/coordination";
+
+    private const string Monitoring = "monitoring.serviceMonitor=true,monitoring.alerts=true";
+
+    [Theory]
+    [InlineData("values.yaml")]
+    [InlineData("values-standalone.yaml")]
+    [InlineData("values-postgresql.yaml")]
+    public async Task Lint_accepts_the_values(string file)
+    {
+        await HelmAsync(0, "lint", "--strict", Chart, "-f", $"{Chart}/{file}");
+        await HelmAsync(
+            0, "lint", "--strict", Chart, "-f", $"{Chart}/{file}", "--set", Monitoring, "--set", "backup.enabled=true",
+            "--set", "tls.existingSecret=tls,tls.clients=true,tls.plainClients=false,tls.silos=true,spread.nodes=required");
+    }
+
+    [Theory]
+    [InlineData("replica=5", "replica")]
+    [InlineData("fullnameOverride=Zoo", "names a Service")]
+    [InlineData("options.digest-algorithm=SHA3-256", "options.digest-algorithm must be")]
+    [InlineData("replicas=0", "replicas")]
+    [InlineData("tls.client=true", "client")]
+    [InlineData("mode=standalone", "needs replicas=1")]
+    [InlineData("tls.silos=true", "need tls.existingSecret")]
+    [InlineData("tls.plainClients=false", "needs tls.clients=true")]
+    [InlineData("monitoring.alerts=true", "needs monitoring.serviceMonitor")]
+    [InlineData("options.server-id=1", "options.server-id is not allowed")]
+    [InlineData("options.ServerId=1", "ServerId")]
+    [InlineData("existingSecret=", "set existingSecret")]
+    public async Task Mistake_in_the_values_is_named(string setting, string message) =>
+        Assert.Contains(message, await HelmAsync(1, "template", "coordination", Chart, "--set", setting));
+
+    [Fact]
+    public async Task Plain_manifest_is_the_output_of_the_chart()
+    {
+        await HelmAsync(0, "version");
+        var generate = new ProcessStartInfo("sh", ["-c", "deploy/kubernetes/generate.sh 2>/dev/null"]);
+        generate.WorkingDirectory = RepositoryRoot.Path;
+        Assert.Equal((0, Read("deploy/kubernetes/ensemble.yaml")), await RunningProgram.RunAsync(generate));
+    }
+
+    [Fact]
+    public async Task Options_reach_the_silo_unchanged()
+    {
+        using var folder = new TemporaryDirectory();
+        await File.WriteAllTextAsync(folder.Combine("values.yaml"), """
+            options: {jute-max-buffer: 10000000, skip-acl: false, four-letter-words: [srvr, mntr], super-user: 'a "$(B)": #c'}
+            """);
+        var silos = Find(await RenderAsync("-f", folder.Combine("values.yaml")), "StatefulSet");
+        Assert.Equal(
+            ["--four-letter-words=srvr,mntr", "--jute-max-buffer=10000000", "--skip-acl=false", "--super-user=a \"$$(B)\": #c"],
+            PodContainer.Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Skip(1));
+    }
+
+    [Fact]
+    public async Task Alerts_are_those_of_the_repository_for_the_job_of_the_release()
+    {
+        var objects = await RenderAsync("--set", Monitoring, "--namespace", "shop");
+        var endpoint = Find(objects, "ServiceMonitor")["endpoints"]![0]!;
+        Assert.Equal("coordination/shop/zk", $"{endpoint["relabelings"]![0]!["replacement"]}");
+        Assert.Single(objects, item => $"{item["kind"]}" == "Service"
+            && item["spec"]!["ports"]!.AsArray().Any(port => $"{port!["name"]}" == $"{endpoint["port"]}"));
+        string rules = PackedLibraries.Replace(
+            Read("deploy/monitoring/alerts.yml"), "job=~\"coordination.*\"", "job=\"coordination/shop/zk\"");
+        Assert.DoesNotContain("job=~", rules);
+        Assert.Equal($"{DeploymentTests.Parse(rules).Single()}", $"{Find(objects, "PrometheusRule")}");
+    }
+
+    [Fact]
+    public async Task Plain_port_admits_only_silos_and_hooks_if_clients_need_TLS()
+    {
+        var objects = await RenderAsync("--set", "tls.existingSecret=tls,tls.clients=true,tls.plainClients=false");
+        var peers = Find(objects, "NetworkPolicy")["ingress"]!.AsArray()
+            .Where(static rule => rule!["ports"]?.AsArray().Any(static port => $"{port!["port"]}" == "client") ?? true)
+            .Select(static rule => $"{rule!["from"]!.AsArray().Single()!["podSelector"]!["matchLabels"]}");
+        var pods = objects.Select(static item => item["spec"]?["template"]?["metadata"]!["labels"]).OfType<JsonNode>();
+        Assert.Equal(pods.Select(static labels => $"{labels}").Distinct().Order(), peers.Order());
+    }
+
+    [Fact]
+    public async Task Output_without_a_cluster_never_allows_founding()
+    {
+        var settings = Assert.Single(await RenderAsync(), static item => $"{item["kind"]}" == "ConfigMap");
+        Assert.Equal("true", $"{settings["data"]!["COORDINATION_NO_FOUNDING"]}");
+    }
+
+    [Theory]
+    [InlineData("ensemble", 160)]
+    [InlineData("postgresql", 45)]
+    public async Task Ready_or_draining_pod_pauses_before_it_stops_and_has_time_for_that(string mode, int limit)
+    {
+        var pod = Find(await RenderAsync("--set", $"mode={mode},minReadySeconds=40"), "StatefulSet")["template"]!["spec"]!;
+        string[] hook = [.. PodContainer.Texts(pod["containers"]![0]!["lifecycle"]!["preStop"]!["exec"]!["command"])];
+        Assert.Equal(["timeout", $"{limit}"], hook[..2]);
+        Assert.Contains("\nsleep 40\n", hook[^1]);
+        Assert.DoesNotMatch("healthcheck.sh (?!--or-draining)", hook[^1]);
+        Assert.InRange(int.Parse($"{pod["terminationGracePeriodSeconds"]}", CultureInfo.InvariantCulture) - limit, 25, 30);
+    }
+
+    [Fact]
+    public async Task Chart_replaces_the_ZooKeeper_of_another_chart()
+    {
+        using var folder = new TemporaryDirectory();
+        await HelmAsync(0, "package", Chart, "--destination", folder.Combine("charts"));
+        await File.WriteAllTextAsync(folder.Combine("Chart.yaml"), """
+            {apiVersion: v2, name: shop, version: 1.0.0,
+              dependencies: [{name: coordination, alias: zookeeper, version: "*", condition: zookeeper.enabled}]}
+            """);
+        await File.WriteAllTextAsync(folder.Combine("values.yaml"), """
+            global: {imageRegistry: registry.example.org, imagePullSecrets: [{name: pull}], defaultStorageClass: fast}
+            zookeeper: {enabled: true, nameOverride: zookeeper, replicaCount: 5, service: {port: 2182}, existingSecret: secret}
+            """);
+        string text = await HelmAsync(0, "template", "shop", folder.Path);
+        var objects = DeploymentTests.Parse(text);
+        Assert.All(objects, static item => Assert.StartsWith("shop-zookeeper", $"{item["metadata"]!["name"]}"));
+        Assert.Contains("4=shop-zookeeper-4.shop-zookeeper-silos:2888", text);
+        Assert.Contains("port: 2182\n      targetPort: client", text);
+        Assert.Equal("fast", $"{Find(objects, "StatefulSet")["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"]}");
+        Assert.All(PodsOf(objects), static pod =>
+        {
+            Assert.StartsWith("registry.example.org/coordination:", $"{pod["spec"]!["containers"]![0]!["image"]}");
+            Assert.Equal("pull", $"{pod["spec"]!["imagePullSecrets"]![0]!["name"]}");
+        });
+    }
+
+    [Fact]
+    public async Task Values_of_pods_apply_to_silos_and_hooks()
+    {
+        var objects = await RenderAsync(
+            "--set", "podLabels.a=pod,commonLabels.b=all,podAnnotations.c=note,openShift=true",
+            "--set", "containerSecurityContext.procMount=Default",
+            "--set", "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].weight=7");
+        Assert.All(objects, static item => Assert.Equal("all", $"{item["metadata"]!["labels"]!["b"]}"));
+        Assert.All(PodsOf(objects), static pod =>
+        {
+            var (metadata, spec) = (pod["metadata"]!, pod["spec"]!);
+            Assert.Equal("pod all note", $"{metadata["labels"]!["a"]} {metadata["labels"]!["b"]} {metadata["annotations"]!["c"]}");
+            Assert.NotNull(spec["affinity"]!["nodeAffinity"]);
+            Assert.DoesNotContain("1654", $"{spec}");
+            var context = spec["containers"]![0]!["securityContext"]!;
+            Assert.Equal("Default true", $"{context["procMount"]} {context["readOnlyRootFilesystem"]}");
+        });
+    }
+
+    [Fact]
+    public async Task All_ports_listen_on_IPv6_if_requested()
+    {
+        var silos = Find(await RenderAsync("--set", "ipv6=true,tls.existingSecret=tls,tls.clients=true"), "StatefulSet");
+        Assert.Equal(
+            ["--http-address=::", "--client-address=::", "--secure-client-address=::"],
+            PodContainer.Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Where(static arg => arg.Contains("addr")));
+    }
+
+    [Theory]
+    [InlineData("SHA1")]
+    [InlineData("sha-256")]
+    [InlineData("SHA-512")]
+    [InlineData("MD5")]
+    public async Task Superuser_is_hashed_with_the_algorithm_of_the_silo(string algorithm)
+    {
+        var silos = Find(await RenderAsync("--set", $"options.digest-algorithm={algorithm}"), "StatefulSet");
+        string script = PackedLibraries.Replace(
+            $"{silos["template"]!["spec"]!["containers"]![0]!["command"]![2]}", "exec sh /entrypoint.sh", "env");
+        var shell = new ProcessStartInfo("busybox", ["sh", "-ec", $"xxd() {{ busybox xxd \"$@\"; }}\n{script}"]);
+        shell.Environment["COORDINATION_DIGEST"] = "super:secret";
+        var name = new HashAlgorithmName(algorithm.ToUpperInvariant().Replace("-", ""));
+        Assert.Contains(
+            $"COORDINATION_SUPER_DIGEST=super:{Convert.ToBase64String(CryptographicOperations.HashData(name, "super:secret"u8))}\n",
+            await ClientProgram.RunAsync(shell, "busybox", Wait.Timeout));
+    }
+
+    // Those of the StatefulSet and of two hooks.
+    private static List<JsonNode> PodsOf(List<JsonNode> objects)
+    {
+        List<JsonNode> pods = [.. objects.Select(static item => item["spec"]?["template"]).OfType<JsonNode>()];
+        Assert.Equal(3, pods.Count);
+        return pods;
+    }
+
+    private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
+
+    private static JsonNode Find(List<JsonNode> objects, string kind) => objects.Single(item => $"{item["kind"]}" == kind)["spec"]!;
+
+    private static async Task<List<JsonNode>> RenderAsync(params string[] arguments)
+    {
+        using var folder = new TemporaryDirectory();
+        await HelmAsync(0, ["template", "zk", Chart, "--set", "existingSecret=zk", "--output-dir", folder.Path, .. arguments]);
+        return
+        [
+            .. Directory.GetFiles(folder.Path, "*.yaml", SearchOption.AllDirectories)
+                .SelectMany(static file => DeploymentTests.Parse(File.ReadAllText(file))),
+        ];
+    }
+
+    private static async Task<string> HelmAsync(int exitCode, params string[] arguments)
+    {
+        var start = new ProcessStartInfo("helm", arguments) { WorkingDirectory = RepositoryRoot.Path };
+        var result = await RunningProgram.RunAsync(start);
+        Assert.True(result.ExitCode == exitCode, result.Output);
+        return result.Output;
+    }
+}

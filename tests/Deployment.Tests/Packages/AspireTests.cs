@@ -1,0 +1,102 @@
+using System.Text.Json.Nodes;
+
+namespace Coordination.Deployment.Tests.Packages;
+
+/// <summary>The AppHost and the application in the readme of Coordination.Aspire.Hosting.</summary>
+[Trait("Length", "long")]
+[Collection(PackagesCollection.Name)]
+public sealed class AspireTests(PackedLibraries packages)
+{
+    private const string RunUntilShopEnds = """
+        if (builder.ExecutionContext.IsPublishMode)
+        {
+            var container = builder.AddCoordinationContainer("container");
+            builder.AddContainer("other", "other").WithReference(builder.AddOrleans("others").WithClustering(container));
+            builder.Build().Run();
+            return;
+        }
+        await using var app = builder.Build();
+        await app.StartAsync();
+        await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.TerminalStates);
+        var silo = await app.ResourceNotifications.WaitForResourceHealthyAsync("coordination");
+        string console = silo.Snapshot.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url;
+        using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Console.WriteLine(await browser.GetStringAsync($"{console}/api/v1/children/"));
+        await app.StopAsync();
+        """;
+
+    private const string Shop = """
+        using Coordination.Client;
+        using Coordination.Client.Hosting;
+        using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Hosting;
+
+        var builder = Host.CreateApplicationBuilder(args);
+        README
+        using var host = builder.Build();
+        await host.StartAsync();
+        string runs = await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IRunsGrain>("shop").CountAsync();
+        await host.Services.GetRequiredService<ICoordinationClient>().CreateAsync($"/{runs}");
+        await host.StopAsync();
+
+        public interface IRunsGrain : IGrainWithStringKey
+        {
+            Task<string> CountAsync();
+        }
+
+        public sealed class RunsGrain([PersistentState("runs")] IPersistentState<int> runs) : Grain, IRunsGrain, IRemindable
+        {
+            public async Task<string> CountAsync()
+            {
+                await this.RegisterOrUpdateReminder($"{++runs.State}", TimeSpan.FromHours(1), TimeSpan.FromHours(1));
+                await runs.WriteStateAsync();
+                return $"runs-{runs.State}-reminders-{(await this.GetReminders()).Count}";
+            }
+
+            public Task ReceiveReminder(string name, TickStatus status) => Task.CompletedTask;
+        }
+        """;
+
+    [Fact]
+    public async Task AppHost_starts_a_silo_that_keeps_the_data_of_an_Orleans_application()
+    {
+        string folder = await packages.CreateFolderAsync("aspire");
+        await UserMachine.RunAsync(
+            RepositoryRoot.Path, $"dotnet pack src/Aspire.Hosting -c Release -o '{folder}/feed'\n"
+            + $"dotnet nuget add source '{folder}/feed' --configfile '{folder}/nuget.config'");
+        string[] code = [.. (await DocumentationPage.ReadCodeAsync("src/Aspire.Hosting/README.md"))["csharp"]];
+        await new ReadmeProgram("Shop", ["Coordination.Orleans", "Microsoft.Orleans.Server"], Shop.Replace("README", code[1]), "")
+            .WriteAsync(folder, isClone: false, "2181", "30000");
+        string appHost = Directory.CreateDirectory(Path.Combine(folder, "AppHost")).FullName;
+        string program = PackedLibraries.Replace(code[0], "builder.Build().Run();", RunUntilShopEnds);
+        await File.WriteAllTextAsync(Path.Combine(appHost, "Program.cs"), PackedLibraries.Replace(
+            program, "(args)", "(new DistributedApplicationOptions { Args = args, DisableDashboard = true })"));
+        string aspire = ReadmeProgram.VersionOf("Aspire.Hosting"), own = ReadmeProgram.VersionOf("Coordination.Aspire.Hosting");
+        await File.WriteAllTextAsync(Path.Combine(appHost, "AppHost.csproj"), $"""
+            <Project Sdk="Aspire.AppHost.Sdk/{aspire}">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="Aspire.Hosting.Orleans" Version="{aspire}" />
+                <PackageReference Include="Coordination.Aspire.Hosting" Version="{own}" />
+                <ProjectReference Include="../Shop/Shop.csproj" />
+              </ItemGroup>
+            </Project>
+            """);
+        await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build AppHost");
+
+        const string Run = "dotnet bin/Debug/net10.0/AppHost.dll";
+        Assert.Contains("runs-1-reminders-1", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
+        Assert.Contains("runs-2-reminders-2", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
+
+        await packages.Machine.RunWithNewPackagesAsync(appHost, $"{Run} --publisher manifest --output-path manifest.json");
+        var resources = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(appHost, "manifest.json")))!["resources"]!;
+        var container = resources["container"]!;
+        Assert.Equal($"coordination:{own} /data", $"{container["image"]} {container["volumes"]![0]!["target"]}");
+        Assert.Null(container["env"]!["COORDINATION_CONSOLE"]);
+        Assert.Equal("CoordinationContainer", $"{resources["other"]!["env"]!["Orleans__Clustering__ProviderType"]}");
+    }
+}

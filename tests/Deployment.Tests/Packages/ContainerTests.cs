@@ -1,0 +1,87 @@
+using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
+
+namespace Coordination.Deployment.Tests.Packages;
+
+/// <summary>The health check of the image, and the settings in the Compose files and manifests.</summary>
+public sealed class ContainerTests
+{
+    [LinuxFact]
+    public async Task Health_check_ignores_a_proxy_and_fails_without_a_silo()
+    {
+        Assert.Contains("""CMD ["sh", "/healthcheck.sh"]""", Read("Dockerfile"), StringComparison.Ordinal);
+        int port = FreePort.Take();
+        await using (await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--http-port", $"{port}"] }))
+        {
+            await CheckHealthAsync(port, ("http_proxy", $"http://127.0.0.1:{FreePort.Take()}"));
+            await CheckHealthAsync(port, ("COORDINATION_HTTP_ADDRESS", "::"));
+        }
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CheckHealthAsync(port));
+    }
+
+    [LinuxFact]
+    public async Task Health_check_uses_TLS_and_the_address_of_the_silo()
+    {
+        using var folder = new TemporaryDirectory();
+        using var authority = new TestAuthority("authority");
+        string keys = folder.Combine("server.p12");
+        await File.WriteAllBytesAsync(keys, authority.Sign("CN=silo.example.org").Export(X509ContentType.Pkcs12));
+        int port = FreePort.Take();
+        await using var silo = await TestSilo.StartAsync(new TestSiloOptions
+        {
+            Arguments = ["--http-port", $"{port}", "--http-address", "127.0.0.2", "--http-tls", "true", "--tls-key-store", keys],
+        });
+        var address = ("COORDINATION_HTTP_ADDRESS", "127.0.0.2");
+        await CheckHealthAsync(port, address, ("COORDINATION_HTTP_TLS", "true"));
+        await CheckHealthAsync(port, address);
+    }
+
+    [Theory]
+    [InlineData("docker-compose.yml")]
+    [InlineData("docker-compose.ensemble.yml")]
+    [InlineData("deploy/kubernetes/cluster.yaml")]
+    [InlineData("deploy/kubernetes/ensemble.yaml")]
+    [InlineData("deploy/kubernetes/one-silo.yaml")]
+    public void File_advertises_no_address(string file) =>
+        Assert.DoesNotContain("ADVERTISED_CLIENT_ADDRESS", Read(file), StringComparison.Ordinal);
+
+    [Fact]
+    public void Files_name_the_version_of_the_product()
+    {
+        string version = Regex.Match(Read("Directory.Build.props"), "<Version>(.+)</Version>").Groups[1].Value;
+        string[] files =
+        [
+            "Dockerfile", "docker-compose.yml", "docker-compose.ensemble.yml", "docs/operate/deployment.md",
+            "docs/migrate/moving.md", "docs/operate/kubernetes.md", "docs/start/install.md", "deploy/helm/coordination/Chart.yaml",
+            .. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "deploy", "kubernetes"), "*.yaml"),
+        ];
+        var tag = new Regex(
+            @"(?m)(?:image: coordination:|image\.version=|[ /]coordination[:-](?=\d+\.\d)|^(?:appV|v)ersion: )([\d.]+)");
+        foreach (string file in files)
+            Assert.Equal($"{file} {version}", $"{file} {string.Join(' ', Versions(file).Distinct())}");
+
+        IEnumerable<string> Versions(string file) => tag.Matches(Read(file)).Select(static match => match.Groups[1].Value);
+    }
+
+    [Fact]
+    public void Compose_passes_the_password_only_as_a_whole_value()
+    {
+        var names = Read("docker-compose.yml").Split('\n').Where(static line => line.Contains("${COORDINATION_PASSWORD"))
+            .Select(static line => line.Split(": ${COORDINATION_PASSWORD")[0].Trim());
+        Assert.Equal(["PGPASSWORD", "POSTGRES_PASSWORD"], names);
+    }
+
+    private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
+
+    private static async Task CheckHealthAsync(int port, params (string Name, string Value)[] variables)
+    {
+        // The image has BusyBox's shell and wget.
+        var start = new ProcessStartInfo(
+            "busybox", ["sh", "-c", """wget() { busybox wget "$@"; }; . "$0" """, $"{RepositoryRoot.Path}/docker/healthcheck.sh"]);
+        start.Environment["COORDINATION_HTTP_PORT"] = $"{port}";
+        foreach (var (name, value) in variables)
+            start.Environment[name] = value;
+        await ClientProgram.RunAsync(start, "busybox", Wait.Timeout);
+    }
+}

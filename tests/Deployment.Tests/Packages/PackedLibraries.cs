@@ -1,0 +1,58 @@
+namespace Coordination.Deployment.Tests.Packages;
+
+/// <summary>The packages of this repository, packed once for all tests by the command in docs/develop/client.md.</summary>
+public sealed class PackedLibraries : IAsyncLifetime
+{
+    public const string ProjectUrl = "https://coordination.example.org/";
+
+    private const string PrintedFolder = "/tmp/coordination-packages";
+
+    public UserMachine Machine { get; } = new();
+
+    /// <summary>The folder with the packages.</summary>
+    public string Folder => Path.Combine(Machine.Folder, "packages");
+
+    /// <summary>The configuration in which the tests were built.</summary>
+    public static string Configuration { get; } = Directory.GetParent(AppContext.BaseDirectory.TrimEnd('/'))!.Name;
+
+    /// <summary>Replaces the folder of packages that the pages name.</summary>
+    public string ToActualFolder(string commands) => Replace(commands, PrintedFolder, Folder);
+
+    /// <summary>Creates a folder whose projects find the packages, as docs/develop/client.md describes.</summary>
+    public async Task<string> CreateFolderAsync(string name)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(Machine.Folder, name)).FullName;
+        string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
+        await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), ToActualFolder(settings));
+        return folder;
+    }
+
+    public static string Replace(string text, string printed, string actual)
+    {
+        Assert.Contains(printed, text, StringComparison.Ordinal);
+        return text.Replace(printed, actual, StringComparison.Ordinal);
+    }
+
+    public async Task InitializeAsync()
+    {
+        var page = await DocumentationPage.ReadCodeAsync("docs/develop/client.md");
+        string command = ToActualFolder(page["sh"].First());
+        // The projects were built with the tests.
+        await UserMachine.RunAsync(
+            RepositoryRoot.Path,
+            Replace(command, "-c Release", $"-c {Configuration} --no-build -p:PackageProjectUrl={ProjectUrl}"));
+    }
+
+    public Task DisposeAsync()
+    {
+        Machine.Dispose();
+        return Task.CompletedTask;
+    }
+}
+
+/// <summary>The test classes that share the packages.</summary>
+[CollectionDefinition(Name)]
+public sealed class PackagesCollection : ICollectionFixture<PackedLibraries>
+{
+    public const string Name = "packages";
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Coordination.Deployment.Tests.Kubernetes;
+
+namespace Coordination.Deployment.Tests.Packages;
+
+/// <summary>The Linux archive of deploy/release.sh, in a root without .NET and without a shell.</summary>
+[Trait("Length", "long")]
+public sealed class ReleaseTests : IDisposable
+{
+    private readonly TemporaryDirectory _folder = new();
+
+    private string Root => _folder.Combine("root");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Archive_serves_and_restores_without_dotnet()
+    {
+        await UserMachine.RunAsync(
+            _folder.Path,
+            $"""
+            unset BuildProjectReferences
+            '{RepositoryRoot.Path}/deploy/release.sh' release chart {RuntimeInformation.RuntimeIdentifier}
+            cd release
+            sha256sum --check SHA256SUMS | grep -c OK | grep -x 2
+            bash '{RepositoryRoot.Path}/tests/Deployment.Tests/Packages/release-root.sh' *.tar.gz '{Root}'
+            """,
+            TimeSpan.FromMinutes(20));
+        int port = FreePort.Take(), http = FreePort.Take();
+        string[] serve = ["serve", $"--client-port={port}", $"--http-port={http}", "--gateway-port=0", "--data-dir"];
+        string[] get = ["get", "/jobs/report", "--servers", $"127.0.0.1:{port}"];
+        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/first"])))
+        {
+            await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
+            string program = (await DocumentationPage.ReadCodeAsync("README.md"))["python"].Single().Replace("2181", $"{port}");
+            await ClientProgram.RunAsync(new("/usr/bin/python3", ["-c", program]), "python3-kazoo", Wait.Timeout);
+            using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            Assert.Contains("jobs", await browser.GetStringAsync($"http://127.0.0.1:{http}/"));
+            await RunAsync(0, "backup", "/data/backup", "--data-dir", "/data/first");
+        }
+        await RunAsync(0, "verify", "/data/backup");
+        await RunAsync(0, "restore", "/data/backup", "--data-dir", "/data/restored");
+        await using (var silo = new RunningProgram(InRoot([.. serve, "/data/restored"])))
+        {
+            await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
+            Assert.Equal("running", (await RunAsync(0, get)).Trim());
+        }
+
+        // To the loader, this is what a system with an older glibc looks like.
+        await UserMachine.RunAsync(Root, "sed -i s/GLIBC_2.34/GLIBC_2.99/ opt/coordination/libe_sqlite3.so");
+        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, [.. serve, "/data/new"]));
+        Assert.StartsWith("coordination: SQLite needs glibc 2.34", await RunAsync(1, "backup", "-", "--data-dir", "/data/first"));
+    }
+
+    // The user has no name and no home, as in OpenShift.
+    private ProcessStartInfo InRoot(string[] arguments) => new(
+        "unshare",
+        [
+            "--mount", "sh", "-ec",
+            """
+            mount --bind /proc "$0/proc"; mount --rbind /dev "$0/dev"
+            exec env -i "$(command -v chroot)" --userspec=1000650000:0 "$0" /opt/coordination/coordination "$@"
+            """,
+            Root, .. arguments,
+        ]);
+
+    private async Task<string> RunAsync(int exitCode, params string[] arguments)
+    {
+        var result = await RunningProgram.RunAsync(InRoot(arguments));
+        Assert.True(result.ExitCode == exitCode, result.Output);
+        return result.Output;
+    }
+}

@@ -1,0 +1,122 @@
+using Coordination.Server.Forwarding;
+using Coordination.Server.Terms;
+using Coordination.Storage;
+
+namespace Coordination.Server.Tests.Replicas.Writing;
+
+/// <summary>What callers of the log grain can do with and without the database's secret.</summary>
+public sealed class GrainEndpointTests
+{
+    private static readonly byte[] s_secret = [.. Enumerable.Repeat((byte)7, 32)];
+    private static readonly LogRow s_row = default(LogTail).Next(1, 1, "a session's password"u8.ToArray());
+
+    private readonly ManualTimeProvider _time = new();
+    private readonly MessageSealer _host = new(s_secret, Guid.NewGuid());
+    private readonly MessageSealer _silo = new(s_secret, Guid.NewGuid());
+    private readonly RequestInbox _inbox = new(Guid.NewGuid(), static () => { });
+    private readonly GrainEndpoint _endpoint;
+
+    public GrainEndpointTests() => _endpoint = new GrainEndpoint(_host, new TermRules(), _time) { Inbox = _inbox };
+
+    [Fact]
+    public async Task Caller_without_the_secret_can_neither_forward_nor_poll()
+    {
+        var stranger = new MessageSealer(new byte[32], _silo.Silo);
+        Assert.Null(await _endpoint.AnswerAsync(Requests(stranger, _inbox.Term, 0)));
+        Assert.Null(await _endpoint.AnswerAsync(Poll(stranger, _host.Silo)));
+        Assert.Empty(_inbox.Take());
+        Assert.False(_endpoint.Feeds.IsHeard(_silo.Silo));
+    }
+
+    [Fact]
+    public async Task Changed_or_shortened_message_is_ignored()
+    {
+        byte[] message = Requests(_silo, _inbox.Term, 0);
+        for (int bit = 0; bit < message.Length * 8; bit++)
+        {
+            byte[] changed = [.. message];
+            changed[bit / 8] ^= (byte)(1 << (bit % 8));
+            Assert.Null(await _endpoint.AnswerAsync(changed));
+            Assert.Null(await _endpoint.AnswerAsync(message[..(bit / 8)]));
+        }
+        Assert.Null(await _endpoint.AnswerAsync(null));
+        Assert.Empty(_inbox.Take());
+    }
+
+    [Fact]
+    public async Task Rows_reach_a_poll_encrypted()
+    {
+        var polling = _endpoint.AnswerAsync(Poll(_silo, _host.Silo));
+        Assert.False(polling.IsCompleted);
+        _endpoint.Feeds.Publish([s_row]);
+        byte[] response = (await Wait.ForAsync(polling))!;
+        Assert.Equal(-1, response.AsSpan().IndexOf("password"u8));
+        var row = Assert.Single(Open(response).Rows);
+        Assert.Equal(s_row.AsTail(), row.AsTail());
+        Assert.Equal(s_row.Body.ToArray(), row.Body.ToArray());
+        // A response is no call.
+        Assert.Null(await _endpoint.AnswerAsync(response));
+    }
+
+    [Fact]
+    public async Task Recorded_poll_keeps_no_silo_alive()
+    {
+        byte[] first = Poll(_silo, _host.Silo), second = Poll(_silo, _host.Silo);
+        var polls = Task.WhenAll(_endpoint.AnswerAsync(second), _endpoint.AnswerAsync(first));
+        Assert.True(_endpoint.Feeds.IsHeard(_silo.Silo));
+        _time.Advance(TimeSpan.FromSeconds(6));
+        Assert.All(await Wait.ForAsync(polls), response => Assert.True(Open(response).IsAccepted));
+
+        Assert.Null(await _endpoint.AnswerAsync(first));
+        Assert.Null(await _endpoint.AnswerAsync(second));
+        Assert.False(Open(await _endpoint.AnswerAsync(Poll(_silo, Guid.NewGuid()))).IsAccepted);
+        Assert.False(_endpoint.Feeds.IsHeard(_silo.Silo));
+    }
+
+    [Fact]
+    public async Task Requests_are_taken_in_order_and_only_in_their_term()
+    {
+        Assert.False(Open(await _endpoint.AnswerAsync(Requests(_silo, Guid.NewGuid(), 0))).IsAccepted);
+        foreach (int number in new[] { 2, 0, 0, 4, 1 })
+            Assert.True(Open(await _endpoint.AnswerAsync(Requests(_silo, _inbox.Term, number))).IsAccepted);
+        Assert.Equal([0, 1, 2], _inbox.Take().Select(static message => ForwardMessage.Decode(message).FirstNumber));
+    }
+
+    [Fact]
+    public async Task Probe_is_accepted_only_by_the_writer_of_its_term()
+    {
+        byte[] Probe(Guid term) => _silo.Seal(MessageKind.Requests, term.ToByteArray(), out _);
+        Assert.True(Open(await _endpoint.AnswerAsync(Probe(_inbox.Term))).IsAccepted);
+        Assert.False(Open(await _endpoint.AnswerAsync(Probe(Guid.NewGuid()))).IsAccepted);
+        Assert.Empty(_inbox.Take());
+    }
+
+    [Fact]
+    public void Silo_probes_once_for_each_interval_without_a_decision()
+    {
+        var (times, interval) = (new TermTimes(_time), TimeSpan.FromMilliseconds(30));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.False(times.TryProbe(interval / 2));
+        Assert.True(times.TryProbe(interval));
+        Assert.False(times.TryProbe(interval));
+        _time.Advance(interval);
+        Assert.True(times.TryProbe(2 * interval));
+    }
+
+    [Fact]
+    public void Row_of_another_history_does_not_follow()
+    {
+        var (rules, other) = (new TermRules(), default(LogTail).Next(1, 1, "restored"u8.ToArray()));
+        var next = s_row.AsTail().Next(2, 2, "next"u8.ToArray());
+        Assert.True(rules.Follows(next, s_row.AsTail()));
+        Assert.False(rules.Follows(next, other.AsTail()));
+    }
+
+    private static byte[] Poll(MessageSealer sealer, Guid host) => sealer.Seal(MessageKind.Poll, host.ToByteArray(), out _);
+
+    private static byte[] Requests(MessageSealer sealer, Guid term, long number) => sealer.Seal(
+        MessageKind.Requests, [.. term.ToByteArray(), .. new ForwardMessage(sealer.Silo, number, default, [new byte[1]]).Encode()],
+        out _);
+
+    private GrainReply Open(byte[]? response) => GrainReply.Decode(_silo.Open(response, out _)!);
+}

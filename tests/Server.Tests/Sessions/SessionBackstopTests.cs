@@ -1,0 +1,136 @@
+using System.Diagnostics;
+using Coordination.Engine.Requests;
+using Coordination.Grains;
+using Coordination.Grains.Messages;
+using Coordination.Protocol;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Replicas.Sessions;
+
+namespace Coordination.Server.Tests.Sessions;
+
+/// <summary>The reminder of a session makes sure that a silo owns it.</summary>
+public sealed class SessionBackstopTests : IAsyncLifetime
+{
+    private static readonly TimeSpan _period = TimeSpan.FromSeconds(30);
+
+    private readonly TempFolder _folder = new();
+    private readonly ManualTimeProvider _time = new();
+    private SiloInProcess _silo = null!;
+
+    public Task InitializeAsync() => StartAsync(adopts: true);
+
+    public async Task DisposeAsync()
+    {
+        await _silo.DisposeAsync();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Short_session_has_no_reminder()
+    {
+        var ticket = await _silo.OpenSessionAsync(1);
+        _time.Advance(_period / 2);
+        Assert.Equal(0, _silo.CountReminders());
+        await _silo.Session(1).CloseAsync(ticket.AttachZxid);
+        _time.Advance(_period * 2);
+        await Task.Delay(Wait.Short);
+        Assert.Equal(0, _silo.CountReminders());
+    }
+
+    [Fact]
+    public async Task Long_session_has_reminder_until_closed()
+    {
+        var ticket = await _silo.OpenSessionAsync(1);
+        await _silo.OpenSessionAsync(2);
+        await PassUntilAsync(reminders: 2);
+        ticket = (await _silo.Session(1).AttachAsync(ticket.Password, new SessionOpening(5_000)))!;
+        _time.Advance(_period * 3);
+        await Task.Delay(Wait.Short);
+        Assert.Equal(2, _silo.CountReminders());
+
+        await _silo.Session(1).CloseAsync(ticket.AttachZxid);
+        Assert.Equal(1, _silo.CountReminders());
+        Assert.True(await _silo.Session(2).ExpireAsync(_silo.Replica.State.Sessions[2].AttachZxid));
+        Assert.Equal(0, _silo.CountReminders());
+    }
+
+    [Fact]
+    public async Task Reminder_of_closed_session_removes_itself()
+    {
+        await _silo.OpenSessionAsync(1);
+        await PassUntilAsync(reminders: 1);
+        await _silo.Writer.WriteAsync(Caller.Service, new CloseSessionOperation(1, null));
+        await PassPeriodsUntilAsync(() => _silo.CountReminders() == 0, "the reminder remains");
+    }
+
+    [Fact]
+    public async Task Reminder_adopts_session_without_owner()
+    {
+        var ticket = await _silo.OpenSessionAsync(1, 10_000);
+        await _silo.Znode("/e").CreateAsync(new ZnodeCreation([], CreateMode.Ephemeral), ticket);
+        await PassUntilAsync(reminders: 1);
+        await RestartAsync(adopts: false);
+        Assert.Null(_silo.Tracker.Find(1));
+        Assert.Equal(1, _silo.CountReminders());
+
+        await PassPeriodsUntilAsync(() => _silo.Tracker.Find(1) is not null, "the session is not adopted");
+        Assert.Equal(ticket.AttachZxid, _silo.Tracker.Find(1)!.AttachZxid);
+        // It has its full timeout, and expires at the next tick after it.
+        int ticks = 0;
+        for (; _silo.Tracker.Advance().Count == 0; ticks++)
+            _time.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(6, ticks);
+        Assert.True(await _silo.Session(1).ExpireAsync(ticket.AttachZxid));
+        Assert.Equal(0, _silo.CountReminders());
+        Assert.Null(await _silo.Znode("/e").ExistsAsync());
+    }
+
+    [Fact]
+    public async Task Reminder_ignores_session_with_owner()
+    {
+        var ticket = await _silo.OpenSessionAsync(1, 10_000);
+        await PassUntilAsync(reminders: 1);
+        await RestartAsync(adopts: true);
+        var connection = new Connection { HasWritesInFlight = true };
+        Assert.NotNull(_silo.Tracker.Bind(1, ticket.AttachZxid, connection));
+        for (int i = 0; i < 5; i++)
+        {
+            _time.Advance(_period);
+            await Task.Delay(Wait.Short);
+            Assert.Empty(_silo.Tracker.Advance());
+        }
+        Assert.Equal((0, 0), (connection.Moved, connection.Closed));
+        Assert.Equal(1, _silo.CountReminders());
+    }
+
+    private async Task PassUntilAsync(int reminders)
+    {
+        _time.Advance(_period);
+        await Wait.UntilAsync(() => _silo.CountReminders() == reminders, $"there are {reminders} reminders");
+    }
+
+    // Orleans may set the timer of the reminder after the clock has advanced, and then waits for the next period.
+    private async Task PassPeriodsUntilAsync(Func<bool> hasFired, string failure)
+    {
+        for (int period = 0; !hasFired(); period++)
+        {
+            Assert.True(period < 10, failure);
+            _time.Advance(_period);
+            for (var waited = Stopwatch.StartNew(); !hasFired() && waited.Elapsed < TimeSpan.FromSeconds(5);)
+                await Task.Delay(1);
+        }
+    }
+
+    private async Task StartAsync(bool adopts) => _silo = await SiloInProcess.StartAsync(
+        _folder.Path,
+        new SiloSettings
+        {
+            Time = _time, AdoptsSessions = adopts, Grains = new GrainOptions { SessionReminderPeriod = _period },
+        });
+
+    private async Task RestartAsync(bool adopts)
+    {
+        await _silo.DisposeAsync();
+        await StartAsync(adopts);
+    }
+}
