@@ -1,7 +1,6 @@
 using System.Net;
 using Coordination.Client;
 using Coordination.Hosting;
-using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Ports;
 using Coordination.Server;

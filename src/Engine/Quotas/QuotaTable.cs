@@ -1,4 +1,5 @@
 using Coordination.Engine.Tree;
+using Coordination.Protocol;
 
 namespace Coordination.Engine.Quotas;
 

@@ -1,5 +1,6 @@
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Tree;
+using Coordination.Protocol;
 
 namespace Coordination.Engine.Validation;
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Coordination.Client.Connecting;
 
 namespace Coordination.Gateway.Authentication;
 

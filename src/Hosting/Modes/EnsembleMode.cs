@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Coordination.Ensemble;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Store;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
@@ -111,13 +110,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
 
     public override void StartTasks(SiloTasks tasks)
     {
-        tasks.Run(tasks.Get<SiloLiveness>().RunAsync);
+        SharedLog.StartTasks(tasks);
         tasks.Run(tasks.Get<EnsembleHealth>().RunAsync);
-        tasks.Run(tasks.Get<LogFollower>().RunAsync);
-        tasks.Run(tasks.Get<LeaseGuard>().RunAsync);
-        tasks.Run(tasks.Get<IsolationDetector>().RunAsync);
-        tasks.Run(tasks.Get<ServingMonitor>().RunAsync);
-        tasks.Run(tasks.Get<ConfigPublisher>().RunAsync);
         SiloLifecycle.StartWriting(tasks);
         tasks.Run(tasks.Get<RepairMonitor>().RunAsync);
         tasks.Run(tasks.Get<EnsemblePeerReports>().RunAsync);

@@ -1,5 +1,4 @@
 using Coordination.Engine.Checkpoint;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
@@ -67,12 +66,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override void StartTasks(SiloTasks tasks)
     {
-        tasks.Run(tasks.Get<SiloLiveness>().RunAsync);
-        tasks.Run(tasks.Get<LogFollower>().RunAsync);
-        tasks.Run(tasks.Get<LeaseGuard>().RunAsync);
-        tasks.Run(tasks.Get<IsolationDetector>().RunAsync);
-        tasks.Run(tasks.Get<ServingMonitor>().RunAsync);
-        tasks.Run(tasks.Get<ConfigPublisher>().RunAsync);
+        SharedLog.StartTasks(tasks);
         if (Options[KnownOptions.ForwardWrites])
         {
             tasks.Run(tasks.Get<GrainCaller>().RunAsync);

@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Tree;
 using Coordination.Migration.Files;
+using Coordination.Protocol;
 
 namespace Coordination.Migration.Checking;
 

@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Tree;
 using Coordination.Migration.Checking;
+using Coordination.Protocol;
 using Coordination.Storage.Backups;
 
 namespace Coordination.Migration.Exporting;

@@ -1,7 +1,5 @@
-using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
-using System.Text.RegularExpressions;
+using Coordination.Inspection.Servers;
 
 namespace Coordination.Migration.Following;
 
@@ -9,7 +7,7 @@ namespace Coordination.Migration.Following;
 /// <param name="Host">Its name or address.</param>
 /// <param name="QuorumPort">The port on which it listens while it is the leader.</param>
 /// <param name="ElectionPort">The port on which it listens as long as it runs.</param>
-internal sealed partial record QuorumServer(string Host, int QuorumPort, int ElectionPort)
+internal sealed record QuorumServer(string Host, int QuorumPort, int ElectionPort)
 {
     /// <summary>The server in the form that <see cref="ParseAll"/> reads.</summary>
     public string Line => $"server.0={this}:{ElectionPort}";
@@ -18,13 +16,8 @@ internal sealed partial record QuorumServer(string Host, int QuorumPort, int Ele
     /// <param name="config">The lines.</param>
     /// <param name="ownHost">The server whose configuration it is. In containers, it often calls itself 0.0.0.0.</param>
     public static IEnumerable<QuorumServer> ParseAll(string config, string ownHost) =>
-        from line in config.Split('\n', StringSplitOptions.TrimEntries)
-        where line.StartsWith("server.", StringComparison.Ordinal)
-        from address in line[(line.IndexOf('=') + 1)..].Split(';')[0].Split('|', StringSplitOptions.TrimEntries)
-        let match = Address().Match(address)
-        where match.Success && PortOf(match, "quorum") > 0 && PortOf(match, "election") > 0
-        let host = match.Groups["host"].Value
-        select new QuorumServer(IsWildcard(host) ? ownHost : host, PortOf(match, "quorum"), PortOf(match, "election"));
+        ConfigServers.ParsePeers(config, ownHost)
+            .Select(static peer => new QuorumServer(peer.Host, peer.QuorumPort, peer.ElectionPort));
 
     /// <summary>Connects to one of its ports.</summary>
     /// <exception cref="SocketException">The connection was refused, or has timed out.</exception>
@@ -48,13 +41,4 @@ internal sealed partial record QuorumServer(string Host, int QuorumPort, int Ele
     }
 
     public override string ToString() => Host.Contains(':') ? $"[{Host}]:{QuorumPort}" : $"{Host}:{QuorumPort}";
-
-    private static bool IsWildcard(string host) =>
-        IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
-
-    private static int PortOf(Match match, string group) =>
-        ushort.TryParse(match.Groups[group].ValueSpan, CultureInfo.InvariantCulture, out ushort port) ? port : 0;
-
-    [GeneratedRegex(@"^(\[(?<host>[\w:.%]{1,253})\]|(?<host>[\w.-]{1,253})):(?<quorum>[0-9]+):(?<election>[0-9]+)")]
-    private static partial Regex Address();
 }

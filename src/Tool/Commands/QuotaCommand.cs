@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Coordination.Inspection;
+using Coordination.Protocol;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 using Coordination.Tool.Quotas;

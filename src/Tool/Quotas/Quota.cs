@@ -1,4 +1,4 @@
-using Coordination.Inspection;
+using Coordination.Protocol;
 
 namespace Coordination.Tool.Quotas;
 

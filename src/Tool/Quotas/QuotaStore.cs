@@ -1,6 +1,7 @@
 using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
+using Coordination.Protocol;
 
 namespace Coordination.Tool.Quotas;
 
@@ -19,7 +20,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
         var limits = QuotaLimits.None;
         await foreach (var znode in new TreeReader(client) { WithData = true }.ReadAsync(Folder, cancellationToken))
         {
-            string text = System.Text.Encoding.UTF8.GetString(znode.Data.Span);
+            var text = znode.Data.Span;
             // The limits come before the usage in the order of names.
             if (znode.Path.EndsWith(LimitsName, StringComparison.Ordinal))
                 limits = QuotaLimits.Parse(text);

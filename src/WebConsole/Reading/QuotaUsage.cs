@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Coordination.WebConsole.Reading;
 
 /// <summary>One limit of a quota.</summary>
@@ -34,7 +32,7 @@ public sealed record QuotaUsage(string Path, IReadOnlyList<QuotaLimit> Limits)
         }
 
         async Task<QuotaLimits> ParseAsync(string root, string kind) => QuotaLimits.Parse(
-            Encoding.UTF8.GetString((await client.GetDataAsync($"{Folder}{root}/zookeeper_{kind}", cancellationToken)).Data.Span));
+            (await client.GetDataAsync($"{Folder}{root}/zookeeper_{kind}", cancellationToken)).Data.Span);
     }
 
     private static QuotaUsage Of(string path, QuotaLimits limits, QuotaLimits used)

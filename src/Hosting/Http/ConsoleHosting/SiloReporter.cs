@@ -5,6 +5,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Ports;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Protocol;
 using Coordination.Server;

@@ -1,14 +1,13 @@
 using System.Net;
 using System.Text.Json;
 using Coordination.Ensemble.Store;
-using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Options;
 using Coordination.Server.Cluster;
 using Orleans;
 using Orleans.Runtime;
 using SiloOptions = Coordination.Hosting.Options.SiloOptions;
 
-namespace Coordination.Hosting.Ensembles;
+namespace Coordination.Hosting.Clustering;
 
 /// <summary>Orleans' membership table in one znode.</summary>
 /// <remarks>The ensemble's table of silos already shows which silos are alive, so that no regular writes disturb watches. A row

@@ -4,7 +4,7 @@ using Coordination.Storage;
 using Orleans;
 using Orleans.Runtime;
 
-namespace Coordination.Hosting.Ensembles;
+namespace Coordination.Hosting.Clustering;
 
 /// <summary>Orleans' reminders, one znode each. Its name begins with the hash of the grain, by which silos divide them.</summary>
 internal sealed class ZnodeReminderTable(OrleansZnodes znodes) : IReminderTable

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
-namespace Coordination.Gateway.Authentication;
+namespace Coordination.Client.Connecting;
 
 /// <summary>The directives of a DIGEST-MD5 token: <c>name=value</c> or <c>name="value"</c>, separated by commas.</summary>
 /// <remarks>Values have one char per byte (ISO 8859-1), since the digests are computed from the original bytes.</remarks>

@@ -1,11 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Coordination.Gateway.Authentication;
+namespace Coordination.Client.Connecting;
 
 /// <summary>The digests of a DIGEST-MD5 login (RFC 2831, 2.1.2.1 and 2.1.3) for the quality of protection <c>auth</c>.</summary>
 /// <remarks>Values from a token have one char per byte (ISO 8859-1).</remarks>
 /// <param name="secret">The result of <see cref="Secret"/>.</param>
+/// <param name="nonce">The server's nonce.</param>
+/// <param name="clientNonce">The client's nonce.</param>
 /// <param name="count">The nonce count, as 8 hexadecimal digits.</param>
 /// <param name="digestUri">The service.</param>
 /// <param name="authorizationId">The authorization identity; null for none.</param>

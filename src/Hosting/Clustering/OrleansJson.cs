@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Orleans.Runtime;
 
-namespace Coordination.Hosting.Ensembles;
+namespace Coordination.Hosting.Clustering;
 
 /// <summary>The data of the znodes in <see cref="OrleansZnodes"/>.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]

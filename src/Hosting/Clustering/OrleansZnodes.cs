@@ -7,7 +7,7 @@ using Coordination.Server;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Hosting.Ensembles;
+namespace Coordination.Hosting.Clustering;
 
 /// <summary>The znodes below <c>/zookeeper/orleans</c>, in which an ensemble stores the tables of Orleans. It uses no
 /// grains.</summary>

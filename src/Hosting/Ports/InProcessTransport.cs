@@ -7,7 +7,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.Connections;
 
-namespace Coordination.Hosting.Http.ConsoleHosting;
+namespace Coordination.Hosting.Ports;
 
 /// <summary>Connects a client of the console to the gateway through pipes. The connection has the address and the identities of the
 /// console's visitor, so ACLs, the audit log and the history treat the visitor as any other client.</summary>

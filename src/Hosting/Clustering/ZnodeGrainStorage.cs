@@ -3,7 +3,7 @@ using Orleans.Runtime;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 
-namespace Coordination.Hosting.Ensembles;
+namespace Coordination.Hosting.Clustering;
 
 /// <summary>The default storage for the state of grains, one znode each.</summary>
 internal sealed class ZnodeGrainStorage(OrleansZnodes znodes, IGrainStorageSerializer serializer, IActivatorProvider activators)

@@ -1,24 +1,13 @@
 using System.Buffers.Text;
+using System.Globalization;
+using System.Text;
 
-namespace Coordination.Engine.Quotas;
+namespace Coordination.Protocol;
 
-/// <summary>The limits of a quota; -1 for no limit. A write that exceeds a soft limit is reported, and one that exceeds a hard
-/// limit is rejected.</summary>
-/// <param name="Count">The soft limit on the number of znodes, including the one at the quota's path.</param>
-/// <param name="Bytes">The soft limit on the total length of their data.</param>
-/// <param name="HardCount">The hard limit on the number of znodes.</param>
-/// <param name="HardBytes">The hard limit on the total length of their data.</param>
+/// <summary>The limits or the usage of a quota, in the text format of ZooKeeper's <c>StatsTrack</c>; -1 for no limit.</summary>
 internal readonly record struct QuotaLimits(long Count, long Bytes, long HardCount, long HardBytes)
 {
     public static QuotaLimits None { get; } = new(-1, -1, -1, -1);
-
-    /// <summary>The limit that applies to the number of znodes. As in ZooKeeper, a hard limit replaces the soft one.</summary>
-    public QuotaLimit CountLimit =>
-        HardCount > -1 ? new(QuotaLimitKind.HardCount, HardCount) : new(QuotaLimitKind.SoftCount, Count);
-
-    /// <summary>The limit that applies to the length of the data.</summary>
-    public QuotaLimit BytesLimit =>
-        HardBytes > -1 ? new(QuotaLimitKind.HardBytes, HardBytes) : new(QuotaLimitKind.SoftBytes, Bytes);
 
     /// <summary>Parses ZooKeeper's format, <c>count=N,bytes=M=;byteHardLimit=M;countHardLimit=N</c>, in any order.</summary>
     /// <remarks>Other text means no limits: clients may write anything to the znode.</remarks>
@@ -42,6 +31,19 @@ internal readonly record struct QuotaLimits(long Count, long Bytes, long HardCou
         return limits;
     }
 
+    /// <summary>The text. The second '=' after the bytes hides the hard limits from servers that do not know them.</summary>
+    public byte[] Format()
+    {
+        var text = new StringBuilder(string.Create(CultureInfo.InvariantCulture, $"count={Count},bytes={Bytes}"));
+        if (HardBytes >= 0 || HardCount >= 0)
+            text.Append('=');
+        if (HardBytes >= 0)
+            text.Append(CultureInfo.InvariantCulture, $";byteHardLimit={HardBytes}");
+        if (HardCount >= 0)
+            text.Append(CultureInfo.InvariantCulture, $";countHardLimit={HardCount}");
+        return Encoding.ASCII.GetBytes(text.ToString());
+    }
+
     private QuotaLimits With(ReadOnlySpan<byte> name, long limit)
     {
         if (name.SequenceEqual("count"u8))
@@ -52,19 +54,4 @@ internal readonly record struct QuotaLimits(long Count, long Bytes, long HardCou
             return this with { HardCount = limit };
         return name.SequenceEqual("byteHardLimit"u8) ? this with { HardBytes = limit } : this;
     }
-}
-
-/// <param name="Kind">What is limited.</param>
-/// <param name="Max">The maximum usage; -1 for no limit.</param>
-internal readonly record struct QuotaLimit(QuotaLimitKind Kind, long Max)
-{
-    public bool IsHard => Kind is QuotaLimitKind.HardCount or QuotaLimitKind.HardBytes;
-}
-
-internal enum QuotaLimitKind
-{
-    SoftCount,
-    HardCount,
-    SoftBytes,
-    HardBytes,
 }
