@@ -5,6 +5,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import time
 
 from .machine import Failure, children_of, usage_of
@@ -156,6 +157,7 @@ class Silos(Servers):
         shared = ["--http-port", 0]
         if mode == "postgres":
             shared += ["--database", self.start_database()]
+            machine.callback(self.report_terms)
         if is_ensemble:
             lines = [f"{id}=127.0.0.1:{port}{self.role_of(id)}" for id, port in enumerate(self.take_peer_ports(), 1)]
             shared += ["--ensemble", ",".join(lines)]
@@ -166,6 +168,12 @@ class Silos(Servers):
             if is_ensemble:
                 own += ["--server-id", id]
             self.commands.append([*(FORWARDING if mode == "postgres" else []), "dotnet", assembly, *shared, *own])
+
+    def report_terms(self):
+        """Silos that take turns instead of forwarding have other figures."""
+        for line in (self.machine.folder / "server1.log").read_text(errors="replace").splitlines():
+            if "log grain on" in line or "Taking turns" in line:
+                print(f"  {line[:24]} {line.partition('] ')[2]}", file=sys.stderr)
 
     def start_database(self):
         """Returns the connection string."""
