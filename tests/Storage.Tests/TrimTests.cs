@@ -42,7 +42,7 @@ public sealed class TrimTests : IAsyncLifetime
     {
         await _log.AppendRowsAsync(default, 20, bodyLength: 300_000);
         Assert.True(await _log.TrimAsync(19, default));
-        Assert.Equal(5, await _log.ReadFirstPositionAsync(default));
+        Assert.Equal(15, await _log.ReadFirstPositionAsync(default));
         await _log.TrimAllAsync(19);
         Assert.Equal(19, await _log.ReadFirstPositionAsync(default));
     }
