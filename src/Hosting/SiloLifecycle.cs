@@ -68,6 +68,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     // They also run after an incomplete start.
     private Stage[] StopStages =>
     [
+        ("announce the stop", With<IServiceProvider>((services, token) => Do(() => mode.BeginStop(services))(token))),
         ("close the console's sessions", With<ConsoleHost>(static (console, token) => console.StopAsync(token))),
         ("complete the requests of clients", token => _app?.StopAsync(token) ?? Task.CompletedTask),
         ("stop Orleans", With<OrleansSupervisor>(StopOrleansAsync)),

@@ -31,7 +31,8 @@ internal sealed class LogGrainChecks(TermDriver terms, TimeProvider time) : IChe
         yield return Finding.Warning(
             Causes.TakingTurns, $"The silo {address} takes turns with the others, so writes are slow: {turns.Reason}.",
             $"It has not forwarded writes to the log grain for at least {Duration(time.GetElapsedTime(turns.Since))}.",
-            "Check that all silos have --forward-writes true and a --silo-address, and can reach each other's silo ports.");
+            "A pause ends by itself. Otherwise check that all silos have --forward-writes true and a --silo-address, and can reach "
+            + "each other's silo ports.");
     }
 
     private sealed record Turns(string Reason, long Since);

@@ -79,6 +79,8 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     // gone.
     public override bool ExitsAtOnce(Exception failure) => failure is SiloIsolatedException;
 
+    public override void BeginStop(IServiceProvider services) => services.GetService<GrainEndpoint>()?.Leave();
+
     // The other silos then take over its sessions before its lease expires.
     public override Task LeaveAsync(IServiceProvider services, CancellationToken cancellationToken) =>
         services.GetRequiredService<SiloLiveness>().LeaveAsync(cancellationToken);

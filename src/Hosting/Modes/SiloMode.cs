@@ -87,6 +87,11 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Whether the program should end after a failure without waiting for the stop.</summary>
     public virtual bool ExitsAtOnce(Exception failure) => false;
 
+    /// <summary>Called first when the silo stops, while it still serves.</summary>
+    public virtual void BeginStop(IServiceProvider services)
+    {
+    }
+
     public virtual Task LeaveAsync(IServiceProvider services, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Closes what has outlived the restarts.</summary>

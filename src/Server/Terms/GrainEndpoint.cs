@@ -11,11 +11,12 @@ internal sealed class GrainEndpoint(MessageSealer sealer, TermRules rules, TimeP
 
     private volatile RequestInbox? _inbox;
     private int _activations;
+    private volatile bool _isLeaving;
 
     public RowFeeds Feeds { get; } = new(sealer.Silo, time);
 
     /// <summary>Whether this silo has an activation of the log grain. Another silo can have one, too.</summary>
-    public bool IsActive => Volatile.Read(ref _activations) > 0;
+    public bool IsActive => Volatile.Read(ref _activations) > 0 && !_isLeaving;
 
     /// <summary>The requests of the term that this silo writes; null if there is none.</summary>
     public RequestInbox? Inbox
@@ -28,6 +29,10 @@ internal sealed class GrainEndpoint(MessageSealer sealer, TermRules rules, TimeP
     public void Activate() => Interlocked.Increment(ref _activations);
 
     public void Deactivate() => Interlocked.Decrement(ref _activations);
+
+    /// <summary>Ends the term before the silo stops. Orleans holds back the calls of a grain while it deactivates that, so the
+    /// other silos would wait for their timeout.</summary>
+    public void Leave() => _isLeaving = true;
 
     /// <returns>The sealed <see cref="GrainReply"/>; null if the caller lacks the secret, or has repeated a poll.</returns>
     /// <exception cref="MalformedRecordException">A silo has sent malformed requests.</exception>

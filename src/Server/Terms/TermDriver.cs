@@ -60,7 +60,7 @@ internal sealed partial class TermDriver
         _isForwarding || _cluster.Silos.Count < 2 ? null
         : !_caller.HasParticipant ? "all silos are observers"
         : !_caller.IsConnected ? "this silo cannot reach the log grain"
-        : _endpoint.IsActive ? FindObstacle() ?? (_times.IsPaused ? _lastReason : null)
+        : _endpoint.IsActive ? FindObstacle() ?? FindReasonForPause()
         : null;
 
     /// <summary>Forwards for as long as terms follow each other, if one has begun or this silo can begin one. No batch of the
@@ -83,6 +83,9 @@ internal sealed partial class TermDriver
         _endpoint.Inbox = null;
         return hasForwarded;
     }
+
+    private string? FindReasonForPause() =>
+        _times.IsPaused && _lastReason is { } reason ? $"forwarding pauses for {_times.Pause.TotalSeconds:0} s: {reason}" : null;
 
     // What prevents this silo from writing a term; null if nothing does. A silo that cannot forward would end each term.
     private string? FindObstacle()
@@ -139,7 +142,7 @@ internal sealed partial class TermDriver
             string? reason = null;
             while (_term == term && (reason = FindReasonToLeave(term, inbox is not null, forwarder)) is null)
                 Step(committer, link, forwarder, wait);
-            LogTakingTurns(_lastReason = reason ?? "another silo has ended its term");
+            LogTakingTurns(_lastReason = reason ?? "another silo has stopped forwarding, and its log says why");
             // A silo that stops leaves the term to the others, unless it is their writer.
             if (inbox is not null || (forwarder.IsIdle ? !_pipeline.IsStopped : _rules.EndsTermFirst))
                 End(committer, term);
@@ -175,7 +178,7 @@ internal sealed partial class TermDriver
         }
         if (isWriter)
             return FindObstacle();
-        return _caller.IsConnected && !_caller.IsRefused(term) ? null : "this silo cannot reach the writer of the term";
+        return _caller.IsConnected && !_caller.IsRefused(term) ? null : "the silo of the log grain takes no writes";
     }
 
     private void Step(RowCommitter committer, TermLink link, Forwarder forwarder, Action<TimeSpan> wait)

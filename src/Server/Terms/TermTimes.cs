@@ -34,6 +34,8 @@ internal sealed class TermTimes(TimeProvider time)
         return true;
     }
 
+    public TimeSpan Pause => _pause;
+
     public bool IsPaused => time.GetElapsedTime(_ended) < _pause;
 
     public void Decided(TimeSpan waited) => _usualWait += (waited - _usualWait) / 8;

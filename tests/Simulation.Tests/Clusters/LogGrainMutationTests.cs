@@ -25,7 +25,7 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
 
     /// <remarks>The search begins with a seed that detects the defect, to save time.</remarks>
     [Theory]
-    [InlineData(typeof(WritesBeforeTheTermEnds), 10)]
+    [InlineData(typeof(WritesBeforeTheTermEnds), 15)]
     [InlineData(typeof(PublishesEarly), 1)]
     [InlineData(typeof(OmitsRejections), 1)]
     public void Broken_rule_is_detected(Type rules, int firstSeed) =>
@@ -47,7 +47,7 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
 
     [Fact]
     public void Request_of_an_earlier_term_is_detected() => Search(
-        typeof(AcceptsAnyTerm), 6,
+        typeof(AcceptsAnyTerm), 11,
         static seed => new SimulationRun(
             seed, s_patient,
             [
@@ -60,7 +60,7 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
     /// lost call, while earlier requests wait for the database.</remarks>
     [Fact]
     public void Request_that_is_accepted_twice_is_detected() => Search(
-        typeof(AcceptsAnyNumber), 13,
+        typeof(AcceptsAnyNumber), 50,
         static seed => new SimulationRun(
             seed, s_patient with { DatabaseLatency = TimeSpan.FromMilliseconds(4) },
             [

@@ -104,6 +104,16 @@ public sealed class GrainEndpointTests
     }
 
     [Fact]
+    public void Silo_that_stops_does_not_count_its_activation()
+    {
+        _endpoint.Activate();
+        Assert.True(_endpoint.IsActive);
+        _endpoint.Leave();
+        _endpoint.Activate();
+        Assert.False(_endpoint.IsActive);
+    }
+
+    [Fact]
     public void Row_of_another_history_does_not_follow()
     {
         var (rules, other) = (new TermRules(), default(LogTail).Next(1, 1, "restored"u8.ToArray()));
