@@ -44,7 +44,9 @@ internal sealed class BackupSource(CommandScope scope, StoreReader? store) : IAs
     private static ToolException? Explain(CoordinationException exception) => exception.Code switch
     {
         ErrorCode.NoAuth => new ToolException(
-            ExitCode.AccessDenied, "a backup needs the superuser (--digest super:PASSWORD), or access to the data (--data-dir)"),
+            ExitCode.AccessDenied,
+            "a backup needs the superuser (--digest super:PASSWORD, which the silo's --super-digest must match), "
+            + "or access to the data (--data-dir)"),
         ErrorCode.SystemError => new ToolException(ExitCode.Failure, "the server cannot read its data; its log has the reason"),
         ErrorCode.LimitExceeded => new ToolException(ExitCode.Failure, "the server is writing too many backups; try again later"),
         ErrorCode.RequestTimeout => new ToolException(
