@@ -30,6 +30,18 @@ public class WalTests
             throw new TimingException($"a copy of the WAL took until it had {frames} frames");
     });
 
+    [Fact]
+    public async Task Large_rows_survive_repeated_copies_of_the_wal()
+    {
+        using var folder = new TempFolder();
+        SqliteLog.Create(folder.File("log.db"), Guid.NewGuid());
+        LogTail tail;
+        await using (var log = SqliteLog.Open(folder.File("log.db")))
+            tail = await log.AppendRowsAsync(default, 200, bodyLength: 600_000);
+        await using var reopened = SqliteLog.Open(folder.File("log.db"));
+        Assert.Equal(tail, (await reopened.ReadAllAsync())[^1].AsTail());
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(2)]

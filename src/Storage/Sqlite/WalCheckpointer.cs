@@ -24,6 +24,7 @@ internal sealed class WalCheckpointer : IDisposable
     // The thread's copies of the current WAL, and the value of _pages when the last one began.
     private int _copies;
     private int _pagesAtCopy;
+    private bool _hasSeenEndOfCopy;
 
     /// <param name="database">A connection for the thread.</param>
     /// <param name="latch">Receives a failure after which the file must not be used any more.</param>
@@ -47,10 +48,17 @@ internal sealed class WalCheckpointer : IDisposable
         _pages += pages;
         if (_copying || _pages < _limitPages)
             return;
-        if (_copies == 0 || (_copies < MaxCopies && _pages - pages - _pagesAtCopy > MaxRemainderPages))
+        bool copiesAgain = _copies is > 0 and < MaxCopies && _pages - pages - _pagesAtCopy > MaxRemainderPages;
+        // CheckpointWal requires a commit between two calls. The copy that has just ended can have included this one.
+        if (copiesAgain && (!_hasSeenEndOfCopy || pages == 0))
         {
-            // This commit is the one that CheckpointWal requires between two calls.
-            (_copies, _pagesAtCopy) = (_copies + 1, _pages);
+            _hasSeenEndOfCopy = true;
+            return;
+        }
+        if (_copies == 0 || copiesAgain)
+        {
+            // This commit is the one that CheckpointWal requires.
+            (_copies, _pagesAtCopy, _hasSeenEndOfCopy) = (_copies + 1, _pages, false);
             _copying = true;
             _due.Set();
             return;
