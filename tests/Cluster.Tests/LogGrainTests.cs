@@ -147,15 +147,21 @@ public sealed class LogGrainTests
     internal static async Task<int> FindWriterAsync(ITestCluster cluster)
     {
         await using var client = await cluster.ConnectAsync(0);
-        List<string?> states = [];
+        int? writer = null;
         await Wait.UntilAsync(
             async () =>
             {
                 Assert.True((await client.SetDataAsync("/", null)).IsOk);
-                states = [.. cluster.Silos.Take(3).Select(StateOf)];
-                return states.Contains(Writes) && states.Count(static state => state == Forwards) == 2;
+                return (writer = WriterOf(cluster)) is not null;
             },
             () => cluster.Output);
-        return states.IndexOf(Writes);
+        return writer!.Value;
+    }
+
+    /// <summary>Returns the silo to which the other two forward; null if they take turns.</summary>
+    internal static int? WriterOf(ITestCluster cluster)
+    {
+        List<string?> states = [.. cluster.Silos.Take(3).Select(StateOf)];
+        return states.Contains(Writes) && states.Count(static state => state == Forwards) == 2 ? states.IndexOf(Writes) : null;
     }
 }

@@ -75,6 +75,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
                 ReportsEvents = faults.MayLoseWrites,
                 Seed = seed,
             });
+            await faults.WaitForTermAsync(load.Faults);
             using (var stopping = new CancellationTokenSource(length))
                 await faults.InjectAsync(load.Faults, new Random(seed), stopping.Token);
             await new ProbingClient(load.Faults.Run, faults.SessionTimeout)

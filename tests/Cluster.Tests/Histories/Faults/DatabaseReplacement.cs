@@ -28,12 +28,22 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
     public Loss? Loss { get; private set; }
 
     /// <summary>Lets the silos write for a while, and replaces the database.</summary>
-    public Task ReplaceAsync(FaultLog faultLog, Random random) => random.Next(3) switch
+    /// <remarks><paramref name="prepareAsync"/> runs just before the database is lost.</remarks>
+    public Task ReplaceAsync(FaultLog faultLog, Random random, Func<Task> prepareAsync)
     {
-        0 => RestoreAsync(faultLog, random),
-        1 => PromoteAsync(faultLog, random),
-        _ => PromoteSynchronousAsync(faultLog, random),
-    };
+        return random.Next(3) switch
+        {
+            0 => RestoreAsync(faultLog, LetWriteAsync),
+            1 => PromoteAsync(faultLog, LetWriteAsync),
+            _ => PromoteSynchronousAsync(faultLog, LetWriteAsync),
+        };
+
+        async Task LetWriteAsync()
+        {
+            await Task.Delay(random.Next(MinWritten, MaxWritten));
+            await prepareAsync();
+        }
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -41,13 +51,13 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
             await _standby.DisposeAsync();
     }
 
-    private async Task RestoreAsync(FaultLog faultLog, Random random)
+    private async Task RestoreAsync(FaultLog faultLog, Func<Task> letWriteAsync)
     {
         var database = cluster.Database;
         await database.StopAsync();
         database.Keep();
         await database.StartAgainAsync();
-        await Task.Delay(random.Next(MinWritten, MaxWritten));
+        await letWriteAsync();
         faultLog.Fault("database restored");
         await LoseAsync(faultLog, async () =>
         {
@@ -57,20 +67,20 @@ internal sealed class DatabaseReplacement(PostgresCluster cluster, IReadOnlyList
         });
     }
 
-    private async Task PromoteAsync(FaultLog faultLog, Random random)
+    private async Task PromoteAsync(FaultLog faultLog, Func<Task> letWriteAsync)
     {
         _standby = await PostgresServer.StartStandbyAsync(cluster.Database);
         await _standby.StopFollowingAsync();
-        await Task.Delay(random.Next(MinWritten, MaxWritten));
+        await letWriteAsync();
         faultLog.Fault("standby promoted");
         await LoseAsync(faultLog, () => TakeOverAsync(_standby));
     }
 
-    private async Task PromoteSynchronousAsync(FaultLog faultLog, Random random)
+    private async Task PromoteSynchronousAsync(FaultLog faultLog, Func<Task> letWriteAsync)
     {
         _standby = await PostgresServer.StartStandbyAsync(cluster.Database);
         await cluster.Database.WaitForStandbyAsync("*");
-        await Task.Delay(random.Next(MinWritten, MaxWritten));
+        await letWriteAsync();
         faultLog.Fault("synchronous standby promoted");
         await TakeOverAsync(_standby);
         foreach (var network in networks)

@@ -33,6 +33,9 @@ internal interface IFaults : IAsyncDisposable
     /// <summary>The earlier rows of the log, if the faults replace folders.</summary>
     LogArchive? Archive => null;
 
+    /// <summary>Waits until all silos forward to the log grain, if they are configured to.</summary>
+    Task WaitForTermAsync(FaultLog faultLog) => Task.CompletedTask;
+
     /// <summary>Injects random faults until cancellation, and then waits until the silos have recovered.</summary>
     Task InjectAsync(FaultLog faultLog, Random random, CancellationToken stopping);
 }

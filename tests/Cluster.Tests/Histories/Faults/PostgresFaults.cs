@@ -25,6 +25,7 @@ internal sealed class PostgresFaults : IFaults
     private readonly SiloNetworks? _siloNetworks;
     private readonly DatabaseReplacement _replacement;
     private readonly bool _isOlder;
+    private readonly bool _forwards;
     private readonly int _maxFault = (int)ClusterSettings.MaxFault.TotalMilliseconds;
     private readonly ConcurrentDictionary<int, bool> _failing = [];
     private volatile bool _databaseFails;
@@ -35,6 +36,7 @@ internal sealed class PostgresFaults : IFaults
         _replacement = new DatabaseReplacement(cluster, networks, s_lease);
         _siloNetworks = cluster.Options.Networks;
         _isOlder = cluster.Options.Version != SiloVersion.Current;
+        _forwards = string.Join(' ', cluster.Options.Arguments(0)).Contains("--forward-writes true", StringComparison.Ordinal);
         _networks = networks;
         _clientNetworks = [.. cluster.EndPoints.Select(silo => new TcpProxy(silo))];
     }
@@ -81,6 +83,21 @@ internal sealed class PostgresFaults : IFaults
         }
     }
 
+    // Silos take turns for a while after each fault, so the next one would rarely hit the log grain.
+    public async Task WaitForTermAsync(FaultLog faultLog)
+    {
+        if (!_forwards)
+            return;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await RecoverAsync(faultLog);
+                return LogGrainTests.WriterOf(_cluster) is not null;
+            },
+            s_recoveryTimeout, () => $"the silos do not forward to the log grain\n{_cluster.Output}");
+        faultLog.Note("all silos forward to the log grain");
+    }
+
     public async Task InjectAsync(FaultLog faultLog, Random random, CancellationToken stopping)
     {
         var holding = Task.CompletedTask;
@@ -90,8 +107,15 @@ internal sealed class PostgresFaults : IFaults
             untilThen.CancelAfter(_maxFault);
             await InjectRandomFaultsAsync(faultLog, random, untilThen.Token);
             await RecoverAsync(faultLog);
-            holding = random.Next(2) == 0 ? Task.CompletedTask : HoldAsync(faultLog, random.Next(_cluster.Silos.Count));
-            await _replacement.ReplaceAsync(faultLog, random);
+            // No term begins while a silo is paused.
+            if (!_forwards)
+                holding = HoldSometimesAsync(faultLog, random);
+            await _replacement.ReplaceAsync(faultLog, random, async () =>
+            {
+                await WaitForTermAsync(faultLog);
+                if (_forwards)
+                    holding = HoldSometimesAsync(faultLog, random);
+            });
         }
         await InjectRandomFaultsAsync(faultLog, random, stopping);
         await holding;
@@ -135,8 +159,11 @@ internal sealed class PostgresFaults : IFaults
 
     // Pauses a silo until the others have continued with another database. The new log may then be longer than the part of the lost
     // log that this silo has applied.
-    private async Task HoldAsync(FaultLog faultLog, int number)
+    private async Task HoldSometimesAsync(FaultLog faultLog, Random random)
     {
+        if (random.Next(2) == 0)
+            return;
+        int number = random.Next(_cluster.Silos.Count);
         _failing.TryAdd(number, true);
         await SiloFaults.PauseAsync(_cluster.Silos[number], Name(number), faultLog, s_hold);
         _failing.TryRemove(number, out _);
