@@ -9,6 +9,8 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(1);
 
     private readonly SharedRequest<LogTail> _request = new();
+    private long _reads;
+    private volatile Reading? _lastReading;
 
     /// <inheritdoc cref="ILog.IsShared"/>
     public bool IsShared => log.IsShared;
@@ -25,7 +27,7 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     /// restore or a failover to a standby that had not received it.</exception>
     public async ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken)
     {
-        var applied = replica.Tail;
+        var (applied, number) = (replica.Tail, Interlocked.Increment(ref _reads));
         var tail = await log.ReadTailAsync(cancellationToken);
         // The log contained the applied rows before the request. If it is longer now, reading the new rows checks them.
         if (tail != applied && (tail.Position <= applied.Position || tail.LastZxid <= applied.LastZxid))
@@ -34,6 +36,7 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
                 $"the log was replaced: it ends at row {tail.Position} and zxid 0x{tail.LastZxid:x}, but this silo has applied "
                 + $"row {applied.Position} and zxid 0x{applied.LastZxid:x}");
         }
+        _lastReading = new Reading(number, tail.LastZxid);
         return tail;
     }
 
@@ -43,14 +46,22 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     public async ValueTask SyncAsync(CancellationToken cancellationToken)
     {
         var tail = await _request.SendAsync(() => ReadTailAsync(CancellationToken.None).AsTask()).WaitAsync(cancellationToken);
-        await WaitForAsync(tail.LastZxid, cancellationToken);
+        var (zxid, earlierReads) = (tail.LastZxid, Volatile.Read(ref _reads));
+        RequestCatchUp(zxid);
+        while (replica.LastZxid < zxid)
+        {
+            await Task.Delay(_poll, time, cancellationToken);
+            // A restore of the database can lose the awaited rows. The follower of the log then reads a lower tail. A read that
+            // began before this call does not count, because it can lack an acknowledged write.
+            if (_lastReading is { } reading && reading.Number > earlierReads)
+                zxid = Math.Min(zxid, reading.LastZxid);
+        }
     }
 
     /// <summary>Waits until the replica has applied a zxid that the log contains.</summary>
     public async ValueTask WaitForAsync(long zxid, CancellationToken cancellationToken)
     {
-        if (log.IsShared && replica.LastZxid < zxid)
-            pipeline.Batches.RequestCatchUp(zxid);
+        RequestCatchUp(zxid);
         while (replica.LastZxid < zxid)
             await Task.Delay(_poll, time, cancellationToken);
     }
@@ -69,4 +80,13 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
+
+    private void RequestCatchUp(long zxid)
+    {
+        if (log.IsShared && replica.LastZxid < zxid)
+            pipeline.Batches.RequestCatchUp(zxid);
+    }
+
+    /// <param name="Number">Counts the reads of the tail in the order in which they began.</param>
+    private sealed record Reading(long Number, long LastZxid);
 }

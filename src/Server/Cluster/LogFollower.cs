@@ -48,7 +48,10 @@ internal sealed partial class LogFollower(
                 backlog?.Note(tail.Position, replica.Tail.Position);
                 if (tail.LastZxid > replica.LastZxid)
                     pipeline.Batches.RequestCatchUp(tail.LastZxid);
-                unapplied ??= new PendingTail(requested, tail.LastZxid);
+                // A restore of the database can lose the rows of the awaited tail. The replica may never get that far then, since a
+                // silo that does not serve takes no writes.
+                if (unapplied is not { } awaited || tail.LastZxid < awaited.Zxid)
+                    unapplied = new PendingTail(requested, tail.LastZxid);
                 Confirm(ref unapplied);
                 if (!isAvailable)
                     LogRecovered();

@@ -28,6 +28,9 @@ internal sealed class FaultyLog(ILog inner) : ILog
     /// <summary>Runs before every read of the tail.</summary>
     public Func<Task> BeforeTail { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>The tail that is reported instead of the real one, as if a restore lost its rows right afterwards.</summary>
+    public LogTail? LostTail { get; set; }
+
     /// <summary>Runs before every read of rows.</summary>
     public Func<Task> BeforeRead { get; set; } = () => Task.CompletedTask;
 
@@ -78,7 +81,7 @@ internal sealed class FaultyLog(ILog inner) : ILog
     {
         Interlocked.Increment(ref _tailReads);
         await BeforeTail();
-        return await inner.ReadTailAsync(cancellationToken);
+        return LostTail ?? await inner.ReadTailAsync(cancellationToken);
     }
 
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) =>
