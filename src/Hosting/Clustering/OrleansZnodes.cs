@@ -68,6 +68,14 @@ internal sealed class OrleansZnodes(Replica replica, LogTailReader tail, SiloWri
         return reply.Error == ErrorCode.Ok ? ETagOf(reply.Zxid, 0) : null;
     }
 
+    /// <summary>Creates a znode, or changes it whatever its version is, so that concurrent calls do not conflict.</summary>
+    /// <returns>The new ETag; null if another call has created the znode meanwhile.</returns>
+    public async Task<string?> OverwriteAsync(string path, byte[] data)
+    {
+        var reply = await SendAsync(new SetDataOperation(PathOf(path), data, -1));
+        return reply.Error == ErrorCode.Ok ? ETagOf(reply.Stat.Czxid, reply.Stat.Version) : await WriteAsync(path, data, null);
+    }
+
     /// <returns>False if the znode has changed since it was read.</returns>
     public async Task<bool> DeleteAsync(string path, string etag) =>
         await FindVersionAsync(path, etag) is { } known

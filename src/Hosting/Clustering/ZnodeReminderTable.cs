@@ -38,10 +38,10 @@ internal sealed class ZnodeReminderTable(OrleansZnodes znodes) : IReminderTable
             OrleansJson.Default.StoredReminder);
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            if (await znodes.WriteAsync(path, data, (await znodes.ReadAsync(path))?.ETag) is { } etag)
+            if (await znodes.OverwriteAsync(path, data) is { } etag)
                 return etag;
         }
-        throw new LogUnavailableException($"other silos keep changing the reminder {entry.ReminderName} of {entry.GrainId}");
+        throw new LogUnavailableException($"other silos keep removing the reminder {entry.ReminderName} of {entry.GrainId}");
     }
 
     public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) =>
