@@ -102,6 +102,7 @@ public sealed class CronDialectTests
         }
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public void Ticks_follow_the_clock_of_every_zone()
     {

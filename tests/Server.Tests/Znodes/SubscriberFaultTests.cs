@@ -246,6 +246,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         await Watched.SubscribeAsync(foreign);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -265,8 +266,8 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         Assert.Equal(WatchEventType.NodeDataChanged, (await _listener.Events.ExactlyAsync(1))[0].Type);
     }
 
-    [Fact]
     [Trait("Length", "long")]
+    [Fact]
     public async Task Grain_leaves_soon_after_its_last_subscriber()
     {
         var reference = Refer(_listener);

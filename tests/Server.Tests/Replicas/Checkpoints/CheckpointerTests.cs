@@ -114,6 +114,7 @@ public sealed class CheckpointerTests : CheckpointTest
         Assert.True(FirstPosition() >= await _silo.Log.FindFirstOfLastAsync(Kept * 3 / 2, default));
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(1, 3)]
     [InlineData(8, 1)]

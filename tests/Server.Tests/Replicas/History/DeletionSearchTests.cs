@@ -57,6 +57,7 @@ public sealed class DeletionSearchTests : HistoryTest
         Assert.Equal((start, 5000), (top.DeletionStart, top.Group!.Descendants));
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 1)]

@@ -69,6 +69,7 @@ public sealed class ValidationFailureTests : IDisposable
         Assert.Equal(0, _replica.State.EphemeralCount);
     }
 
+    [Trait("Length", "long")]
     [Fact]
     public async Task Oversized_session_is_closed_after_a_crash_between_its_entries()
     {
