@@ -73,6 +73,7 @@ def measure_series(options, tools, mode, profile, name, loads):
                 servers = (ZooKeepers(machine, mode, loads[0].znodes) if name == ZOOKEEPER
                            else Silos(machine, mode, options.silos[name]))
                 servers.start()
+                servers.wait_for_log_grain()
                 series = Series(servers, options)
                 series.warm_up(remaining)
                 is_measuring = True

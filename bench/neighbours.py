@@ -131,6 +131,7 @@ def run_case(options: argparse.Namespace, tools: pathlib.Path, case: str) -> boo
         servers = ZooKeepers(machine, options.mode, 0) if options.zookeeper else Silos(machine, options.mode, ROOT / SILO)
         try:
             servers.start()
+            servers.wait_for_log_grain()
             port = int(servers.hosts(options.at_leader).split(",")[0].partition(":")[2])
             if wire.Session(port).call(*noise.SETUP, *[wire.get("/quiet")] * 20_000):
                 raise Failure("the znodes cannot be created")

@@ -16,7 +16,8 @@ SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
     netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
 # A variable, because builds without the log grain would reject the option.
-FORWARDING = ["env", f"COORDINATION_FORWARD_WRITES={os.environ.get('COORDINATION_FORWARD_WRITES', 'true')}"]
+FORWARDS = os.environ.get("COORDINATION_FORWARD_WRITES", "true")
+FORWARDING = ["env", f"COORDINATION_FORWARD_WRITES={FORWARDS}"]
 MAX_START_SECONDS = 600
 MAX_BUSY_SECONDS = 1800
 # A silo begins its checkpoint up to 1.25 s after the last write.
@@ -56,6 +57,9 @@ class Servers:
         self.processes = [self.machine.start_server(f"server{id}", command, is_observer=id == self.observer_id)
                           for id, command in enumerate(self.commands, 1)]
         self.wait_until(self.roles)
+
+    def wait_for_log_grain(self):
+        """Waits until the next write can begin a term, if the servers have a log grain."""
 
     def take_peer_ports(self):
         """Returns a port for each server. If there is an observer, only its links are delayed."""
@@ -169,10 +173,18 @@ class Silos(Servers):
                 own += ["--server-id", id]
             self.commands.append([*(FORWARDING if mode == "postgres" else []), "dotnet", assembly, *shared, *own])
 
+    def wait_for_log_grain(self):
+        # Silos serve clients before Orleans has started, and take turns until then. Under load, that start outlasts a warm-up.
+        if self.databases and FORWARDS == "true":
+            self.wait_until(lambda: all("Started version" in log for log in self.read_logs()))
+
+    def read_logs(self):
+        return [path.read_text(errors="replace") for path in self.machine.folder.glob("server*.log")]
+
     def report_terms(self):
         """Silos that take turns instead of forwarding have other figures."""
-        for line in (self.machine.folder / "server1.log").read_text(errors="replace").splitlines():
-            if "log grain on" in line or "Taking turns" in line:
+        for line in sorted(line for log in self.read_logs() for line in log.splitlines()):
+            if "log grain on this" in line or ("Taking turns" in line and "its log says why" not in line):
                 print(f"  {line[:24]} {line.partition('] ')[2]}", file=sys.stderr)
 
     def start_database(self):
