@@ -3,6 +3,7 @@ using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
+using Orleans.Hosting;
 using Orleans.Runtime;
 
 namespace Coordination.Cluster.Tests;
@@ -95,7 +96,9 @@ public sealed class LogGrainTests
             Arguments = static silo => ["--forward-writes", "true", "--peer-type", silo < 2 ? "observer" : "participant"],
         });
         Assert.Equal(2, await FindWriterAsync(cluster));
-        await using var client = await OrleansClient.ConnectAsync(cluster);
+        // The management grain answers from its gateway's cache, which only calls through that gateway correct after a move.
+        await using var client = await OrleansClient.ConnectAsync(
+            cluster.Options.Name, builder => builder.UseStaticClustering(cluster.Gateways.First()));
         var management = client.Grains.GetGrain<IManagementGrain>(0);
         var writer = await management.GetActivationAddress(client.Grains.GetGrain<ILogGrain>(0));
         // With several keys, Orleans is unlikely to place all of them there by chance.
