@@ -103,6 +103,7 @@ internal sealed class PostgresSiloTable(PostgresSource source) : ISiloTable
 
     private async Task<T> RunAsync<T>(Func<NpgsqlConnection, Task<T>> run, CancellationToken cancellationToken)
     {
+        bool knewPrimary = source.KnowsPrimary;
         try
         {
             await using var connection = await source.OpenConnectionAsync(cancellationToken);
@@ -112,9 +113,10 @@ internal sealed class PostgresSiloTable(PostgresSource source) : ISiloTable
             warnings.ThrowIfAny();
             return answer;
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (knewPrimary)
         {
-            // The heartbeat timed out, so the server may not respond.
+            // The heartbeat timed out, so the server may not respond. That does not follow if a search has taken a part of its
+            // time: beside a frozen server, each heartbeat would search again, and time out for the same reason.
             source.Renew();
             throw;
         }

@@ -19,6 +19,9 @@ internal sealed class PostgresSource : DbDataSource
 
     public override string ConnectionString => _servers[0].ConnectionString;
 
+    /// <summary>Whether a connection can be opened without a search for the primary.</summary>
+    public bool KnowsPrimary => _finder.HasResult;
+
     public new NpgsqlConnection OpenConnection()
     {
         var primary = _servers[_finder.FindAsync(CancellationToken.None).GetAwaiter().GetResult()];

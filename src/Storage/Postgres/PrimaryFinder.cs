@@ -24,6 +24,9 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
     /// <summary>The number of calls of <see cref="Forget"/>.</summary>
     public int Generation => Volatile.Read(ref _generation);
 
+    /// <summary>Whether <see cref="FindAsync"/> returns at once.</summary>
+    public bool HasResult => servers.Count == 1 || Volatile.Read(ref _search) is { IsCompletedSuccessfully: true };
+
     /// <summary>Returns the index of the primary, and remembers it.</summary>
     /// <exception cref="NpgsqlException">No server is a primary.</exception>
     public Task<int> FindAsync(CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Storage.Postgres;
@@ -38,6 +39,53 @@ public sealed class PostgresFailoverTests
         await ExpectShortOutageAsync(
             primary, standby, $"Host=127.0.0.1;Port={proxy.EndPoint.Port};Username=coordination;Database=postgres",
             () => proxy.Redirect(new IPEndPoint(IPAddress.Loopback, standby.Port)));
+    });
+
+    [Fact]
+    public Task Heartbeat_that_times_out_after_a_search_keeps_its_result() => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var primary = await PostgresServer.StartAsync();
+        // Each search connects to it once, and gets no response.
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        await using var database = await PostgresDatabase.OpenAsync(
+            $"Host={frozen.LocalEndpoint},127.0.0.1:{primary.Port};Username=coordination;Database=postgres;SSL Mode=Disable",
+            "cluster", Genesis.State, Genesis.Znodes(), default);
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
+        await database.Silos.RegisterAsync(silo, default);
+        CountNewSearches();
+
+        await TimeOutAsync();
+        Assert.Equal(0, CountNewSearches());
+        await TimeOutAsync();
+        Assert.Equal(1, CountNewSearches());
+        Assert.True(await database.Silos.SendHeartbeatAsync(silo.Identity, default));
+        Assert.Equal(0, CountNewSearches());
+
+        async Task TimeOutAsync()
+        {
+            await using var holder = new NpgsqlConnection(primary.ConnectionString + ";Pooling=false");
+            await holder.OpenAsync();
+            await using (var hold = new NpgsqlCommand("BEGIN; LOCK cluster.silo", holder))
+                await hold.ExecuteNonQueryAsync();
+            await using var waits = new NpgsqlCommand("SELECT EXISTS (SELECT FROM pg_locks WHERE NOT granted)", holder);
+            using var timeout = new CancellationTokenSource();
+            var heartbeat = database.Silos.SendHeartbeatAsync(silo.Identity, timeout.Token);
+            await Wait.UntilAsync(async () => heartbeat.IsCompleted || await waits.ExecuteScalarAsync() is true);
+            await timeout.CancelAsync();
+            var failure = await Record.ExceptionAsync(() => heartbeat);
+            if (failure is LogUnavailableException)
+                throw new TimingException($"the heartbeat has failed before its cancellation: {failure.Message}");
+            Assert.IsAssignableFrom<OperationCanceledException>(failure);
+        }
+
+        int CountNewSearches()
+        {
+            int count = 0;
+            for (; frozen.Pending(); count++)
+                frozen.AcceptSocket().Dispose();
+            return count;
+        }
     });
 
     private static async Task ExpectShortOutageAsync(
