@@ -122,6 +122,7 @@ public sealed class LargeCheckpointTests : IDisposable
         Assert.Equal(ICheckpoint.MinCreatesPerAdvance, checkpoint.CreatesPerAdvance);
     }
 
+    [Trait("Length", "long")]
     [Theory]
     [InlineData("/", "/")]
     [InlineData("/parent", "/parent/")]
