@@ -174,7 +174,7 @@ class Silos(Servers):
             self.commands.append([*(FORWARDING if mode == "postgres" else []), "dotnet", assembly, *shared, *own])
 
     def wait_for_log_grain(self):
-        # Silos serve clients before Orleans has started, and take turns until then. Under load, that start outlasts a warm-up.
+        # Silos serve clients before Orleans has started, and take turns until then. Under load, that can fill a warm-up.
         if self.databases and FORWARDS == "true":
             self.wait_until(lambda: all("Started version" in log for log in self.read_logs()))
 
