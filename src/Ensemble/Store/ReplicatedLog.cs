@@ -45,7 +45,9 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     public async IAsyncEnumerable<LogRow> ReadAsync(LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var usage = files.Use();
-        var (durable, unflushed) = Call(member => (member.DurableCommitIndex, ReadUnflushed(member, after)));
+        var (durable, unflushed) = Call(member => (member.DurableCommitIndex, TryReadUnflushed(member, after)));
+        if (unflushed is null)
+            throw new LogHistoryChangedException($"row {after.Position} is not part of this server's log");
         foreach (var row in after.Position > durable ? unflushed : Local.Read(after, durable, cancellationToken).Concat(unflushed))
         {
             files.ThrowIfClosed();
@@ -136,14 +138,14 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    // The committed rows after a prefix that the disk lacks.
-    private static IReadOnlyList<LogRow> ReadUnflushed(Member member, LogTail after)
+    // The committed rows after a prefix that the disk lacks. Null if the log lacks the prefix, or while the checkpoint of the
+    // leader is being installed. That fails only the reader, but an exception inside the gate would stop the member.
+    private static IReadOnlyList<LogRow>? TryReadUnflushed(Member member, LogTail after)
     {
         if (after.Position <= member.DurableCommitIndex && member.CommitIndex <= member.DurableCommitIndex)
             return [];
         var previous = after.Position > member.DurableCommitIndex ? after : member.Log.FindTail(member.DurableCommitIndex);
-        return (previous?.Position <= member.CommitIndex ? member.Log.TryReadRecent(previous.Value, member.CommitIndex) : null)
-            ?? throw new LogHistoryChangedException($"row {after.Position} is not part of this server's log");
+        return previous?.Position <= member.CommitIndex ? member.Log.TryReadRecent(previous.Value, member.CommitIndex) : null;
     }
 
     private LogRange ReadCommitted(LogTail after)

@@ -63,6 +63,19 @@ public sealed class StoredCommitTests : IPeers, IAsyncLifetime
         Assert.Equal(_rows.Count - StoredCommit, _folder.Load().Rows.Count);
     }
 
+    [Fact]
+    public async Task Read_during_the_installation_of_a_checkpoint_does_not_stop_the_member()
+    {
+        var last = RowEntry.BeginEpoch(_rows[^1].AsTail(), _rows.Count + 1, DateTimeOffset.UnixEpoch).Row.AsTail();
+        // The disk thread does not run, so the installation does not end.
+        Assert.True(_gate.Call(member => member.Receive(
+            new Header(_state.Servers[1].Member, member.Id, _rows.Count + 1), new ReceivedCheckpoint(last, _state, Location: ""))));
+        await AssertOnlyTheReadFailsAsync(after: _rows[0].AsTail());
+    }
+
+    [Fact]
+    public Task Read_after_an_uncommitted_row_does_not_stop_the_member() => AssertOnlyTheReadFailsAsync(after: _rows[^1].AsTail());
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -73,6 +86,13 @@ public sealed class StoredCommitTests : IPeers, IAsyncLifetime
 
     void IPeers.Send(Message message)
     {
+    }
+
+    private async Task AssertOnlyTheReadFailsAsync(LogTail after)
+    {
+        var log = new ReplicatedLog(_gate, _folder, _folder.Files, TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<LogHistoryChangedException>(async () => await log.ReadAsync(after, default).ToListAsync());
+        Assert.False(_gate.Stopped.IsCompleted);
     }
 
     private void Store(List<LogRow> rows, long commit) =>
