@@ -26,8 +26,7 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
             mode, ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", silo == 0 ? $"{http}" : "0"] });
         string drained = cluster.Silos[0].HostAndPort, other = cluster.Silos[1].HostAndPort;
         string all = string.Join(',', cluster.EndPoints);
-        // A silo learns of a new one with its next heartbeat.
-        await Wait.UntilAsync(async () => After(await RunAsync(other, 0, "rebalance")).Count == cluster.Silos.Count);
+        await WaitUntilAllAreKnownAsync(cluster, other);
         await ConnectAsync(all, count: 60);
         await ConnectAsync(drained);
         await using var balancer = new TcpProxy(cluster.EndPoints[0]);
@@ -88,6 +87,7 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
                 ["--super-digest", SuperDigest, "--audit-enable", "true", "--audit-file", files.Combine($"audit{silo}")],
         });
         string first = cluster.Silos[0].HostAndPort, second = cluster.Silos[1].HostAndPort;
+        await WaitUntilAllAreKnownAsync(cluster, first, "--digest", Superuser);
         await ConnectAsync(first, count: 56);
         await SendInvalidRequestsAsync(cluster);
 
@@ -119,6 +119,10 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{port}/healthz/ready"));
         return response.StatusCode;
     }
+
+    // A silo learns of a new one with its next heartbeat. No client is connected yet, so the command moves none.
+    private Task WaitUntilAllAreKnownAsync(ITestCluster cluster, string silo, params string[] options) =>
+        Wait.UntilAsync(async () => After(await RunAsync(silo, 0, ["rebalance", .. options])).Count == cluster.Silos.Count);
 
     private async Task SendInvalidRequestsAsync(ITestCluster cluster)
     {
