@@ -73,10 +73,12 @@ public sealed class SharedProcessTests : EmbeddingTest
         await Wait.UntilAsync(CanGrowAsync);
         GC.KeepAlive(ballast);
 
-        // Events arrive in their order, so this one comes after any of the server.
-        GC.Collect(0);
-        await Wait.UntilAsync(() => collections.Generations.Contains(0));
-        Assert.Equal([0], collections.Generations);
+        // Events arrive in their order, so this one comes after any of the server. Its generation would not identify it, because
+        // the runtime can choose an older one than was requested.
+        int earlier = GC.CollectionCount(0);
+        GC.Collect();
+        await Wait.UntilAsync(() => collections.Numbers.Any(number => number > earlier));
+        Assert.Single(collections.Numbers);
 
         async Task<bool> CanGrowAsync()
         {
@@ -155,7 +157,7 @@ public sealed class SharedProcessTests : EmbeddingTest
     {
         private const EventKeywords Collections = (EventKeywords)1;
 
-        public ConcurrentQueue<int> Generations { get; } = new();
+        public ConcurrentQueue<uint> Numbers { get; } = new();
 
         protected override void OnEventSourceCreated(EventSource eventSource)
         {
@@ -166,8 +168,8 @@ public sealed class SharedProcessTests : EmbeddingTest
         // The reasons are Induced, InducedNotForced, InducedCompacting and InducedAggressive.
         protected override void OnEventWritten(EventWrittenEventArgs eventData)
         {
-            if (eventData is { EventName: "GCStart_V2", Payload: [_, uint depth, 1u or 7u or 10u or 17u, ..] })
-                Generations.Enqueue((int)depth);
+            if (eventData is { EventName: "GCStart_V2", Payload: [uint number, _, 1u or 7u or 10u or 17u, ..] })
+                Numbers.Enqueue(number);
         }
     }
 
