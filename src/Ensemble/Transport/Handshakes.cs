@@ -55,12 +55,16 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
         return await GreetAsync(socket, isServer: true, Purpose.Messages, timeout.Token);
     }
 
+    // A socket for both families reports 127.0.0.2 as ::ffff:127.0.0.2, which .NET does not count as loopback.
+    private static bool IsLoopback(IPAddress address) =>
+        IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+
     private async Task<(FrameStream, Hello)> GreetAsync(
         Socket socket, bool isServer, Purpose purpose, CancellationToken cancellationToken)
     {
         socket.NoDelay = true;
         SendQueue.LimitUnsentBytes(socket);
-        if (tls is null && socket.RemoteEndPoint is IPEndPoint { Address: var remote } && !IPAddress.IsLoopback(remote))
+        if (tls is null && socket.RemoteEndPoint is IPEndPoint { Address: var remote } && !IsLoopback(remote))
             throw new IOException("connections of other machines need --ensemble-secret-file or --silo-tls");
         Stream stream = new NetworkStream(socket, ownsSocket: true);
         try
