@@ -66,8 +66,11 @@ internal sealed class SiloGroup(CommandScope scope) : IAsyncDisposable
         }
         catch (Exception exception) when (exception is not OperationCanceledException && FailureMessage.Of(exception) is { } known)
         {
+            // The message has only the name for one of its addresses, and nothing for a server that hangs.
+            bool namesServer = known.ExitCode != ExitCode.NoConnection
+                || known.Message.Contains($"{address}", StringComparison.Ordinal);
             lock (_failures)
-                _failures.Add(new ToolException(known.ExitCode, known.Message));
+                _failures.Add(new ToolException(known.ExitCode, namesServer ? known.Message : $"{address}: {known.Message}"));
             return null;
         }
     }
