@@ -19,6 +19,7 @@ public sealed class TcpProxy : IAsyncDisposable
     private TaskCompletionSource _open = Opened();
     private TaskCompletionSource _openForAnswers = Opened();
     private bool _refuses;
+    private volatile Func<byte[], int>? _findSilence;
 
     public TcpProxy(IPEndPoint target)
         : this(target, IPAddress.Loopback)
@@ -60,6 +61,10 @@ public sealed class TcpProxy : IAsyncDisposable
                 _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
+
+    /// <summary>Begins a <see cref="Silence"/> in the middle of what a client sends.</summary>
+    /// <param name="findPosition">Receives each chunk of a client. Returns where in it the silence begins, or -1.</param>
+    public void SilenceWithin(Func<byte[], int> findPosition) => _findSilence = findPosition;
 
     /// <summary>Holds back only the data from the server.</summary>
     public void SilenceAnswers()
@@ -142,8 +147,8 @@ public sealed class TcpProxy : IAsyncDisposable
             client.NoDelay = true;
             await WaitUntilOpenAsync();
             await server.ConnectAsync(target, _stopping.Token);
-            var there = ForwardAsync(client, server, WaitUntilOpenAsync);
-            var back = ForwardAsync(server, client, WaitUntilOpenForAnswersAsync);
+            var there = ForwardAsync(client, server, WaitUntilOpenAsync, isFromClient: true);
+            var back = ForwardAsync(server, client, WaitUntilOpenForAnswersAsync, isFromClient: false);
             await Task.WhenAny(there, back);
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
@@ -156,7 +161,7 @@ public sealed class TcpProxy : IAsyncDisposable
         }
     }
 
-    private async Task ForwardAsync(Socket from, Socket to, Func<Task> waitUntilOpen)
+    private async Task ForwardAsync(Socket from, Socket to, Func<Task> waitUntilOpen, bool isFromClient)
     {
         // A link with a delay carries many chunks at a time.
         var chunks = Channel.CreateBounded<Chunk>(Delay > TimeSpan.Zero ? MaxDelayedChunks : 1);
@@ -168,7 +173,16 @@ public sealed class TcpProxy : IAsyncDisposable
                 while (Delay - Stopwatch.GetElapsedTime(receivedAt) is var left && left > TimeSpan.Zero)
                     await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds), _stopping.Token);
                 await waitUntilOpen();
-                for (int sent = 0; sent < data.Length;)
+                int sent = 0;
+                if (isFromClient && _findSilence?.Invoke(data) is >= 0 and var position)
+                {
+                    _findSilence = null;
+                    while (sent < position)
+                        sent += await to.SendAsync(data.AsMemory(sent..position), _stopping.Token);
+                    Silence();
+                    await waitUntilOpen();
+                }
+                while (sent < data.Length)
                     sent += await to.SendAsync(data.AsMemory(sent), _stopping.Token);
             }
         }

@@ -174,6 +174,19 @@ internal sealed class AppendConnection : IDisposable
         ON CONFLICT (position) DO NOTHING
         """);
 
+    // It inserts all rows or none. The later ones depend on the first, and no other silo can append to a row that is not committed.
+    private static string InsertAllText(string first, int laterRows)
+    {
+        var values = Enumerable.Range(0, laterRows * RowParameters.Columns)
+            .Select(static index => string.Create(CultureInfo.InvariantCulture, $"${RowParameters.Count + 1 + index}"))
+            .Chunk(RowParameters.Columns).Select(static row => $"({string.Join(", ", row)})");
+        return $"""
+            WITH first_row AS ({first} RETURNING position)
+            INSERT INTO log (position, first_zxid, last_zxid, checksum, body)
+            SELECT later.* FROM first_row, (VALUES {string.Join(", ", values)}) AS later
+            """;
+    }
+
     // The last call restores the session's own timeout.
     private static string LockText(long lockKey, int timeoutMilliseconds) => string.Create(CultureInfo.InvariantCulture,
         $"""
@@ -223,25 +236,28 @@ internal sealed class AppendConnection : IDisposable
         return _insertWithLock.BatchCommands[0].RecordsAffected == 1;
     }
 
-    // One transaction in one round trip. It inserts all rows or none: each needs its predecessor, and no other silo can append to a
-    // row that is not committed.
-    private bool InsertAll(IReadOnlyList<LogRow> rows, LogTail expected, bool checksLock)
+    // One statement, which PostgreSQL begins only when all rows have arrived. With one for each row, a silo that is paused or slow
+    // while it sends would hold the earlier rows, and every other append would wait for them.
+    private bool InsertAll(IReadOnlyList<LogRow> rows, in LogTail expected, bool checksLock)
     {
-        using var batch = new NpgsqlBatch(_connection) { Timeout = TimeoutOf(rows.Sum(static row => row.Body.Length)) };
-        foreach (var row in rows)
+        string first = expected.Position == 0 ? InsertFirstText : _insert.CommandText;
+        var command = new NpgsqlBatchCommand(rows.Count == 1 ? first : InsertAllText(first, rows.Count - 1));
+        var parameters = new RowParameters();
+        parameters.Set(rows[0], expected, checksLock);
+        parameters.AddTo(command.Parameters);
+        foreach (var row in rows.Skip(1))
         {
-            var command = new NpgsqlBatchCommand(expected.Position == 0 ? InsertFirstText : _insert.CommandText);
-            var parameters = new RowParameters();
-            parameters.Set(row, expected, checksLock && batch.BatchCommands.Count == 0);
-            parameters.AddTo(command.Parameters);
-            batch.BatchCommands.Add(command);
-            expected = row.AsTail();
+            parameters = new RowParameters();
+            parameters.Set(row, default, checksLock: false);
+            parameters.AddColumnsTo(command.Parameters);
         }
+        using var batch = new NpgsqlBatch(_connection) { Timeout = TimeoutOf(rows.Sum(static row => row.Body.Length)) };
+        batch.BatchCommands.Add(command);
         if (HoldsLock)
             batch.BatchCommands.Add(new NpgsqlBatchCommand("COMMIT"));
         batch.ExecuteNonQuery();
         HoldsLock = false;
-        return batch.BatchCommands[rows.Count - 1].RecordsAffected == 1;
+        return command.RecordsAffected > 0;
     }
 
     private void Execute(string text)
@@ -252,6 +268,9 @@ internal sealed class AppendConnection : IDisposable
 
     private sealed class RowParameters
     {
+        public const int Columns = 5;
+        public const int Count = Columns + 2;
+
         private readonly NpgsqlParameter<long> _position = new();
         private readonly NpgsqlParameter<long> _firstZxid = new();
         private readonly NpgsqlParameter<long> _lastZxid = new();
@@ -262,13 +281,18 @@ internal sealed class AppendConnection : IDisposable
 
         public void AddTo(NpgsqlParameterCollection parameters)
         {
+            AddColumnsTo(parameters);
+            parameters.Add(_predecessor);
+            parameters.Add(_checksLock);
+        }
+
+        public void AddColumnsTo(NpgsqlParameterCollection parameters)
+        {
             parameters.Add(_position);
             parameters.Add(_firstZxid);
             parameters.Add(_lastZxid);
             parameters.Add(_checksum);
             parameters.Add(_body);
-            parameters.Add(_predecessor);
-            parameters.Add(_checksLock);
         }
 
         public void Set(in LogRow row, in LogTail expected, bool checksLock)

@@ -119,6 +119,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
         }
         catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
         {
+            await PausedSessions.EndAfterAsync(failure, Pool);
             throw PostgresFailures.Of(failure, failing);
         }
     }

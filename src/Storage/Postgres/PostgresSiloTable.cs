@@ -124,6 +124,7 @@ internal sealed class PostgresSiloTable(PostgresSource source) : ISiloTable
         {
             if (PostgresFailures.IsLost(failure))
                 source.Renew();
+            await PausedSessions.EndAfterAsync(failure, source);
             throw PostgresFailures.Of(failure, "cannot access the table of silos");
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Postgres;
 using Npgsql;
@@ -135,6 +136,49 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         Assert.Equal(["first", "holder"], await TextsAsync());
     }
 
+    // The last five bytes of a request are the message that ends it. The other place is within the last row.
+    [Theory]
+    [InlineData(1, 5, false, 1)]
+    [InlineData(3, 5, false, 1)]
+    [InlineData(3, 200, false, 0)]
+    [InlineData(3, 200, true, 0)]
+    public async Task Silo_that_is_paused_within_an_append_delays_others_for_one_lock_timeout_at_most(
+        int count, int unsentBytes, bool takesLock, int expectedTimeouts)
+    {
+        var address = new NpgsqlConnectionStringBuilder(fixture.Server.ConnectionString);
+        await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, address.Port));
+        address.Port = proxy.EndPoint.Port;
+        await using var connections = PostgresConnections.To(address.ConnectionString, _cluster);
+        using var paused = new PostgresAppender(connections.Dedicated, PostgresSchema.KeyOf(_cluster), s_longTimeouts);
+        Assert.NotNull(paused.Read(_tail));
+        Assert.True(!takesLock || paused.TryTakeLock(_tail, out _));
+        var isPaused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        proxy.SilenceWithin(request => isPaused.TrySetResult() ? request.Length - unsentBytes : -1);
+        var rows = LogRows.Chain(_tail, [.. Enumerable.Repeat(new string('x', 500), count)]);
+        var appending = Task.Run(() => paused.TryInsert(rows, _tail));
+        await Wait.ForAsync(isPaused.Task);
+        if (expectedTimeouts > 0)
+            await WaitUntilLockedAsync();
+
+        var other = Appender(new AppendLockLimits(Short, Long));
+        Assert.False(other.TryTakeLock(_tail, out _) && (takesLock || expectedTimeouts > 0));
+        for (int i = 0; i < expectedTimeouts; i++)
+            Assert.Throws<LogUnavailableException>(() => other.TryInsert([LogRows.After(_tail, "other")], _tail));
+        Assert.True(other.TryInsert([LogRows.After(_tail, "other")], _tail));
+
+        proxy.Restore();
+        Assert.False(await Wait.ForAsync(appending));
+        Assert.Equal(["first", "other"], await TextsAsync());
+    }
+
+    [Fact]
+    public async Task Later_rows_are_not_appended_to_the_row_of_another_silo()
+    {
+        Assert.True(Appender(s_longTimeouts).TryInsert([LogRows.After(_tail, "other")], _tail));
+        Assert.False(Appender(s_longTimeouts).TryInsert(LogRows.Chain(_tail, "one", "two", "three"), _tail));
+        Assert.Equal(["first", "other"], await TextsAsync());
+    }
+
     [Fact]
     public async Task Missed_rows_are_checked_and_read_in_chunks()
     {
@@ -190,6 +234,9 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
             """;
         await Wait.UntilAsync(async () => (long)(await QueryAsync(text))! == silos, $"{silos} silos wait for the lock");
     }
+
+    private Task WaitUntilLockedAsync() => Wait.UntilAsync(async () => await QueryAsync(
+        "SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = $1") is not null);
 
     private async Task<object?> QueryAsync(string text)
     {
