@@ -71,12 +71,8 @@ internal sealed class TopControl(
     private TopReport Combine(TopReport[] reports, TopQuery query, bool withClients)
     {
         List<string> notes = [.. reports.SelectMany(static report => report.Notes).Distinct()];
-        if (reports.Length < cluster.Present.Count)
-        {
-            notes.Add(
-                $"Only {reports.Length} of {cluster.Present.Count} silos are included, because a silo does not respond. "
-                + peers.Remedy);
-        }
+        if (DescribeMissing(reports) is { } missing)
+            notes.Add(missing);
         var clients = TopRanking.Clients(reports.SelectMany(static report => report.Clients), query.By, query.Limit);
         var paths = TopRanking.Paths(reports.SelectMany(static report => report.Paths), query.By, query.Limit);
         List<string> delays = withClients ? [.. reports.SelectMany(static report => report.Slowed ?? [])] : [];
@@ -95,6 +91,21 @@ internal sealed class TopControl(
         };
     }
 
+    // A server of an ensemble stays a member after its silo was declared dead.
+    private string? DescribeMissing(TopReport[] reports)
+    {
+        var members = cluster.Members;
+        if (reports.Length >= members.Count)
+            return null;
+        var reported = cluster.Silos.Where(silo => reports.Any(report => report.Silo == silo.Identity));
+        var silent = members.ExceptBy(reported.Select(static silo => silo.Number), static member => member.Id)
+            .Select(static member => member.ClientAddress is "" ? $"server {member.Id}" : member.ClientAddress);
+        // A report of an earlier version does not name its silo.
+        string separator = reports.All(static report => report.Silo is not null) ? ", " : " or ";
+        return $"Only {reports.Length} of {members.Count} silos are included. No response from {string.Join(separator, silent)}. "
+            + peers.Remedy;
+    }
+
     private static double Round(double value) => Math.Round(value, 3);
 
     private static Rates Round(Rates rates) =>
@@ -108,6 +119,7 @@ internal sealed class TopControl(
             string address = options.AdvertisedClientAddress;
             return new SiloTop(recorder, replica, address).Read(query) with
             {
+                Silo = replica.Identity,
                 Slowed = [.. slowed.Read().Take(MaxSlowed).Select(client => SharingChecks.Describe(client, address))],
             };
         }

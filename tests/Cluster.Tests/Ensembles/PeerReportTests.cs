@@ -44,6 +44,16 @@ public sealed class PeerReportTests
             },
             s_maxWait,
             () => $"top lacks a silo, or the path that a client of another one reads: {top}");
+
+        // Also after the others have declared its silo dead.
+        await ensemble.Silos[2].KillAsync();
+        await ExpectMissingAsync();
+        await Wait.UntilAsync(() => ensemble.Output.Contains("Declaring silo 3", StringComparison.Ordinal), () => ensemble.Output);
+        await ExpectMissingAsync();
+
+        async Task ExpectMissingAsync() => Assert.Matches(
+            $"Only 2 of 3 silos are included. No response from ({ensemble.Silos[2].HostAndPort}|server 3)\\.",
+            (await ToolRun.RunAsync(ensemble.Silos[0].HostAndPort, "top", "-o", "json")).Text);
     }
 
     [Fact]
