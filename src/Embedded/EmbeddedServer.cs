@@ -4,7 +4,6 @@ using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Ports;
 using Coordination.Server;
-using Coordination.Server.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -129,7 +128,7 @@ internal sealed partial class EmbeddedServer : IClientTransport, IAsyncDisposabl
     {
         StopGrace = _stopGrace,
         ConfigureLogging = logging => logging.AddProvider(log),
-        ConfigureServices = services => services.AddSingleton<IProcessMemory, TreeMemory>().AddHostedService(
+        ConfigureServices = services => services.AddHostedService(
             provider => ActivatorUtilities.CreateInstance<LocalListener>(provider, (Action<LocalListener>)Publish)),
         ConfigureOrleans = GrainIsolation.ExcludeApplicationGrains,
         Report = LogReport,

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Coordination.Hosting;
 using Coordination.Hosting.Options;
+using Coordination.Server.Memory;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -97,11 +98,11 @@ internal static partial class ServerOptions
         // The limits count only the tree. The application and the garbage of both need the rest.
         if (!IsSet(KnownOptions.MemorySoftLimit) && !IsSet(KnownOptions.MemoryHardLimit))
         {
-            long megabytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20;
-            values[KnownOptions.MemorySoftLimit.Name] = $"{megabytes * 4 / 10}";
-            values[KnownOptions.MemoryHardLimit.Name] = $"{megabytes / 2}";
+            var limits = MemoryLimits.Default with { IsEmbedded = true };
+            values[KnownOptions.MemorySoftLimit.Name] = $"{limits.Soft >> 20}";
+            values[KnownOptions.MemoryHardLimit.Name] = $"{limits.Hard >> 20}";
         }
-        var options = SiloOptionsReader.Read(values) with { HasClientPort = hasClientPort };
+        var options = SiloOptionsReader.Read(values) with { HasClientPort = hasClientPort, IsEmbedded = true };
         options = options with
         {
             DataDir = Path.GetFullPath(options.DataDir),

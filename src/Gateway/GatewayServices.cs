@@ -31,7 +31,7 @@ internal static class GatewayServices
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<ControlTable>().AddSingleton<IControlHandler, BalanceControl>();
         services.AddSingleton<SharedCapacity>().AddSingleton<TurnScheduler>().AddSingleton<ClientRestrictions>();
-        services.AddSingleton<EventLoad>().AddSingleton<IControlHandler, TicketControl>();
+        services.AddSingleton<EventSender>().AddSingleton<IControlHandler, TicketControl>();
         return services.AddSingleton<ServerVersion>().AddSingleton<ServerStatistics>();
     }
 

@@ -81,7 +81,7 @@ internal sealed class ZooKeeperConnectionHandler(
     {
         var transport = connection.Transport;
         // A connect request is short, but its frame can announce any length.
-        using var account = new MemoryAccount(memory, $"ip:{(remote as IPEndPoint)?.Address}", _ => connection.Abort());
+        using var account = new MemoryAccount(memory, $"ip:{(remote as IPEndPoint)?.Address}", new FirstFrame(connection));
         // The end of the input does not cancel: a word that is piped through nc must still be answered.
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         timeout.CancelAfter(options.ConnectTimeout);
@@ -179,4 +179,11 @@ internal sealed class ZooKeeperConnectionHandler(
 
     private static EndPoint Unmapped(EndPoint? remote) => remote is IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped
         ? new IPEndPoint(mapped.Address.MapToIPv4(), mapped.Port) : remote!;
+
+    private sealed class FirstFrame(ConnectionContext connection) : IMemoryHolder
+    {
+        public long MeasureBacklog() => 0;
+
+        public void Disconnect(DisconnectCause cause, long bytes) => connection.Abort();
+    }
 }

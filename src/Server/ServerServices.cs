@@ -24,7 +24,7 @@ internal static class ServerServices
         services.AddSingleton(replica).AddSingleton(tracker).AddSingleton(permission).AddSingleton<BackgroundTasks>();
         services.AddSingleton<CommitLoop>().AddSingleton<SiloWriter>().AddSingleton<QuotaLog>();
         services.AddSingleton<WriteAdmission>().AddSingleton<GrainAdmission>().AddSingleton<SlowedClients>();
-        services.AddSingleton<SessionAdmission>().AddSingleton<ApplyBacklog>();
+        services.AddSingleton<SessionAdmission>().AddSingleton<MemoryBudget>();
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
         services.AddSingleton<GrainReadiness>().AddSingleton<ExtensionsPublisher>().AddSingleton<ConfigPublisher>();

@@ -103,6 +103,10 @@ internal sealed class Znode
         return _nameAndData.AsMemory(NameLength);
     }
 
+    /// <summary>Whether the tree still contains an array that <see cref="ShareData"/> has returned. Needs no lock, if the result
+    /// may be out of date.</summary>
+    public bool Stores(byte[] array) => !IsDeleted && ReferenceEquals(array, _nameAndData);
+
     internal bool HasPath(ReadOnlySpan<byte> path)
     {
         for (Znode node = this; node.Parent is not null; node = node.Parent)

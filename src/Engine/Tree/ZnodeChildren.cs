@@ -23,6 +23,9 @@ internal sealed class ZnodeChildren
 
     public int Count { get; private set; }
 
+    /// <summary>The total length of the children's names in bytes.</summary>
+    public long NameBytes { get; private set; }
+
     /// <summary>The zxid that last created or deleted a child.</summary>
     internal long Pzxid { get; set; }
 
@@ -73,6 +76,7 @@ internal sealed class ZnodeChildren
         chunk.Items[index] = child;
         chunk.Count++;
         Count++;
+        NameBytes += child.Name.Length;
     }
 
     internal void Remove(Znode child)
@@ -87,6 +91,7 @@ internal sealed class ZnodeChildren
         ref Chunk chunk = ref _chunks[at];
         chunk.Own();
         Count--;
+        NameBytes -= child.Name.Length;
         chunk.Count--;
         Array.Copy(chunk.Items, index + 1, chunk.Items, index, chunk.Count - index);
         chunk.Items[chunk.Count] = null!;
@@ -222,9 +227,13 @@ internal sealed class ZnodeChildren
         {
             _chunks = children._chunks.AsSpan(0, children._chunkCount).ToArray();
             Count = children.Count;
+            NameBytes = children.NameBytes;
         }
 
         public int Count { get; }
+
+        /// <inheritdoc cref="ZnodeChildren.NameBytes"/>
+        public long NameBytes { get; }
 
         /// <summary>The children whose names follow a name, which need not exist; all for an empty name.</summary>
         public IEnumerable<Znode> After(byte[] name)

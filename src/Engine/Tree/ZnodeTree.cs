@@ -6,7 +6,12 @@ namespace Coordination.Engine.Tree;
 /// <remarks>Guarded by the replica's lock.</remarks>
 internal sealed class ZnodeTree
 {
+    // The object, the header of its array, and its places in the index and among its siblings, without unused capacity.
+    private const int MinBytesPerZnode = 144;
+
     private readonly ZnodeIndex _index = new();
+    // The part of ApproximateDataSize that is not stored: each path up to its last slash.
+    private long _parentPathBytes;
 
     internal ZnodeTree()
     {
@@ -21,6 +26,9 @@ internal sealed class ZnodeTree
 
     /// <summary>The total length of all paths and data in bytes.</summary>
     public long ApproximateDataSize { get; private set; }
+
+    /// <summary>The memory of the znodes and their ACLs in bytes. The true amount is slightly higher, and never lower.</summary>
+    public long MemoryBytes => ApproximateDataSize - _parentPathBytes + Acls.Bytes + ((long)Count * MinBytesPerZnode);
 
     /// <summary>The sum of the hashes of all znodes. Trees with the same content have the same, whatever their histories.</summary>
     public ulong Digest { get; private set; }
@@ -58,6 +66,7 @@ internal sealed class ZnodeTree
         Digest += ZnodeHash.OfChildren(parent);
         _index.Add(node, path);
         ApproximateDataSize += path.Length + data.Length;
+        _parentPathBytes += path.Length - node.Name.Length;
         return node;
     }
 
@@ -73,6 +82,7 @@ internal sealed class ZnodeTree
         node.MarkDeleted();
         Acls.Release(node.AclId);
         ApproximateDataSize -= path.Length + node.Data.Length;
+        _parentPathBytes -= path.Length - node.Name.Length;
     }
 
     internal void SetData(Znode node, ReadOnlySpan<byte> data, bool hasData, int version, long zxid, long time)
@@ -135,6 +145,7 @@ internal sealed class ZnodeTree
         }
         Digest += ZnodeHash.OfAll(node, Acls);
         ApproximateDataSize += record.Path.Length + record.Data.Length;
+        _parentPathBytes += record.Path.Length - name.Length;
         return node;
     }
 

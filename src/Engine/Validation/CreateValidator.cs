@@ -41,6 +41,8 @@ internal sealed class CreateValidator(ValidationContext context)
         // Every client may create znodes in /zookeeper. But Orleans clients connect to the gateways that this one lists.
         if (path.SequenceEqual("/zookeeper/orleans"u8) && !AccessRules.IsSuperuser(caller.Identities))
             return ErrorCode.NoAuth;
+        if (IsEphemeral(create) && StoppingMarker.IsCreatedBy(create) && !StoppingMarker.HasProof(caller))
+            return ErrorCode.NoAuth;
         if (parent.EphemeralOwner != 0)
             return ErrorCode.NoChildrenForEphemerals;
         int length = create.Data?.Length ?? 0;

@@ -3,11 +3,13 @@ using Coordination.Engine.Tree;
 namespace Coordination.Engine.Watches;
 
 /// <summary>The watches of one kind, by path. Guarded by its <see cref="WatchTable"/>.</summary>
-internal sealed class PathWatches(WatchKind kind)
+internal sealed class PathWatches(WatchKind kind, SharedEvents events)
 {
     private const int ShardBits = 6;
+    // The entry in the dictionary, and the header of the path's array.
+    private const int BytesPerPath = 64;
 
-    // Each value is a Watcher, or a HashSet<Watcher> if the path has or had several. Most paths have one, and a set would waste
+    // Each value is a Watcher, or a WatcherSet if the path has or had several. Most paths have one, and a set would waste
     // memory. There are many dictionaries, because one grows in a single step, for which every client waits.
     private readonly Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>>[] _shards =
         new Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>>[1 << ShardBits];
@@ -26,11 +28,13 @@ internal sealed class PathWatches(WatchKind kind)
             key = path.ToArray();
             shard.Dictionary.Add(key, watcher);
             _lengths.Add(key);
+            watcher.PathBytes += BytesOf(key);
         }
-        else if (watchers is HashSet<Watcher> several)
+        else if (watchers is WatcherSet several)
         {
             if (!several.Add(watcher))
                 return;
+            several.Feed?.Add(watcher);
         }
         else if (watchers == watcher)
         {
@@ -38,7 +42,7 @@ internal sealed class PathWatches(WatchKind kind)
         }
         else
         {
-            shard.Dictionary[key] = new HashSet<Watcher> { (Watcher)watchers, watcher };
+            shard.Dictionary[key] = CreateSet((Watcher)watchers, watcher);
         }
         Count++;
         watcher.Watched.Add(new WatchedPath(kind, key));
@@ -56,7 +60,7 @@ internal sealed class PathWatches(WatchKind kind)
     {
         if (Count == 0 || !ShardOf(path).TryGetValue(path, out object? watchers))
             return;
-        if (watchers is not HashSet<Watcher> several)
+        if (watchers is not WatcherSet several)
         {
             if (!IsIn(others, path, (Watcher)watchers))
                 watches.Add(new(path, (Watcher)watchers));
@@ -86,8 +90,13 @@ internal sealed class PathWatches(WatchKind kind)
         if (!shard.TryGetValue(path, out object? watchers) || !Contains(watchers, watcher))
             return;
         Count--;
-        if (watchers is HashSet<Watcher> several && several.Remove(watcher) && several.Count > 0)
-            return;
+        if (watchers is WatcherSet several)
+        {
+            RemoveFromSet(several, path, watcher);
+            if (several.Count > 0)
+                return;
+        }
+        watcher.PathBytes -= BytesOf(path);
         shard.Remove(path);
         _lengths.Remove(path);
     }
@@ -99,11 +108,12 @@ internal sealed class PathWatches(WatchKind kind)
         if (Count == 0 || !ShardOf(path).Remove(path, out byte[]? key, out object? watchers))
             return;
         _lengths.Remove(key);
-        Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
+        Fired += (watchers as WatcherSet)?.Count ?? 1;
         var watched = new WatchedPath(kind, key);
-        if (watchers is HashSet<Watcher> several)
+        if (watchers is WatcherSet several)
         {
             Count -= several.Count;
+            several.Owner.PathBytes -= BytesOf(key);
             dispatcher.Dispatch(several, watched);
         }
         else
@@ -111,6 +121,7 @@ internal sealed class PathWatches(WatchKind kind)
             Count--;
             var watcher = (Watcher)watchers;
             watcher.Watched.Remove(watched);
+            watcher.PathBytes -= BytesOf(key);
             dispatcher.Dispatch(watcher);
         }
     }
@@ -120,11 +131,32 @@ internal sealed class PathWatches(WatchKind kind)
     {
         if (Count == 0 || !_lengths.MayContain(path) || !ShardOf(path).TryGetValue(path, out object? watchers))
             return;
-        Fired += (watchers as HashSet<Watcher>)?.Count ?? 1;
-        if (watchers is HashSet<Watcher> several)
-            dispatcher.Dispatch(several, oneShot: null);
+        Fired += (watchers as WatcherSet)?.Count ?? 1;
+        if (watchers is WatcherSet several)
+            dispatcher.Dispatch(several.Feed!);
         else
             dispatcher.Dispatch((Watcher)watchers);
+    }
+
+    private static int BytesOf(byte[] path) => BytesPerPath + path.Length;
+
+    private static void RemoveFromSet(WatcherSet set, byte[] path, Watcher watcher)
+    {
+        set.Remove(watcher);
+        set.Feed?.Remove(watcher);
+        if (set.Owner != watcher || set.Count == 0)
+            return;
+        watcher.PathBytes -= BytesOf(path);
+        set.Owner = set.First();
+        set.Owner.PathBytes += BytesOf(path);
+    }
+
+    private WatcherSet CreateSet(Watcher first, Watcher second)
+    {
+        var feed = kind is WatchKind.Persistent or WatchKind.Recursive ? new EventFeed(events) : null;
+        feed?.Add(first);
+        feed?.Add(second);
+        return new WatcherSet(first, feed) { first, second };
     }
 
     private Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>> ShardOf(ReadOnlySpan<byte> path)
@@ -146,5 +178,14 @@ internal sealed class PathWatches(WatchKind kind)
     }
 
     private static bool Contains(object watchers, Watcher watcher) =>
-        watchers is HashSet<Watcher> several ? several.Contains(watcher) : watchers == watcher;
+        watchers is WatcherSet several ? several.Contains(watcher) : watchers == watcher;
+
+    private sealed class WatcherSet(Watcher owner, EventFeed? feed) : HashSet<Watcher>
+    {
+        /// <summary>The member in whose <see cref="Watcher.PathBytes"/> the path counts.</summary>
+        public Watcher Owner { get; set; } = owner;
+
+        /// <summary>Has a cursor for each member; null for one-shot watches.</summary>
+        public EventFeed? Feed => feed;
+    }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Coordination.Protocol;
 
 namespace Coordination.Engine.Watches;
@@ -6,142 +5,107 @@ namespace Coordination.Engine.Watches;
 /// <summary>Sends one event to its watchers.</summary>
 /// <param name="watchEvent">The event.</param>
 /// <param name="acl">The znode's ACL; null if everybody may read the znode.</param>
-/// <param name="number">A number that no other event has, by which a watcher with several matching watches gets the event
-/// once.</param>
-/// <param name="deferred">Takes the events that cannot be sent now; null to send everything now.</param>
-internal readonly ref struct WatchDispatcher(WatchEvent watchEvent, Acl[]? acl, long number, DeferredEvents? deferred)
+/// <param name="number">See <see cref="SharedEvent.Number"/>.</param>
+/// <param name="events">Stores the event, if it has a watcher.</param>
+/// <param name="deferred">Takes the events that cannot be sent now.</param>
+internal readonly ref struct WatchDispatcher(
+    WatchEvent watchEvent, Acl[]? acl, long number, SharedEvents events, DeferredEvents deferred)
 {
     public WatchEvent Event { get; } = watchEvent;
 
     /// <summary>Whether the watchers have one-shot watches on the data, which exists sets.</summary>
     public bool IsForDataWatches { get; init; }
 
-    /// <summary>Notifies a watcher, unless it has received the event already or may not read the znode
-    /// (CVE-2024-23944).</summary>
+    /// <summary>Notifies the only watcher of a path.</summary>
     public void Dispatch(Watcher watcher)
     {
-        if (deferred is { IsDeferring: true })
-        {
-            Defer(watcher);
-            return;
-        }
-        if (watcher.LastEventNumber == number)
-            return;
-        watcher.LastEventNumber = number;
-        if (acl is null || watcher.MayRead(acl) || (IsForDataWatches && watcher.SeesAllStats))
-            watcher.Notify(Event);
+        var delivery = CreateDelivery();
+        if (deferred.IsDeferring)
+            deferred.Add(delivery, [watcher], static (delivery, watcher) => delivery.Notify(watcher));
+        else
+            delivery.Begin().Notify(watcher);
     }
 
-    /// <summary>Notifies several watchers, or defers the event if there are many.</summary>
-    /// <param name="watchers">The watchers.</param>
-    /// <param name="oneShot">The watch that each of them loses. Null for a persistent watch, whose set of watchers may change
-    /// later.</param>
-    public void Dispatch(HashSet<Watcher> watchers, WatchedPath? oneShot)
+    /// <summary>Notifies the watchers of a path, each of which loses a one-shot watch. The set must not change any more.</summary>
+    public void Dispatch(HashSet<Watcher> watchers, WatchedPath watch)
     {
-        if (deferred is not null && watchers.Count > DeferredEvents.MaxAtOnce)
+        var delivery = CreateDelivery();
+        if (deferred.IsDeferring || watchers.Count > DeferredEvents.MaxAtOnce)
         {
-            Defer(new LargeWatcherSet(oneShot is null ? new HashSet<Watcher>(watchers) : watchers, oneShot));
+            deferred.Add(delivery, watchers, NotifyOnce(watch));
             return;
         }
+        delivery.Begin();
         foreach (var watcher in watchers)
-        {
-            if (oneShot is { } watch)
-                watcher.Watched.Remove(watch);
-            Dispatch(watcher);
-        }
+            delivery.NotifyOnce(watcher, watch);
     }
 
-    private void Defer(object watchers) =>
-        deferred!.Add(new DeferredEvent(watchers, Event.Type, Event.Path.ToArray(), Event.Zxid, acl, number, IsForDataWatches));
+    /// <summary>Notifies the watchers of a path whose watches stay set.</summary>
+    public void Dispatch(EventFeed feed)
+    {
+        var delivery = CreateDelivery();
+        if (deferred.IsDeferring || feed.IdleCount > DeferredEvents.MaxAtOnce)
+        {
+            deferred.Add(delivery, AppendLater(feed, delivery.Shared), static (delivery, cursor) => delivery.Pass(cursor));
+            return;
+        }
+        delivery.Begin();
+        var cursors = feed.Append(delivery.Shared);
+        for (int i = 0; i < cursors.Count; i++)
+            delivery.Pass(cursors[i]);
+    }
+
+    private static Action<EventDelivery, Watcher> NotifyOnce(WatchedPath watch) =>
+        (delivery, watcher) => delivery.NotifyOnce(watcher, watch);
+
+    // Active cursors read an event as soon as it is appended. So it is appended only when its turn has come.
+    private static IEnumerable<EventFeed.Cursor> AppendLater(EventFeed feed, SharedEvent shared)
+    {
+        foreach (var cursor in feed.Append(shared))
+            yield return cursor;
+    }
+
+    private EventDelivery CreateDelivery() => new(events, events.Share(Event, acl, number), IsForDataWatches);
 }
 
-/// <summary>Events that are sent after their entry is applied, in chunks and in order, so that readers do not wait for all of
-/// them.</summary>
-/// <remarks>Guarded by the <see cref="WatchTable"/>.</remarks>
-internal sealed class DeferredEvents
-{
-    /// <summary>How many watchers of one path are notified at once. An event with more watchers is deferred, and so are all
-    /// that follow.</summary>
-    public const int MaxAtOnce = 256;
-
-    private readonly Queue<DeferredEvent> _events = new();
-
-    /// <summary>Whether new events are deferred.</summary>
-    public bool IsDeferring { get; private set; }
-
-    /// <summary>Defers all events until <see cref="TryDispatch"/> has sent the last one.</summary>
-    public void Begin() => IsDeferring = true;
-
-    public void Add(in DeferredEvent deferred)
-    {
-        IsDeferring = true;
-        _events.Enqueue(deferred);
-    }
-
-    /// <summary>Notifies up to <paramref name="max"/> watchers. Returns whether all events are sent.</summary>
-    public bool TryDispatch(int max)
-    {
-        while (max > 0 && _events.TryPeek(out var next))
-        {
-            if (next.TryDispatch(ref max))
-                _events.Dequeue();
-        }
-        if (_events.Count > 0)
-            return false;
-        IsDeferring = false;
-        // Releases the memory after an unusually large entry.
-        if (_events.Capacity > MaxAtOnce)
-            _events.TrimExcess();
-        return true;
-    }
-}
-
-/// <param name="Watchers">A <see cref="Watcher"/> or a <see cref="LargeWatcherSet"/>.</param>
-/// <param name="Type">The type of the event.</param>
-/// <param name="Path">The path of the event.</param>
-/// <param name="Zxid">The zxid of the event.</param>
-/// <param name="Acl">See <see cref="WatchDispatcher"/>.</param>
-/// <param name="Number">See <see cref="WatchDispatcher"/>.</param>
+/// <summary>An event on its way to the watchers of one path.</summary>
+/// <param name="Events">The events of the table.</param>
+/// <param name="Shared">The event.</param>
 /// <param name="IsForDataWatches">See <see cref="WatchDispatcher"/>.</param>
-internal readonly record struct DeferredEvent(
-    object Watchers, WatchEventType Type, byte[] Path, long Zxid, Acl[]? Acl, long Number, bool IsForDataWatches)
+internal readonly record struct EventDelivery(SharedEvents Events, SharedEvent Shared, bool IsForDataWatches)
 {
-    /// <summary>Notifies up to <paramref name="max"/> watchers, and subtracts them from it. Returns whether all are
-    /// notified.</summary>
-    public bool TryDispatch(ref int max)
+    /// <summary>Must be called before the first watcher can see the event.</summary>
+    public EventDelivery Begin()
     {
-        var dispatcher =
-            new WatchDispatcher(new WatchEvent(Type, Path, Zxid), Acl, Number, null) { IsForDataWatches = IsForDataWatches };
-        if (Watchers is not LargeWatcherSet set)
-        {
-            dispatcher.Dispatch((Watcher)Watchers);
-            max--;
-            return true;
-        }
-        while (max > 0)
-        {
-            if (!set.MoveNext(out var watcher))
-                return true;
-            dispatcher.Dispatch(watcher);
-            max--;
-        }
-        return false;
+        Events.LastDispatched = Shared.Number;
+        return this;
     }
-}
 
-/// <summary>The watchers of one path that are still to be notified of a deferred event.</summary>
-/// <param name="watchers">The watchers. The set must not change.</param>
-/// <param name="oneShot">The watch that each of them loses; null for a persistent watch.</param>
-internal sealed class LargeWatcherSet(HashSet<Watcher> watchers, WatchedPath? oneShot)
-{
-    private HashSet<Watcher>.Enumerator _remaining = watchers.GetEnumerator();
-
-    /// <summary>Takes the next watcher, and removes its one-shot watch.</summary>
-    public bool MoveNext([NotNullWhen(true)] out Watcher? watcher)
+    /// <summary>Notifies a watcher, unless it has received the event already or may not read the znode
+    /// (CVE-2024-23944).</summary>
+    public void Notify(Watcher watcher)
     {
-        watcher = _remaining.MoveNext() ? _remaining.Current : null;
-        if (watcher is not null && oneShot is { } watch)
-            watcher.Watched.Remove(watch);
-        return watcher is not null;
+        if (watcher.LastEventNumber == Shared.Number)
+            return;
+        watcher.LastEventNumber = Shared.Number;
+        if (Shared.Acl is null || watcher.MayRead(Shared.Acl) || (IsForDataWatches && watcher.SeesAllStats))
+            watcher.Notify(Shared.Event);
+    }
+
+    /// <summary>Notifies a watcher, and removes the watch from its set.</summary>
+    public void NotifyOnce(Watcher watcher, WatchedPath watch)
+    {
+        watcher.Watched.Remove(watch);
+        Notify(watcher);
+    }
+
+    /// <summary>Passes a cursor that the event has activated to its watcher, or reads the event on the watcher's behalf.</summary>
+    public void Pass(EventFeed.Cursor cursor)
+    {
+        if (cursor.Watcher.TryFollow(cursor))
+            return;
+        cursor.Advance();
+        cursor.Commit();
+        Notify(cursor.Watcher);
     }
 }

@@ -12,12 +12,22 @@ namespace Coordination.Engine.Watches;
 internal sealed class WatchTable
 {
     private readonly Lock _lock = new();
-    private readonly PathWatches _data = new(WatchKind.Data);
-    private readonly PathWatches _children = new(WatchKind.Children);
-    private readonly PathWatches _persistent = new(WatchKind.Persistent);
-    private readonly PathWatches _recursive = new(WatchKind.Recursive);
+    private readonly PathWatches _data;
+    private readonly PathWatches _children;
+    private readonly PathWatches _persistent;
+    private readonly PathWatches _recursive;
     private readonly DeferredEvents _deferred = new();
     private long _lastEventNumber;
+
+    public WatchTable()
+    {
+        _data = new PathWatches(WatchKind.Data, Events);
+        _children = new PathWatches(WatchKind.Children, Events);
+        _persistent = new PathWatches(WatchKind.Persistent, Events);
+        _recursive = new PathWatches(WatchKind.Recursive, Events);
+    }
+
+    public SharedEvents Events { get; } = new();
 
     /// <summary>The number of watches. As in ZooKeeper, a persistent one counts twice: for data and for children.</summary>
     public int Count => _data.Count + _children.Count + (2 * _persistent.Count) + _recursive.Count;
@@ -278,7 +288,7 @@ internal sealed class WatchTable
     };
 
     private WatchDispatcher DispatcherOf(WatchEventType type, ReadOnlySpan<byte> path, long zxid, Acl[]? acl) =>
-        new(new WatchEvent(type, path, zxid), acl, ++_lastEventNumber, _deferred);
+        new(new WatchEvent(type, path, zxid), acl, ++_lastEventNumber, Events, _deferred);
 }
 
 /// <summary>Removes all watches of a closed connection in chunks, because there may be a hundred thousand, and applying entries

@@ -21,8 +21,10 @@ internal readonly record struct WatchedPath(WatchKind Kind, byte[] Path)
 /// <see cref="WatchTable"/>.</remarks>
 internal sealed class WatchedPathSet
 {
-    // The slot, the entry in the table of all watches, and the header of the path's array.
-    private const int BytesPerWatch = 96;
+    // The slot, its bucket, and the entry among the watchers of the path.
+    private const int BytesPerWatch = 56;
+    // The cursor in the path's feed.
+    private const int BytesPerPersistentWatch = BytesPerWatch + 104;
 
     private SegmentedList<Slot> _slots;
     private SegmentedList<int> _buckets;
@@ -33,7 +35,7 @@ internal sealed class WatchedPathSet
 
     public int Count { get; private set; }
 
-    /// <summary>The memory of the watches, as if no other watcher shared their paths.</summary>
+    /// <summary>The memory of the watches, without their paths.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Adds a watch that is not in the set.</summary>
@@ -45,7 +47,7 @@ internal sealed class WatchedPathSet
         ref int bucket = ref BucketOf(watched.GetHashCode());
         _slots[slot - 1] = new Slot(watched, bucket);
         bucket = slot;
-        Bytes += BytesPerWatch + watched.Path.Length;
+        Bytes += BytesOf(watched);
         if (++Count > _buckets.Count)
             SplitBucket();
     }
@@ -65,7 +67,7 @@ internal sealed class WatchedPathSet
                 at = new Slot(default, _free);
                 _free = slot;
                 Count--;
-                Bytes -= BytesPerWatch + watched.Path.Length;
+                Bytes -= BytesOf(watched);
                 return;
             }
             link = ref at.Next;
@@ -87,6 +89,9 @@ internal sealed class WatchedPathSet
         watched = null;
         return false;
     }
+
+    private static int BytesOf(WatchedPath watched) =>
+        watched.Kind is WatchKind.Persistent or WatchKind.Recursive ? BytesPerPersistentWatch : BytesPerWatch;
 
     private int TakeSlot()
     {

@@ -12,8 +12,12 @@ internal abstract class Watcher
     /// by the <see cref="WatchTable"/>.</summary>
     internal long LastEventNumber { get; set; }
 
-    /// <inheritdoc cref="WatchedPathSet.Bytes"/>
-    public long WatchedBytes => Watched.Bytes;
+    /// <summary>The memory of the watched paths that count for this watcher. Each counts for one of its watchers. Guarded by the
+    /// <see cref="WatchTable"/>.</summary>
+    internal long PathBytes { get; set; }
+
+    /// <summary>The memory of the watcher's watches. The sum over all watchers is that of the table.</summary>
+    public long WatchedBytes => Watched.Bytes + PathBytes;
 
     /// <summary>Whether exists ignores ACLs for the watcher. Its watches must then fire, too, and reveal nothing more.</summary>
     public virtual bool SeesAllStats => false;
@@ -23,6 +27,11 @@ internal abstract class Watcher
 
     /// <summary>Called in the order of entries while the state is locked, so it must not block.</summary>
     public abstract void Notify(in WatchEvent watchEvent);
+
+    /// <summary>Takes an active cursor, to read its events later. Called like <see cref="Notify"/>, and instead of it.</summary>
+    /// <remarks>The watcher then orders the events by their numbers, drops duplicates, and checks <see cref="MayRead"/>.</remarks>
+    /// <returns>False if the watcher is to be notified of each event at once.</returns>
+    public virtual bool TryFollow(EventFeed.Cursor cursor) => false;
 }
 
 internal readonly ref struct WatchEvent
@@ -43,6 +52,9 @@ internal readonly ref struct WatchEvent
 
     /// <summary>The zxid of the change, or <see cref="NoZxid"/>.</summary>
     public long Zxid { get; }
+
+    /// <summary>The same event as an object that a watcher can keep; null for an event that setWatches sends.</summary>
+    public SharedEvent? Shared { get; init; }
 }
 
 /// <summary>The kinds of watches. A watcher may set each of them on the same path.</summary>

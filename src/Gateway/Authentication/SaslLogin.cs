@@ -104,7 +104,7 @@ internal sealed partial class SaslLogin(
             if (result.User is not null)
                 authentication.AddSaslUser(result.User);
             channel.Session.Tracked.Identities = authentication.Caller.Identities;
-            lock (outbox.Gate)
+            using (outbox.BeginFrames())
             {
                 int start = ResponseFrame.Begin(outbox.Buffer, xid, 0, error);
                 outbox.Buffer.WriteBuffer(result.Token);

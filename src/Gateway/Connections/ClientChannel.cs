@@ -20,16 +20,22 @@ internal sealed class ClientChannel(
     ConnectionActivity activity, Replica replica, SessionTracker tracker, GatewayOptions options, ServerStatistics statistics,
     GatewayLog log, SharedCapacity capacity) : IAfterApply
 {
+    // Longer data is sent from the tree. Below this length, a copy is faster.
+    private const int MaxCopied = 32 * 1024;
+    // What is copied for one response, and for all unsent ones, while memory is short.
+    private const int MaxCopiedWhenShort = 4 * 1024;
+    // Updates share their data with other connections. Reading them from the log instead would not.
+    private const int MaxRetainedByUpdates = 16 << 20;
+
     private static readonly TimeSpan _slowedAfterDisconnect = TimeSpan.FromSeconds(30);
 
-    private Watcher? _watcher;
-    private long _inputBytes;
-    private long _bufferedUpdates;
     private TaskCompletionSource? _writesAnswered;
     private int _writesInFlight;
     private int _addedFrames;
     private int _addedResponses;
+    private int _writtenEvents;
     private bool _isFlushScheduled;
+    private bool _areEventsScheduled;
     private volatile bool _isEnding;
 
     public AttachedSession Session => session;
@@ -39,9 +45,12 @@ internal sealed class ClientChannel(
     public ConnectionActivity Activity => activity;
 
     /// <summary>The memory of the connection; null before <see cref="CountMemory"/>.</summary>
-    public MemoryAccount Memory { get; private set; } = null!;
+    public ConnectionMemory Memory { get; private set; } = null!;
 
-    public bool IsMemoryShort => capacity.Memory.IsUnderPressure;
+    public bool IsMemoryShort => capacity.Memory.IsShort;
+
+    /// <summary>The length above which data, an ACL or a list is not copied into the outbox.</summary>
+    public int MaxCopiedBytes => IsMemoryShort ? MaxCopiedWhenShort : MaxCopied;
 
     /// <summary>The client's address.</summary>
     public EndPoint? Remote => remote;
@@ -54,28 +63,27 @@ internal sealed class ClientChannel(
 
     /// <summary>Whether the client reads its responses fast enough for more to be written. The caller holds the outbox's gate, or
     /// accepts a value that is out of date.</summary>
-    public bool HasRoom => outbox.Unsent <= options.ReadPauseThreshold && !outbox.HasDeferred;
+    public bool HasRoom => !outbox.HasDeferred
+        && (outbox.Unsent <= MaxCopiedWhenShort || (outbox.Unsent <= options.ReadPauseThreshold && !IsMemoryShort));
 
     /// <summary>Whether updates can be written as they are applied. Responses to queued reads do not count: they fill the outbox
     /// before the client can read, and updates must precede them. The caller holds the outbox's gate.</summary>
-    public bool HasRoomForUpdates => outbox.Unsent - outbox.UnsentOfQueuedReads <= options.ReadPauseThreshold;
-
-    /// <summary>Set while requests are answered on the thread that reads them, which flushes the outbox afterwards. Guarded by
-    /// the outbox's gate.</summary>
-    public bool IsAnswering { get; set; }
+    public bool HasRoomForUpdates => outbox.Unsent - outbox.UnsentOfQueuedReads <= options.ReadPauseThreshold
+        && (outbox.Retained <= MaxRetainedByUpdates || outbox.UnsentOfQueuedReads > 0);
 
     /// <summary>Begins to count the memory of the connection, including that of its watches.</summary>
     public void CountMemory(string principal, Watcher watcher)
     {
-        (Memory, _watcher) = (new MemoryAccount(capacity.Memory, principal, DisconnectForMemory), watcher);
-        outbox.Changed = UpdateMemory;
+        Memory = new ConnectionMemory(capacity.Memory, principal, outbox, watcher, DisconnectForMemory);
+        outbox.Events.Written = CountEvent;
+        outbox.Changed = OutboxChanged;
     }
 
-    /// <summary>Counts the input that has arrived and is not handled. The caller holds no lock.</summary>
-    public void HoldInput(long bytes)
+    /// <summary>Counts an event that was written. The caller holds the outbox's gate.</summary>
+    public void CountEvent(ReadOnlySpan<byte> path, int bytes)
     {
-        _inputBytes = bytes;
-        UpdateMemory();
+        activity.CountEvent(path, bytes);
+        _writtenEvents++;
     }
 
     /// <summary>Counts packets.</summary>
@@ -92,6 +100,8 @@ internal sealed class ClientChannel(
     /// <summary>Measures a write that is answered now.</summary>
     public void MeasureWrite(long readAt, in ResponseSizes sizes, RequestHeader header, long zxid) =>
         traffic.Measure(1, readAt, statistics.MeasureWrite(readAt, sizes), header, zxid);
+
+    public void TouchSession() => session.Tracked.Touch(tracker.Now);
 
     /// <summary>Logs why the silo closes the connection.</summary>
     public void LogClosing(string reason) => log.Closing(remote, reason);
@@ -110,17 +120,33 @@ internal sealed class ClientChannel(
     public void FrameAdded()
     {
         _addedFrames++;
-        if (IsAnswering)
-            return;
         outbox.EndFrame();
         CallAfterApply();
+    }
+
+    /// <summary>The outbox has new pending events. The caller applies an entry, and holds the outbox's gate.</summary>
+    public void EventsAdded()
+    {
+        if (_areEventsScheduled)
+            return;
+        _areEventsScheduled = true;
+        capacity.Events.Add(this);
+    }
+
+    /// <summary>Sends one chunk of the outbox on this thread, and the rest in turns.</summary>
+    public void SendEvents()
+    {
+        lock (outbox.Gate)
+            _areEventsScheduled = false;
+        outbox.Flush(maxBytes: 0);
+        Memory.Update();
     }
 
     /// <summary>Counts updates that wait outside the outbox. They grow only while an entry is applied. The caller holds the
     /// outbox's gate.</summary>
     public void CountBufferedUpdates(int change)
     {
-        _bufferedUpdates += change;
+        Memory.BufferedUpdates += change;
         if (change > 0)
             CallAfterApply();
     }
@@ -157,14 +183,12 @@ internal sealed class ClientChannel(
         Count(0, added);
         // The client's timeout does not run while it waits for a response. An event is no sign of life of the client.
         if (responses > 0)
-            session.Tracked.Touch(tracker.Now);
+            TouchSession();
         // A connection that waits for its writes continues with requests whose responses are sent together with these.
         if (writesAnswered is null || _isEnding)
-            outbox.Flush();
+            outbox.Flush(maxBytes: 0);
         writesAnswered?.SetResult();
-        UpdateMemory();
-        if (added > responses && !_isEnding)
-            capacity.Events.Add(this, added - responses);
+        Memory.Update();
         if (exceededLimit is { } limit)
         {
             log.ClientNotReading(session.Tracked.Id, limit);
@@ -190,14 +214,6 @@ internal sealed class ClientChannel(
         ThreadPool.UnsafeQueueUserWorkItem(static callback => callback(), abort, preferLocal: false);
     }
 
-    public void DisconnectForEvents()
-    {
-        Abort();
-        outbox.Flush();
-        capacity.Slowed.Note(Memory.Principal, session.Tracked.Id, SlowReason.Events, TimeSpan.Zero);
-        LogClosing("it receives the most events, and they keep this silo from following the log");
-    }
-
     private void CallAfterApply()
     {
         if (_isFlushScheduled)
@@ -206,16 +222,42 @@ internal sealed class ClientChannel(
         replica.CallAfterApply(this);
     }
 
-    private void UpdateMemory() => Memory.Update(outbox.HeldBytes + _inputBytes + _bufferedUpdates + _watcher!.WatchedBytes);
+    // An event is written under the gate, but shared counters are too slow for each of millions.
+    private void OutboxChanged()
+    {
+        if (_writtenEvents > 0)
+        {
+            int events;
+            lock (outbox.Gate)
+            {
+                events = _writtenEvents;
+                _writtenEvents = 0;
+            }
+            Count(0, events);
+        }
+        Memory.Update();
+    }
 
     // No event may be dropped on an open connection. After a lost one, the client renews its watches.
-    private void DisconnectForMemory(long bytes)
+    private void DisconnectForMemory(DisconnectCause cause, long bytes)
     {
         Abort();
         outbox.Flush();
         long id = session.Tracked?.Id ?? 0;
-        capacity.Disconnected.Add(id, Memory.Principal, _slowedAfterDisconnect);
-        capacity.Slowed.Note(Memory.Principal, id, SlowReason.Disconnected, TimeSpan.Zero);
-        LogClosing($"--connection-memory-limit is reached, and it holds {bytes >> 10} kB of input, unsent output and watches");
+        string principal = Memory.Account.Principal;
+        capacity.Disconnected.Add(id, principal, _slowedAfterDisconnect);
+        var reason = cause switch
+        {
+            DisconnectCause.Stalled => SlowReason.Stalled,
+            DisconnectCause.Behind => SlowReason.Events,
+            _ => SlowReason.Disconnected,
+        };
+        capacity.Slowed.Note(principal, id, reason, TimeSpan.Zero);
+        LogClosing(cause switch
+        {
+            DisconnectCause.Stalled => $"the client does not read its responses or finish its request, and holds {bytes >> 10} kB",
+            DisconnectCause.Behind => $"it keeps falling behind, and {bytes >> 10} kB of events and responses wait for it",
+            _ => $"--connection-memory-limit is reached, and it holds {bytes >> 10} kB of input, unsent output and watches",
+        });
     }
 }

@@ -51,7 +51,7 @@ internal sealed class ClientConnection(
     public async Task RunAsync(ConnectResponse response, CancellationToken stopping)
     {
         var outbox = channel.Outbox;
-        lock (outbox.Gate)
+        using (outbox.BeginFrames())
             response.WriteFrame(outbox.Buffer);
         channel.Count(1, 1);
         outbox.Flush();
@@ -105,7 +105,6 @@ internal sealed class ClientConnection(
         channel.End();
         executor.ConnectionLost();
         share.Dispose();
-        channel.Memory.Dispose();
         if (Session is null)
             return;
         _session.Unbind(this);
@@ -143,14 +142,17 @@ internal sealed class ClientConnection(
                     Session.Touch(now);
                 bool isOnSocketThread = step.Kind is not (RequestStepKind.LeaveSocketThread or RequestStepKind.Admit);
                 step = reader.Read(remaining, isOnSocketThread, out var consumed);
+                long before = remaining.Length;
                 remaining = remaining.Slice(consumed);
-                channel.HoldInput(remaining.Length);
+                channel.Memory.HoldInput(remaining.Length, hasHandled: remaining.Length < before);
+                channel.Memory.SetReceiving(step is { Kind: RequestStepKind.Receive, Length: > 0 });
                 switch (step.Kind)
                 {
                     case RequestStepKind.Receive when input.IsCompleted:
                         statistics.DroppedConnections.Count();
                         return;
-                    case RequestStepKind.Receive or RequestStepKind.Continue or RequestStepKind.LeaveSocketThread:
+                    case RequestStepKind.Receive or RequestStepKind.Continue or RequestStepKind.LeaveSocketThread
+                        or RequestStepKind.ReleaseMemory:
                         break;
                     case RequestStepKind.Close:
                         return;
@@ -179,13 +181,15 @@ internal sealed class ClientConnection(
         {
             lock (outbox.Gate)
             {
-                watcher.SessionClosed();
+                // The watches outlive the session for a moment, but nothing may follow the response.
+                outbox.Events.End();
                 updateWatches.SessionClosed();
             }
         }
         await replica.WhenSettledAsync(CancellationToken.None);
-        lock (outbox.Gate)
-            ResponseFrame.Write(outbox.Buffer, xid, replica.LastZxid, error);
+        long zxid = replica.LastZxid;
+        using (outbox.BeginFrames())
+            ResponseFrame.Write(outbox.Buffer, xid, zxid, error);
         channel.Count(0, 1);
     }
 }

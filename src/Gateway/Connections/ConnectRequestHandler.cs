@@ -71,7 +71,7 @@ internal sealed class ConnectRequestHandler(
             await ServeReadOnlyAsync(client, stopping);
             return;
         }
-        await using var outbox = client.CreateOutbox(capacity.Turns);
+        await using var outbox = client.CreateOutbox(replica, capacity);
         if (ticket is null)
         {
             client.RejectSession(outbox, isReadOnly: false);
@@ -100,7 +100,7 @@ internal sealed class ConnectRequestHandler(
             return;
         // Clients look for another server if the server reports a read-only session. A standalone silo has no other.
         bool isReadOnly = session is null ? !readOnlySessions.CanWaitForLog : !session.IsOnFullDisk;
-        await using var outbox = client.CreateOutbox(capacity.Turns);
+        await using var outbox = client.CreateOutbox(replica, capacity);
         if (session is null)
         {
             client.RejectSession(outbox, isReadOnly);

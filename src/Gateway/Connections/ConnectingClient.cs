@@ -4,6 +4,7 @@ using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Tls;
 using Coordination.Protocol;
+using Coordination.Server;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -23,15 +24,16 @@ internal sealed record ConnectingClient(
     /// <summary>Null for a connection within the process or through a grain.</summary>
     public Socket? Socket => Connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 
-    public Outbox CreateOutbox(TurnScheduler turns)
+    public Outbox CreateOutbox(Replica replica, SharedCapacity capacity)
     {
         ClientSocket.LimitUnsent(Socket);
-        return new(Connection.Transport.Output, GetPlainSocket(), Connection.Abort, turns);
+        var output = new ClientOutput(Connection.Transport.Output, GetPlainSocket());
+        return new Outbox(output, Connection.Abort, replica.State.Watches.Events, capacity.Memory, capacity.Turns);
     }
 
     public void RejectSession(Outbox outbox, bool isReadOnly)
     {
-        lock (outbox.Gate)
+        using (outbox.BeginFrames())
             ConnectResponse.Expired(ReadOnlyField(isReadOnly)).WriteFrame(outbox.Buffer);
         outbox.Flush();
     }

@@ -26,6 +26,10 @@ internal sealed class ConnectionReads(
     private DeferredResponse? _deferred;
     private bool _hasCaughtUp;
 
+    /// <summary>Whether the response can be large, and is not written in chunks.</summary>
+    public static bool IsBuiltAtOnce(OperationCode operation) =>
+        operation is OperationCode.GetChildrenPage or OperationCode.MultiRead or OperationCode.GetEphemerals;
+
     /// <summary>Answers requests until one needs something else first.</summary>
     /// <param name="maxTaken">The number of taken frames at which the connection's turn ends.</param>
     public RequestStep AnswerNext(ref FrameSplitter frames, long readAt, int maxTaken)
@@ -38,15 +42,14 @@ internal sealed class ConnectionReads(
         using (replica.Lock.EnterRead())
         {
             bool hasPartialEntry = replica.State.HasPartialEntry;
-            lock (_outbox.Gate)
+            using (_outbox.BeginFrames())
             {
-                channel.IsAnswering = true;
                 while (step.Kind == RequestStepKind.Continue && answered < MaxRequestsPerLock && channel.HasRoom
                     && (answered == 0 || frames.Taken < maxTaken) && frames.TryPeek(out var frame))
                 {
                     var record = new JuteReader(frame);
                     var header = RequestHeader.Read(ref record);
-                    if (answered > 0 && IsBarrier(header.Operation))
+                    if (answered > 0 && (IsBarrier(header.Operation) || IsBuiltAtOnce(header.Operation)))
                         break;
                     if (hasPartialEntry && !IsSettled(header, record))
                     {
@@ -55,7 +58,7 @@ internal sealed class ConnectionReads(
                     }
                     var responses = _outbox.Buffer;
                     int start = responses.Length;
-                    step = Answer(header, ref record, maxCopiedBytes: int.MaxValue);
+                    step = Answer(header, ref record, channel.MaxCopiedBytes);
                     // A deferred response can only be this one, since the outbox had room.
                     bool isWritten = step.Kind == RequestStepKind.Continue && !_outbox.HasDeferred;
                     if (isWritten && tail.ConfirmsMissingZnodes && !_hasCaughtUp
@@ -70,11 +73,11 @@ internal sealed class ConnectionReads(
                     if (isWritten)
                         sizes.Add(_outbox.Buffer.Length - start);
                     Count(header.Operation, frame, responses, start, readAt);
+                    _outbox.EndFrame();
                     frames.Take(frame.Length);
                     last = header;
                     answered++;
                 }
-                channel.IsAnswering = false;
             }
             zxid = replica.State.LastZxid;
         }

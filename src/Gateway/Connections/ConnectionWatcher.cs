@@ -15,8 +15,6 @@ internal sealed class ConnectionWatcher(
     /// <summary>How many watches are set or removed while the replica's lock is held once.</summary>
     public const int MaxWatchesPerLock = 256;
 
-    private bool _isSessionClosed;
-
     public long SessionId => channel.Session.Tracked.Id;
 
     public Identity[] Identities => authentication.Caller.Identities;
@@ -30,21 +28,31 @@ internal sealed class ConnectionWatcher(
     /// <inheritdoc/>
     public override void Notify(in WatchEvent watchEvent)
     {
-        lock (channel.Outbox.Gate)
+        var outbox = channel.Outbox;
+        lock (outbox.Gate)
         {
-            if (_isSessionClosed)
+            if (watchEvent.Shared is { } shared)
+            {
+                outbox.Events.Add(shared);
+                channel.EventsAdded();
                 return;
-            var buffer = channel.Outbox.Buffer;
-            int start = buffer.Length;
-            ResponseFrame.WriteEvent(buffer, watchEvent);
-            channel.Activity.CountEvent(watchEvent.Path, buffer.Length - start);
-            channel.FrameAdded();
+            }
+            // The connection's own task answers a setWatches, and flushes afterwards.
+            ResponseFrame.WriteEvent(outbox.Buffer, watchEvent);
+            channel.CountEvent(watchEvent.Path, ResponseFrame.LengthOf(watchEvent));
         }
     }
 
-    /// <summary>Sends no more events: the watches outlive the session for a moment, but nothing may follow the response to
-    /// closeSession. The caller holds the outbox's gate.</summary>
-    public void SessionClosed() => _isSessionClosed = true;
+    /// <inheritdoc/>
+    public override bool TryFollow(EventFeed.Cursor cursor)
+    {
+        lock (channel.Outbox.Gate)
+        {
+            channel.Outbox.Events.Add(cursor);
+            channel.EventsAdded();
+        }
+        return true;
+    }
 
     /// <summary>Removes all watches incrementally.</summary>
     public async ValueTask RemoveWatchesAsync()

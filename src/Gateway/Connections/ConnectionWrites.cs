@@ -1,8 +1,10 @@
 using System.Runtime.InteropServices;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
+using Coordination.Engine.Validation;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Serving;
 using Coordination.Protocol;
 using Coordination.Server.Writing;
 
@@ -17,6 +19,7 @@ internal sealed class ConnectionWrites(
 {
     private readonly Outbox _outbox = channel.Outbox;
     private readonly List<WriteRequest> _received = [];
+    // The last write, until it is answered. An idle connection must not keep its data alive.
     private ConnectionWrite? _last;
 
     // Behind deferred responses, which may take long to send, responses to further writes would pile up to the outbox's limit.
@@ -39,7 +42,7 @@ internal sealed class ConnectionWrites(
                 header = header with { Operation = numbered };
             }
             var operation = WriteDecoder.Read(header.Operation, ref record);
-            return new ConnectionWrite(this, authentication.Caller, operation, header, readAt)
+            return new ConnectionWrite(this, CallerOf(operation), operation, header, readAt)
             {
                 Length = sizeof(int) + frameLength,
                 LargeBytes = largeRequests.IsLarge(frameLength) ? frameLength : 0,
@@ -67,9 +70,10 @@ internal sealed class ConnectionWrites(
         return true;
     }
 
-    /// <summary>Queues a read after the last write. There must be one.</summary>
+    /// <summary>Queues a read after the last write.</summary>
     /// <inheritdoc cref="QueuedReads.TryAdd"/>
-    public bool TryQueueRead(ReadOnlySpan<byte> frame, long readAt) => reads.TryAdd(_last!, frame, readAt);
+    public bool TryQueueRead(ReadOnlySpan<byte> frame, long readAt) =>
+        Volatile.Read(ref _last) is { } last && reads.TryAdd(last, frame, readAt);
 
     public void Submit()
     {
@@ -87,7 +91,8 @@ internal sealed class ConnectionWrites(
         if (write.LargeBytes > 0)
             largeRequests.Leave(write.LargeBytes);
         write.Grant.Complete(outcome);
-        lock (_outbox.Gate)
+        Interlocked.CompareExchange(ref _last, null, write);
+        using (_outbox.BeginFrames())
         {
             // Only a lost connection tells a client that the outcome is unknown. The closed outbox discards all further frames.
             // A stopped pipeline rejects new writes at once, so their responses would overtake those to the writes in flight.
@@ -134,6 +139,12 @@ internal sealed class ConnectionWrites(
         _received.ForEach(static write => ((ConnectionWrite)write).Grant.Refund());
         _received.Clear();
     }
+
+    // Only a client in this process may use the loopback address as proof for a marker.
+    private Caller CallerOf(WriteOperation operation) =>
+        StoppingMarker.IsCreatedBy(operation) && channel.Remote is not IInProcessEndPoint
+            ? StoppingMarker.WithoutProof(authentication.Caller)
+            : authentication.Caller;
 
     /// <remarks>There is no audit if the audit log is disabled.</remarks>
     public sealed class Factory(

@@ -27,6 +27,9 @@ internal ref struct FrameSplitter
     /// <summary>How many frames were taken.</summary>
     public int Taken { get; private set; }
 
+    /// <summary>The length of the frame that <see cref="TryPeek"/> has found incomplete; 0 if that is unknown, too.</summary>
+    public int IncompleteLength { get; private set; }
+
     /// <summary>Looks at the next frame without taking it.</summary>
     /// <param name="frame">The frame without its length. It is valid until the next call, or <see cref="Dispose"/>.</param>
     /// <returns>False if it is incomplete.</returns>
@@ -76,7 +79,10 @@ internal ref struct FrameSplitter
         if ((uint)length > (uint)_maxFrameLength)
             throw new FrameLengthException(length, _maxFrameLength);
         if (rest.Length - LengthBytes < length)
+        {
+            IncompleteLength = length;
             return false;
+        }
         Dispose();
         _copy = ArrayPool<byte>.Shared.Rent(length);
         rest.Slice(LengthBytes, length).CopyTo(_copy);

@@ -30,6 +30,7 @@ internal sealed class RequestExecutor(
         RequestStepKind.AwaitWrites => channel.WhenWritesAnsweredAsync(cancellationToken),
         RequestStepKind.Throttle => ThrottleAsync(cancellationToken),
         RequestStepKind.Admit => AdmitAsync(step.Length, cancellationToken),
+        RequestStepKind.AwaitMemory => AwaitMemoryAsync(step.Length, cancellationToken),
         RequestStepKind.AwaitSettled => replica.WhenSettledAsync(cancellationToken),
         RequestStepKind.CatchUp => reads.CatchUpAsync(cancellationToken),
         RequestStepKind.Sync => SyncAsync(step.Xid, step.Record, cancellationToken),
@@ -83,6 +84,19 @@ internal sealed class RequestExecutor(
         }
     }
 
+    private async Task AwaitMemoryAsync(int bytes, CancellationToken cancellationToken)
+    {
+        statistics.BeginThrottle();
+        try
+        {
+            await share.ReserveMemoryAsync(bytes, cancellationToken);
+        }
+        finally
+        {
+            statistics.EndThrottle();
+        }
+    }
+
     // Returns after each chunk that the client has received: its pings are not read meanwhile, and the caller touches its session.
     private async ValueTask WaitForClientAsync(CancellationToken cancellationToken)
     {
@@ -103,7 +117,7 @@ internal sealed class RequestExecutor(
         var path = new JuteReader(record);
         using (replica.Lock.EnterRead())
         {
-            lock (_outbox.Gate)
+            using (_outbox.BeginFrames())
                 ResponseFrame.WritePath(_outbox.Buffer, xid, replica.State.LastZxid, ref path);
         }
     }
@@ -132,9 +146,10 @@ internal sealed class RequestExecutor(
 
     private void SendChunk(int xid, ErrorCode error, ConnectionTransfer? transfer)
     {
-        lock (_outbox.Gate)
+        long zxid = replica.LastZxid;
+        using (_outbox.BeginFrames())
         {
-            int start = ResponseFrame.Begin(_outbox.Buffer, xid, replica.LastZxid, error);
+            int start = ResponseFrame.Begin(_outbox.Buffer, xid, zxid, error);
             if (error == ErrorCode.Ok)
                 transfer!.WriteRecord(_outbox.Buffer);
             ResponseFrame.End(_outbox.Buffer, start);
@@ -149,9 +164,10 @@ internal sealed class RequestExecutor(
         var (operation, record) = request;
         var (error, response) =
             await controls.AnswerAsync(operation, record, authentication.Caller, channel.Remote, cancellationToken);
-        lock (_outbox.Gate)
+        long zxid = replica.LastZxid;
+        using (_outbox.BeginFrames())
         {
-            int start = ResponseFrame.Begin(_outbox.Buffer, xid, replica.LastZxid, error);
+            int start = ResponseFrame.Begin(_outbox.Buffer, xid, zxid, error);
             _outbox.Buffer.WriteRaw(response);
             ResponseFrame.End(_outbox.Buffer, start);
         }
@@ -183,14 +199,12 @@ internal sealed class RequestExecutor(
     {
         using (replica.Lock.EnterRead())
         {
-            lock (_outbox.Gate)
+            using (_outbox.BeginFrames())
             {
                 var state = replica.State;
                 if (state.HasPartialEntry)
                     return false;
-                channel.IsAnswering = true;
                 bool isComplete = watches.TryComplete(ConnectionWatcher.MaxWatchesPerLock, state, watcher);
-                channel.IsAnswering = false;
                 if (isComplete)
                     ResponseFrame.Write(_outbox.Buffer, watches.Header.Xid, state.LastZxid, watches.Error);
                 return isComplete;
@@ -233,7 +247,7 @@ internal sealed class RequestExecutor(
             var identities = authentication.Caller.Identities;
             if (state.HasPartialEntry || !read.TryComplete(state, identities))
                 return false;
-            lock (_outbox.Gate)
+            using (_outbox.BeginFrames())
             {
                 int start = _outbox.Buffer.Length;
                 var rest = read.Respond(_outbox.Buffer, state, identities);

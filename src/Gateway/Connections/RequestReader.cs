@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Diagnostics;
+using Coordination.Engine.Security;
 using Coordination.Gateway.Activity;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Control;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Serving;
 using Coordination.Gateway.Sharing;
 using Coordination.Protocol;
 using Coordination.Server.Activity;
@@ -18,6 +20,12 @@ internal sealed class RequestReader(
 {
     private const int LongRequestLength = 32 * 1024;
 
+    private long OutputBytes => channel.Outbox.Unsent + channel.Outbox.Retained;
+
+    // Operators need the silo most when its memory is short. Without ACLs, every client counts as the superuser.
+    private bool IsOperator => channel.Remote is IInProcessEndPoint
+        || (!options.Authentication.SkipsAcls && AccessRules.IsSuperuser(authentication.Caller.Identities));
+
     /// <summary>Handles requests until one needs a step that takes time, or the turn ends.</summary>
     /// <param name="input">The bytes that have arrived.</param>
     /// <param name="isOnSocketThread">Whether other connections wait for this thread.</param>
@@ -26,7 +34,7 @@ internal sealed class RequestReader(
     {
         var frames = new FrameSplitter(input, options.MaxFrameLength);
         long readAt = Stopwatch.GetTimestamp();
-        int unsent = channel.Outbox.Unsent;
+        long output = OutputBytes;
         RequestStep step;
         try
         {
@@ -46,7 +54,7 @@ internal sealed class RequestReader(
             long received = input.Slice(input.Start, consumed).Length;
             channel.Count(frames.Taken, 0);
             statistics.CountReceived(received);
-            share.Charge(frames.Taken, received + Math.Max(0, channel.Outbox.Unsent - unsent));
+            share.Charge(frames.Taken, received + Math.Max(0, OutputBytes - output));
         }
         share.RefundCredit();
         writes.Submit();
@@ -57,7 +65,7 @@ internal sealed class RequestReader(
     private RequestStep ReadNext(ref FrameSplitter frames, long readAt, bool isOnSocketThread)
     {
         if (!frames.TryPeek(out var frame))
-            return RequestStepKind.Receive;
+            return Receive(frames.IncompleteLength, frames.Taken);
         var record = new JuteReader(frame);
         var header = RequestHeader.Read(ref record);
         if (share.IsBlockedAt(header.Operation))
@@ -107,7 +115,7 @@ internal sealed class RequestReader(
         else if (WatchRenewal.IsRenewal(header.Operation))
             step = RequestStep.SetWatches(WatchRenewal.Read(header, ref record));
         else
-            return reads.AnswerNext(ref frames, readAt, share.Left);
+            return Answer(ref frames, header.Operation, readAt);
         if (step.Kind is RequestStepKind.Sync or RequestStepKind.SetWatches)
         {
             channel.Activity.CountAlone(
@@ -116,6 +124,29 @@ internal sealed class RequestReader(
         share.ChargeAlone();
         frames.Take(frame.Length);
         return step;
+    }
+
+    private RequestStep Answer(ref FrameSplitter frames, OperationCode operation, long readAt)
+    {
+        bool needsRoom = ConnectionReads.IsBuiltAtOnce(operation) && channel.IsMemoryShort;
+        if (needsRoom && Reserve(ChildrenPage.MaxBytes, frames.Taken) is { } step)
+            return step;
+        return reads.AnswerNext(ref frames, readAt, share.Left);
+    }
+
+    // Until there is room for the whole of a large request, its rest waits in the socket.
+    private RequestStep Receive(int length, int taken) => length <= ConnectionMemory.MaxUnreservedInput
+        ? RequestStepKind.Receive
+        : Reserve(length, taken) ?? RequestStep.ReceiveLarge(length);
+
+    // Returns null if the request can continue. The room of the requests that were taken is released first.
+    private RequestStep? Reserve(int bytes, int taken)
+    {
+        if (IsOperator)
+            return null;
+        if (taken > 0)
+            return RequestStepKind.ReleaseMemory;
+        return channel.Memory.TryReserve(bytes) ? null : RequestStep.AwaitMemory(bytes);
     }
 
     // Requests that take longer to decode or validate than the other connections of a socket thread should wait: those with

@@ -21,6 +21,12 @@ internal enum RequestStepKind
     /// <summary>Wait until the next write is admitted to the pipeline.</summary>
     Admit,
 
+    /// <summary>Release the memory that was reserved for the handled requests, and look at the next one.</summary>
+    ReleaseMemory,
+
+    /// <summary>Wait until there is memory for the next request, or for its response.</summary>
+    AwaitMemory,
+
     /// <summary>Wait until no entry is applied in part.</summary>
     AwaitSettled,
 
@@ -75,7 +81,8 @@ internal readonly struct RequestStep
     /// <summary>The xid of a sync, a sasl request, a backup, a search, a control request or a closeSession.</summary>
     public int Xid { get; }
 
-    /// <summary>The length of the write that is to be admitted.</summary>
+    /// <summary>The length of the write that is to be admitted, of the memory to wait for, or of the large request that is being
+    /// received.</summary>
     public int Length => Xid;
 
     /// <summary>The record of a sync, or the token of a sasl request.</summary>
@@ -99,6 +106,10 @@ internal readonly struct RequestStep
     public static implicit operator RequestStep(RequestStepKind kind) => new(kind);
 
     public static RequestStep Admit(int length) => new(RequestStepKind.Admit, length);
+
+    public static RequestStep AwaitMemory(int length) => new(RequestStepKind.AwaitMemory, length);
+
+    public static RequestStep ReceiveLarge(int length) => new(RequestStepKind.Receive, length);
 
     public static RequestStep Sync(int xid, byte[] record) => new(RequestStepKind.Sync, xid, record);
 

@@ -11,12 +11,14 @@ internal sealed class EphemeralsResponse : DeferredResponse
     private readonly OwnedZnodes.Snapshot? _ephemerals;
     private readonly byte[] _prefix;
 
-    private EphemeralsResponse(int start, OwnedZnodes.Snapshot? ephemerals, byte[] prefix)
-        : base(start, RetainedByList(ephemerals?.Count ?? 0) + prefix.Length)
+    private EphemeralsResponse(OwnedZnodes.Snapshot? ephemerals, byte[] prefix)
+        : base(RetainedByList(ephemerals?.Count ?? 0) + prefix.Length)
     {
         _ephemerals = ephemerals;
         _prefix = prefix;
     }
+
+    protected override bool IsSlowToBegin => true;
 
     /// <summary>Writes the header. The caller holds the replica's lock.</summary>
     /// <exception cref="MalformedRecordException">The record cannot be decoded; nothing was written.</exception>
@@ -24,12 +26,14 @@ internal sealed class EphemeralsResponse : DeferredResponse
         JuteBuffer buffer, RequestHeader header, ref JuteReader record, CoordinationState state, long sessionId)
     {
         byte[] prefix = record.ReadUtf8().ToArray();
-        int start = ResponseFrame.Begin(buffer, header.Xid, state.LastZxid, ErrorCode.Ok);
+        ResponseFrame.Begin(buffer, header.Xid, state.LastZxid, ErrorCode.Ok);
         var ephemerals = state.Sessions.GetValueOrDefault(sessionId)?.Ephemerals.TakeSnapshot();
-        return new EphemeralsResponse(start, ephemerals, MatchesAll(prefix) ? [] : prefix);
+        return new EphemeralsResponse(ephemerals, MatchesAll(prefix) ? [] : prefix);
     }
 
-    protected override void WriteRecord(JuteBuffer buffer)
+    protected override List<ResponsePart> CreateParts() => [BytesPart.Encode(WritePaths)];
+
+    private void WritePaths(JuteBuffer buffer)
     {
         var paths = new List<byte[]>(_ephemerals?.Count ?? 0);
         foreach (var ephemeral in _ephemerals?.Znodes ?? [])

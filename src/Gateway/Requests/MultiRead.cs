@@ -1,6 +1,7 @@
 using Coordination.Engine;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Requests;
 
@@ -17,6 +18,9 @@ internal sealed class MultiRead : IncrementalRead
     private const int ComparisonsPerRead = 32;
     // Longer data is copied after the replica's lock is released.
     private const int MaxBytesPerCopy = 4096;
+    // After this many bytes of results, only data is copied that is shorter than a reference to it.
+    private const int MaxCopiedResults = 256 << 10;
+    private const int BytesPerDeferredPart = 160;
 
     private readonly RequestHeader _header;
     private readonly byte[] _operations;
@@ -85,15 +89,21 @@ internal sealed class MultiRead : IncrementalRead
         if (_zxid != state.LastZxid)
             ReadChangedZnodes(state, identities);
         int start = ResponseFrame.Begin(buffer, _header.Xid, state.LastZxid, ErrorCode.Ok);
-        var response = new Response(start, this, RetainedBytes());
         if (_deferredParts is { Count: > 0 } || _reads.Count > MaxReadsPerLock)
-            return response;
-        response.WriteRest(buffer);
+            return CreateResponse([.. _deferredParts?.Values.AsEnumerable() ?? []]);
+        foreach (var read in _reads)
+            buffer.WriteRaw(_results.WrittenSpan[read.Start..read.End]);
+        WriteEnd(buffer);
+        ResponseFrame.End(buffer, start);
+        _results.Dispose();
         return null;
     }
 
-    private long RetainedBytes() =>
-        _operations.Length + _results.Length + (_deferredParts?.Values.Sum(static part => part.RetainedBytes) ?? 0);
+    private static void WriteEnd(JuteBuffer buffer) => WriteResponse.WriteMultiHeader(buffer, OperationCode.Error, done: true, -1);
+
+    private Response CreateResponse(DeferredPart[] parts) => new(
+        this, _operations.Length + _results.Length + parts.Sum(static part => part.OwnBytes),
+        [.. parts.Where(static part => part.Children is null).Select(static part => part.Value)]);
 
     private void ReadChangedZnodes(CoordinationState state, ReadOnlySpan<Identity> identities)
     {
@@ -124,7 +134,7 @@ internal sealed class MultiRead : IncrementalRead
         if (part is { } deferred)
         {
             (_deferredParts ??= []).Add(index ?? _reads.Count, deferred);
-            bytes += deferred.MinLength;
+            bytes += deferred.Length;
             if (operation == OperationCode.GetData)
                 node!.Stat.Write(_results);
         }
@@ -135,18 +145,25 @@ internal sealed class MultiRead : IncrementalRead
         return new Read(position, mark, start, split, _results.Length, bytes);
     }
 
-    private void WriteRecord(JuteBuffer buffer)
+    private List<ResponsePart> CreateParts()
     {
+        ReadOnlyMemory<byte> results = _results.WrittenSpan.ToArray();
+        _results.Dispose();
+        var parts = new List<ResponsePart>();
         for (int i = 0; i < _reads.Count; i++)
         {
             var read = _reads[i];
-            buffer.WriteRaw(_results.WrittenSpan[read.Start..read.Split]);
-            if (_deferredParts is not null && _deferredParts.TryGetValue(i, out var part))
-                part.Write(buffer);
-            buffer.WriteRaw(_results.WrittenSpan[read.Split..read.End]);
+            parts.Add(new BytesPart(results[read.Start..read.Split]));
+            if (_deferredParts is null || !_deferredParts.TryGetValue(i, out var part))
+                continue;
+            if (part.Children is null)
+                parts.AddRange(BytesPart.WithLength(part.Value.Data));
+            else
+                parts.Add(new NamesPart(part.Children));
+            parts.Add(new BytesPart(results[read.Split..read.End]));
         }
-        WriteResponse.WriteMultiHeader(buffer, OperationCode.Error, done: true, -1);
-        _results.Dispose();
+        parts.Add(BytesPart.Encode(WriteEnd));
+        return parts;
     }
 
     // Returns the part of the result that is written later; null for none.
@@ -161,13 +178,13 @@ internal sealed class MultiRead : IncrementalRead
         WriteResponse.WriteMultiHeader(buffer, operation, done: false, 0);
         if (operation == OperationCode.GetData)
         {
-            if (node!.Data.Length > MaxBytesPerCopy)
-                return new DeferredPart(null, node.ShareData());
+            if (node!.Data.Length > (_results.Length < MaxCopiedResults ? MaxBytesPerCopy : BytesPerDeferredPart))
+                return new DeferredPart(null, SharedValue.Of(node));
             ReadResponse.WriteData(buffer, node);
             node.Stat.Write(buffer);
             return null;
         }
-        return ReadResponse.TryWriteChildren(buffer, node!, _maxCopiedBytes)
+        return ReadResponse.TryWriteChildren(buffer, node!, _results.Length < MaxCopiedResults ? _maxCopiedBytes : 0)
             ? null : new DeferredPart(node!.Children.TakeSnapshot(), default);
     }
 
@@ -191,23 +208,15 @@ internal sealed class MultiRead : IncrementalRead
     private readonly record struct Read(int Position, ZnodeVersion? Mark, int Start, int Split, int End, long Bytes);
 
     // A list of children, or data.
-    private readonly record struct DeferredPart(ZnodeChildren.Snapshot? Children, ReadOnlyMemory<byte> Data)
+    private readonly record struct DeferredPart(ZnodeChildren.Snapshot? Children, SharedValue Value)
     {
-        public long MinLength => Children is null ? Data.Length : 4L * Children.Count;
+        public long Length => Children is null ? Value.Data.Length : NamesPart.LengthOf(Children);
 
-        public long RetainedBytes => Children is null ? Data.Length : DeferredResponse.RetainedByList(Children.Count);
-
-        public void Write(JuteBuffer buffer)
-        {
-            if (Children is null)
-                buffer.WriteBuffer(Data.Span);
-            else
-                ChildrenResponse.WriteNames(buffer, Children);
-        }
+        public long OwnBytes => BytesPerDeferredPart + (Children is null ? 0 : Children.Count / 16);
     }
 
-    private sealed class Response(int start, MultiRead read, long retainedBytes) : DeferredResponse(start, retainedBytes)
+    private sealed class Response(MultiRead read, long ownBytes, SharedValue[] values) : DeferredResponse(ownBytes, values)
     {
-        protected override void WriteRecord(JuteBuffer buffer) => read.WriteRecord(buffer);
+        protected override List<ResponsePart> CreateParts() => read.CreateParts();
     }
 }

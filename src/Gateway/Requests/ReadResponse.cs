@@ -3,6 +3,7 @@ using Coordination.Engine.Security;
 using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Requests;
 
@@ -33,7 +34,7 @@ internal static class ReadResponse
         int start = ResponseFrame.Begin(buffer, header.Xid, state.LastZxid, error);
         DeferredResponse? rest = null;
         if (error == ErrorCode.Ok)
-            rest = WriteResult(buffer, header.Operation, node!, state, identities, start, maxCopiedBytes);
+            rest = WriteResult(buffer, header.Operation, node!, state, identities, maxCopiedBytes);
         // Only exists can watch a missing znode, for its creation.
         if (watch && (error == ErrorCode.Ok || (error == ErrorCode.NoNode && header.Operation == OperationCode.Exists)))
             state.Watches.Add(KindOf(header.Operation), path, watcher);
@@ -45,20 +46,11 @@ internal static class ReadResponse
     /// <returns>False, and writes nothing, if the list is to be written without the replica's lock.</returns>
     public static bool TryWriteChildren(JuteBuffer buffer, Znode node, int maxCopiedBytes)
     {
-        if (node.ChildCount > MaxChildrenPerLock)
+        if (node.ChildCount > MaxChildrenPerLock || (sizeof(int) * node.ChildCount) + node.Children.NameBytes > maxCopiedBytes)
             return false;
-        int start = buffer.Length;
         buffer.WriteInt(node.ChildCount);
         foreach (var child in node.Children)
-        {
-            var name = child.Name;
-            if (buffer.Length - start + name.Length > maxCopiedBytes)
-            {
-                buffer.Truncate(start);
-                return false;
-            }
-            buffer.WriteBuffer(name);
-        }
+            buffer.WriteBuffer(child.Name);
         return true;
     }
 
@@ -90,13 +82,13 @@ internal static class ReadResponse
 
     private static DeferredResponse? WriteResult(
         JuteBuffer buffer, OperationCode operation, Znode node, CoordinationState state, ReadOnlySpan<Identity> identities,
-        int start, int maxCopiedBytes)
+        int maxCopiedBytes)
     {
         switch (operation)
         {
             case OperationCode.GetData:
                 if (node.Data.Length > maxCopiedBytes)
-                    return new DataResponse(start, node.ShareData(), node.Stat);
+                    return new DataResponse(SharedValue.Of(node), node.Stat);
                 WriteData(buffer, node);
                 break;
             case OperationCode.GetAcl:
@@ -104,14 +96,14 @@ internal static class ReadResponse
                 bool maySet = AccessRules.Allows(acl, Permissions.Admin, identities);
                 int length = state.Tree.Acls.EncodedOf(node.AclId).Length;
                 if (length > maxCopiedBytes)
-                    return new AclResponse(start, acl, length, maySet, node.Stat);
+                    return new AclResponse(acl, length, maySet, node.Stat);
                 AclResponse.WriteAcl(buffer, acl, maySet);
                 break;
             case OperationCode.GetChildren or OperationCode.GetChildren2:
                 if (TryWriteChildren(buffer, node, maxCopiedBytes))
                     break;
                 Stat? stat = operation == OperationCode.GetChildren2 ? node.Stat : null;
-                return new ChildrenResponse(start, node.Children.TakeSnapshot(), stat);
+                return new ChildrenResponse(node.Children.TakeSnapshot(), stat);
         }
         if (operation != OperationCode.GetChildren)
             node.Stat.Write(buffer);

@@ -24,6 +24,10 @@ internal static class ResponseFrame
     /// <summary>Sets the length of a frame once its record is written.</summary>
     public static void End(JuteBuffer buffer, int start) => buffer.WriteIntAt(start, buffer.Length - start - LengthSize);
 
+    /// <summary>Sets the length of the frame whose header is at the end of the buffer, and whose record follows later.</summary>
+    public static void EndAfterHeader(JuteBuffer buffer, int recordLength) => buffer.WriteIntAt(
+        buffer.Length - ReplyHeader.EncodedLength - LengthSize, checked(ReplyHeader.EncodedLength + recordLength));
+
     public static ErrorCode ErrorAt(JuteBuffer buffer, int start) =>
         (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(buffer.WrittenSpan[(start + ErrorOffset)..]);
 
@@ -52,6 +56,9 @@ internal static class ResponseFrame
         else
             buffer.WriteBuffer(bytes);
     }
+
+    public static int LengthOf(in WatchEvent watchEvent) =>
+        LengthSize + ReplyHeader.EncodedLength + (3 * sizeof(int)) + watchEvent.Path.Length;
 
     public static void WriteEvent(JuteBuffer buffer, in WatchEvent watchEvent)
     {

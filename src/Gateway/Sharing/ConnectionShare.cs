@@ -5,6 +5,7 @@ using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Connections;
 using Coordination.Protocol;
 using Coordination.Server.Fairness;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Sharing;
 
@@ -36,12 +37,15 @@ internal sealed class ConnectionShare(
     private WriteGrant _credit;
     private bool _hasWaitedForCredit;
     private bool _isLight;
+    private bool _hasCausedEvents;
     private bool _wasDisconnected;
     private long _lastInput = capacity.Time.GetTimestamp();
     private long _lastSilenceCheck;
 
     /// <summary>How many more requests the current turn has.</summary>
     public int Left { get; private set; } = Turn;
+
+    private MemoryAccount Account => channel.Memory.Account;
 
     private long SessionId => authentication.Caller.SessionId;
 
@@ -52,7 +56,7 @@ internal sealed class ConnectionShare(
     private TimeSpan MaxDelay => SessionTimeout / 8;
 
     private bool IsSlowedForMemory =>
-        channel.Memory.IsSlowed || (_wasDisconnected &= capacity.Disconnected.Find(SessionId) is not null);
+        Account.IsSlowed || (_wasDisconnected &= capacity.Disconnected.Find(SessionId) is not null);
 
     /// <summary>Applies a new login of the client, and new restrictions.</summary>
     public void Refresh()
@@ -69,7 +73,7 @@ internal sealed class ConnectionShare(
             return;
         _flow?.Dispose();
         _flow = capacity.Admission.Open(principal, SessionId);
-        channel.Memory.Principal = principal;
+        Account.Principal = principal;
     }
 
     /// <summary>Notes that input has arrived.</summary>
@@ -85,7 +89,7 @@ internal sealed class ConnectionShare(
     {
         // An operator's limit counts requests of any size.
         Left -= requests + (_restriction is null ? (int)Math.Min(Turn, bytes / BytesPerRequest) : 0);
-        if (channel.Memory.IsSlowed)
+        if (Account.IsSlowed)
             Left = Math.Min(Left, SlowedTurn);
     }
 
@@ -124,15 +128,19 @@ internal sealed class ConnectionShare(
         else if (IsSlowedForMemory)
         {
             (turn, delay) = (Math.Min(turn, SlowedTurn), _slowedPause < MaxDelay ? _slowedPause : MaxDelay);
-            capacity.Slowed.Note(channel.Memory.Principal, SessionId, SlowReason.Memory, delay);
+            // Otherwise the finding of its disconnection explains the delay.
+            if (Account.IsSlowed)
+                capacity.Slowed.Note(Account.Principal, SessionId, SlowReason.Memory, delay);
         }
         if (delay > TimeSpan.Zero)
         {
             await Task.Delay(delay, capacity.Time, cancellationToken);
             EndIfSilent();
         }
-        await capacity.Turns.NextTurn(_isLight);
-        (Left, _isLight) = (turn, false);
+        await capacity.Turns.NextTurn(_isLight && !_hasCausedEvents);
+        Left = turn;
+        _isLight = false;
+        _hasCausedEvents = false;
     }
 
     /// <summary>Lets the other connections go first, within a request that takes long.</summary>
@@ -160,10 +168,26 @@ internal sealed class ConnectionShare(
         int cost = _flow!.CostOf(requestLength);
         // A row frees room for many grants at once, and a connection waits for one at a time. So few sessions need larger ones.
         int quantum = Quantum * 4 / Math.Min(4, 1 + _flow.Principal.Waiting.Count);
-        _credit = await capacity.Admission.AdmitAsync(_flow, Math.Max(cost, quantum), MaxDelay, cancellationToken)
-            ?? capacity.Admission.Force(_flow, cost);
-        _hasWaitedForCredit = true;
-        EndIfSilent();
+        var admission = capacity.Admission;
+        var write = admission.Enqueue(_flow, Math.Max(cost, quantum));
+        WriteGrant? grant = null;
+        for (var wait = MaxDelay; grant is null; wait = MaxDelay / 8)
+        {
+            await admission.WaitAsync(write, wait, cancellationToken);
+            bool givesUp = !KeepsWaiting() || cancellationToken.IsCancellationRequested;
+            grant = givesUp ? admission.Withdraw(write) ?? default(WriteGrant) : admission.TryForce(write, cost);
+        }
+        _credit = grant.Value;
+        _hasWaitedForCredit = _credit.Cost > 0;
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Waits until <see cref="ConnectionMemory.TryReserve"/> succeeds, or the connection ends.</summary>
+    public async Task ReserveMemoryAsync(int bytes, CancellationToken cancellationToken)
+    {
+        await channel.Memory.ReserveAsync(bytes, MaxDelay, KeepsWaiting, cancellationToken);
+        // The thread pool has ended the wait.
+        Left = 0;
     }
 
     /// <summary>Takes the room that <see cref="TryAdmit"/> has reserved.</summary>
@@ -171,6 +195,7 @@ internal sealed class ConnectionShare(
     {
         var grant = _credit with { Cost = Math.Min(_credit.Cost, _flow!.CostOf(requestLength)) };
         (_credit, _hasWaitedForCredit) = (_credit with { Cost = _credit.Cost - grant.Cost }, false);
+        ChargeEvents();
         return grant;
     }
 
@@ -186,6 +211,26 @@ internal sealed class ConnectionShare(
     {
         RefundCredit();
         _flow?.Dispose();
+    }
+
+    // Events are sent in turns, too. A writer that pays for their bytes, and waits in the same queue as its watchers, cannot cause
+    // events faster than this silo sends them. A watcher whose client is slow is not in that queue, and so delays no writer.
+    private void ChargeEvents()
+    {
+        int requests = _flow!.EventBytes / BytesPerRequest;
+        if (requests == 0 || _restriction is not null)
+            return;
+        Left -= requests;
+        _hasCausedEvents = true;
+    }
+
+    // The client's pings wait behind its delayed request, so the silo's delay must not count as silence.
+    private bool KeepsWaiting()
+    {
+        EndIfSilent();
+        if (!channel.IsEnding)
+            channel.TouchSession();
+        return !channel.IsEnding;
     }
 
     // Each request that is read keeps the session alive. So the requests that a dead client has left in the socket would keep its

@@ -6,7 +6,7 @@ namespace Coordination.Gateway.Sharing;
 /// <summary>What the connections of a silo share: threads, the write pipeline and memory.</summary>
 internal sealed class SharedCapacity(
     TurnScheduler turns, WriteAdmission admission, MemoryBudget memory, ClientRestrictions restrictions, SlowedClients slowed,
-    SessionAdmission newSessions, EventLoad events, TimeProvider time)
+    SessionAdmission newSessions, EventSender events, TimeProvider time)
 {
     public TurnScheduler Turns => turns;
 
@@ -23,7 +23,7 @@ internal sealed class SharedCapacity(
     /// <summary>The sessions that were disconnected for their memory, with their principals.</summary>
     public MarkedSessions<string> Disconnected { get; } = new(time);
 
-    public EventLoad Events => events;
+    public EventSender Events => events;
 
     public SessionAdmission NewSessions => newSessions;
 }

@@ -1,6 +1,7 @@
 using Coordination.Engine.Following;
 using Coordination.Gateway.Requests;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Updates;
 
@@ -15,16 +16,23 @@ internal static class UpdateFrame
     /// <param name="isLast">Whether no more updates of the same zxid follow.</param>
     public static void Write(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
     {
-        int start = Begin(buffer, watch, update.Zxid, (int)update.Kind);
-        buffer.WriteBool(isLast);
-        buffer.WriteLong(update.Time);
-        buffer.WriteBuffer(update.Path);
+        int start = ResponseFrame.Begin(buffer, ReservedXid.Update, update.Zxid, ErrorCode.Ok);
+        WriteBeforeData(buffer, watch, update, isLast);
         Write(buffer, update.Data);
         Write(buffer, update.Previous);
-        buffer.WriteBool(update.Stat is not null);
-        update.Stat?.Write(buffer);
+        WriteAfterData(buffer, update);
         ResponseFrame.End(buffer, start);
     }
+
+    /// <summary>Writes only the header of an update, so that all watches share its data.</summary>
+    /// <inheritdoc cref="Write(JuteBuffer, int, ZnodeUpdate, bool)"/>
+    public static DeferredResponse Defer(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
+    {
+        ResponseFrame.Begin(buffer, ReservedXid.Update, update.Zxid, ErrorCode.Ok);
+        return new DeferredUpdate(watch, update, isLast);
+    }
+
+    public static int DataLengthOf(ZnodeUpdate update) => (update.Data.Bytes?.Length ?? 0) + (update.Previous.Bytes?.Length ?? 0);
 
     /// <summary>Writes that all updates up to a zxid were sent.</summary>
     public static void WriteProgress(JuteBuffer buffer, int watch, long through) =>
@@ -42,6 +50,21 @@ internal static class UpdateFrame
         return start;
     }
 
+    private static void WriteBeforeData(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
+    {
+        buffer.WriteInt(watch);
+        buffer.WriteInt((int)update.Kind);
+        buffer.WriteBool(isLast);
+        buffer.WriteLong(update.Time);
+        buffer.WriteBuffer(update.Path);
+    }
+
+    private static void WriteAfterData(JuteBuffer buffer, ZnodeUpdate update)
+    {
+        buffer.WriteBool(update.Stat is not null);
+        update.Stat?.Write(buffer);
+    }
+
     private static void Write(JuteBuffer buffer, KnownData data)
     {
         buffer.WriteBool(data.IsKnown);
@@ -49,5 +72,22 @@ internal static class UpdateFrame
             buffer.WriteBuffer(bytes.Span);
         else
             buffer.WriteNullBuffer();
+    }
+
+    private sealed class DeferredUpdate(int watch, ZnodeUpdate update, bool isLast)
+        : DeferredResponse(update.Path.Length, [.. ValuesOf(update.Data), .. ValuesOf(update.Previous)])
+    {
+        protected override List<ResponsePart> CreateParts() =>
+        [
+            BytesPart.Encode(buffer => WriteBeforeData(buffer, watch, update, isLast)), .. PartsOf(update.Data),
+            .. PartsOf(update.Previous), BytesPart.Encode(buffer => WriteAfterData(buffer, update)),
+        ];
+
+        private static SharedValue[] ValuesOf(KnownData data) =>
+            data.Bytes is { IsEmpty: false } bytes ? [new SharedValue(bytes, null)] : [];
+
+        private static ResponsePart[] PartsOf(KnownData data) => data.Bytes is { } bytes
+            ? [BytesPart.Encode(buffer => buffer.WriteBool(data.IsKnown)), .. BytesPart.WithLength(bytes)]
+            : [BytesPart.Encode(buffer => Write(buffer, data))];
     }
 }

@@ -94,11 +94,11 @@ internal sealed class UpdateWatch(
     /// <inheritdoc/>
     public override void Take(IReadOnlyList<ZnodeUpdate> updates)
     {
-        lock (_outbox.Gate)
+        using (_outbox.BeginFrames())
         {
             if (_stage == Stage.Live && channel.HasRoomForUpdates)
             {
-                Write(_outbox.Buffer, updates);
+                Write(updates, Send);
                 _sentThrough = updates[0].Zxid;
                 channel.FrameAdded();
             }
@@ -111,7 +111,7 @@ internal sealed class UpdateWatch(
             else if (_stage == Stage.Joining)
             {
                 int before = _buffer!.Length;
-                Write(_buffer, updates);
+                Write(updates, (update, isLast) => Write(_buffer, update, isLast));
                 channel.CountBufferedUpdates(_buffer.Length - before);
                 _bufferedThrough = updates[0].Zxid;
                 if (_buffer.Length <= MaxBufferedBytes)
@@ -231,7 +231,7 @@ internal sealed class UpdateWatch(
         var scope = new PastScope(top, isRecursive, watcher.Identities);
         await foreach (var part in history.ReadAsync(scope, _sentThrough, through, connectionEnded))
         {
-            lock (_outbox.Gate)
+            using (_outbox.BeginFrames())
             {
                 if (_stage == Stage.Stopped)
                     return;
@@ -246,7 +246,7 @@ internal sealed class UpdateWatch(
 
     private bool CompleteJoin(long now)
     {
-        lock (_outbox.Gate)
+        using (_outbox.BeginFrames())
         {
             if (_stage == Stage.Stopped)
                 return true;
@@ -267,7 +267,7 @@ internal sealed class UpdateWatch(
         // The buffer may have overflowed.
         if (await StartBufferingAsync() is not { } now)
             return;
-        lock (_outbox.Gate)
+        using (_outbox.BeginFrames())
         {
             if (_stage == Stage.Stopped)
                 return;
@@ -293,7 +293,7 @@ internal sealed class UpdateWatch(
     }
 
     // The updates of an entry that is being applied, whose ACLs are the present ones.
-    private void Write(JuteBuffer buffer, IReadOnlyList<ZnodeUpdate> updates)
+    private void Write(IReadOnlyList<ZnodeUpdate> updates, Action<ZnodeUpdate, bool> write)
     {
         ZnodeUpdate? last = null;
         foreach (var update in updates)
@@ -301,11 +301,23 @@ internal sealed class UpdateWatch(
             if (update.Acl is null || !watcher.MayRead(update.Acl))
                 continue;
             if (last is not null)
-                Write(buffer, last, isLast: false);
+                write(last, false);
             last = update;
         }
         if (last is not null)
-            Write(buffer, last, isLast: true);
+            write(last, true);
+    }
+
+    private void Send(ZnodeUpdate update, bool isLast)
+    {
+        int length = UpdateFrame.DataLengthOf(update);
+        if (length <= channel.MaxCopiedBytes)
+        {
+            Write(_outbox.Buffer, update, isLast);
+            return;
+        }
+        _outbox.Defer(UpdateFrame.Defer(_outbox.Buffer, number, update, isLast));
+        channel.Activity.CountEvent(update.Path, length);
     }
 
     private void Write(JuteBuffer buffer, ZnodeUpdate update, bool isLast)

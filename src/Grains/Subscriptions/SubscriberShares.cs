@@ -6,7 +6,7 @@ namespace Coordination.Grains.Subscriptions;
 /// <summary>Bounds the subscriptions of this silo's grains, and those of each Orleans client among them. Thread-safe.</summary>
 /// <remarks>A subscription keeps its grain, so a leak would fill the heap, and the index of all silos. A client may hold as much
 /// as remains free. So one client gets half of the room, and still leaves room for the others.</remarks>
-internal sealed class SubscriberShares(MemoryBudget memory)
+internal sealed class SubscriberShares(MemoryBudget memory) : IDisposable
 {
     // An activation with its timer, watch and record. A path is held several times, and is also charged for its room in the index.
     private const int BytesPerSubscription = 4096;
@@ -16,6 +16,7 @@ internal sealed class SubscriberShares(MemoryBudget memory)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _held = [];
     private long _total;
+    private bool _isDisposed;
 
     /// <param name="observer">The observer of the subscription.</param>
     /// <param name="pathLength">The length of its path in bytes.</param>
@@ -27,9 +28,11 @@ internal sealed class SubscriberShares(MemoryBudget memory)
         lock (_lock)
         {
             long held = _held.GetValueOrDefault(client) + cost;
-            if (!isRestored && held > Math.Min(memory.Limit, MaxRoom) - _total - cost)
+            bool hasRoom = held <= Math.Min(memory.MinLimit, MaxRoom) - _total - cost && _total + cost <= memory.Limit / 3 * 2;
+            if (!isRestored && !hasRoom)
                 return false;
-            (_held[client], _total) = (held, _total + cost);
+            _held[client] = held;
+            Count(cost);
             return true;
         }
     }
@@ -39,10 +42,27 @@ internal sealed class SubscriberShares(MemoryBudget memory)
         (string client, long cost) = (ClientOf(observer), CostOf(pathLength));
         lock (_lock)
         {
-            _total -= cost;
+            Count(-cost);
             if ((_held[client] -= cost) == 0)
                 _held.Remove(client);
         }
+    }
+
+    /// <summary>Returns the memory to the budget, which outlives a start of Orleans.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            Count(-_total);
+            _isDisposed = true;
+        }
+    }
+
+    private void Count(long bytes)
+    {
+        _total += bytes;
+        if (!_isDisposed)
+            memory.AddUnowned(bytes);
     }
 
     private static long CostOf(int pathLength) => BytesPerSubscription + ((long)BytesPerPathByte * pathLength);

@@ -10,6 +10,7 @@ namespace Coordination.Grains.Subscriptions;
 /// <remarks>Events that find no room, or may not have arrived, are replaced by one of the type None. Used in turns of its grain
 /// only.</remarks>
 internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObserver observer, Subscriber subscriber, long start)
+    : IMemoryHolder
 {
     private const int MaxWaitingBytes = 8 << 20;
     private const int BytesPerEvent = 96;
@@ -64,14 +65,17 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
         Clear();
     }
 
+    long IMemoryHolder.MeasureBacklog() => 0;
+
+    void IMemoryHolder.Disconnect(DisconnectCause cause, long bytes) =>
+        Task.Factory.StartNew(ReportGap, CancellationToken.None, TaskCreationOptions.None, _scheduler);
+
     private static long SizeOf(ZnodeEvent znodeEvent) => BytesPerEvent + (2L * znodeEvent.Path.Length);
 
     private void Enqueue(ZnodeEvent znodeEvent)
     {
         _waiting.Enqueue(znodeEvent);
-        _memory ??= new MemoryAccount(
-            host.Memory, Principal.Of(Subscriber.Identities),
-            _ => Task.Factory.StartNew(ReportGap, CancellationToken.None, TaskCreationOptions.None, _scheduler));
+        _memory ??= new MemoryAccount(host.Memory, Principal.Of(Subscriber.Identities), this);
         _memory.Update(_bytes += SizeOf(znodeEvent));
         if (!_isSending)
             _ = SendAllAsync();
@@ -99,6 +103,8 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
             delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_maxDelay.Ticks));
             ReportGap();
         }
+        // The budget keeps each open account, and a grain can leave without ending its subscriptions.
+        Clear();
         _isSending = false;
     }
 

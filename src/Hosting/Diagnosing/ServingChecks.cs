@@ -67,6 +67,6 @@ internal sealed class ServingChecks(
         : null;
 
     private string DescribeMemory(long limit) =>
-        $"{Megabytes(memory.Live)} were in use after the last full collection; the limit is {Megabytes(limit)}. "
+        $"{Megabytes(memory.Use)} are in use; the limit is {Megabytes(limit)}. "
         + $"It applies until the use is below {Megabytes(MemoryMonitor.ThresholdAfter(limit))}.";
 }

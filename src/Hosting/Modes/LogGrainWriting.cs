@@ -26,7 +26,7 @@ internal static class LogGrainWriting
         var references = new ConditionalWeakTable<IGrainFactory, ILogWriterGrain>();
         return message => orleans.Grains is { } grains
             ? references.GetValue(grains, static factory => factory.GetGrain<ILogWriterGrain>(0)).AnswerAsync(message)
-            : Task.FromResult<byte[]?>(null);
+            : Task.FromException<byte[]?>(new InvalidOperationException("Orleans does not run on this silo"));
     }
 
     private sealed class TermMetrics(TermDriver terms) : IMetricSource

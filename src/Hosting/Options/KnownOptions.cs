@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Engine.Log;
+using Coordination.Server.Memory;
 
 namespace Coordination.Hosting.Options;
 
@@ -98,11 +99,12 @@ internal static class KnownOptions
     public static readonly Option BackupProgram = new("backup-program");
     public static readonly MillisecondsOption BackupProgramTimeout = new("backup-program-timeout", 3_600_000, 1000, int.MaxValue);
     public static readonly MegabytesOption MemorySoftLimit = new(
-        "memory-soft-limit", static values => Math.Min(PercentOfMemory(65), MemoryHardLimit!.Read(values)), 1, int.MaxValue);
+        "memory-soft-limit", static values => Math.Min(Megabytes(MemoryLimits.Default.Soft), MemoryHardLimit!.Read(values)), 1,
+        int.MaxValue);
     public static readonly MegabytesOption MemoryHardLimit =
-        new("memory-hard-limit", static _ => PercentOfMemory(75), 1, int.MaxValue);
+        new("memory-hard-limit", static _ => Megabytes(MemoryLimits.Default.Hard), 1, int.MaxValue);
     public static readonly MegabytesOption ConnectionMemoryLimit =
-        new("connection-memory-limit", static _ => Math.Max(8, PercentOfMemory(15)), 8, int.MaxValue);
+        new("connection-memory-limit", static _ => Megabytes(MemoryLimits.Default.MinClients), 8, int.MaxValue);
 
     public static readonly FlagOption ExtendedTypesEnabled = new("extended-types-enabled", true);
     public static readonly MillisecondsOption ContainerCheckInterval =
@@ -183,5 +185,5 @@ internal static class KnownOptions
 
     private static Func<IConfiguration, int> Ticks(int count) => values => count * TickTime.Read(values);
 
-    private static int PercentOfMemory(int percent) => (int)((GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >> 20) * percent / 100);
+    private static int Megabytes(long bytes) => (int)(bytes >> 20);
 }

@@ -38,8 +38,7 @@ internal static class ServiceSettings
         services.AddSingleton(options.DigestAlgorithm);
         services.AddSingleton(new SiloLease(options[KnownOptions.SiloLease]));
         services.AddSingleton(new SessionLimits(options[KnownOptions.MinSessionTimeout], options[KnownOptions.MaxSessionTimeout]));
-        services.AddSingleton(new MemoryLimits(options[KnownOptions.MemorySoftLimit], options[KnownOptions.MemoryHardLimit]));
-        services.AddSingleton(new MemoryBudget(options[KnownOptions.ConnectionMemoryLimit], TimeProvider.System));
+        services.AddSingleton(options.Memory);
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });

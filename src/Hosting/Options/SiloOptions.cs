@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Engine.Log;
 using Coordination.Engine.Security;
 using Coordination.Gateway.Tls;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Hosting.Options;
@@ -18,6 +19,17 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     /// <summary>False for a silo inside an application that serves no other clients.</summary>
     public bool HasClientPort { get; init; } = true;
+
+    /// <summary>Whether the silo shares its process, and so its heap, with an application.</summary>
+    public bool IsEmbedded { get; init; }
+
+    public MemoryLimits Memory => MemoryLimits.Default with
+    {
+        IsEmbedded = IsEmbedded,
+        Soft = this[KnownOptions.MemorySoftLimit],
+        Hard = this[KnownOptions.MemoryHardLimit],
+        FixedClients = KnownOptions.ConnectionMemoryLimit.Text(Values) is null ? null : this[KnownOptions.ConnectionMemoryLimit],
+    };
 
     public int HttpPort { get; init; } = KnownOptions.HttpPort.Read(Values);
     public ConsoleOptions Console { get; init; } = ConsoleOptions.Read(Values);

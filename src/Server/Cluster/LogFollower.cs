@@ -10,7 +10,7 @@ namespace Coordination.Server.Cluster;
 /// replica has applied a tail, it counts as fresh for the sync limit from the time at which the tail was requested.</remarks>
 internal sealed partial class LogFollower(
     LogTailReader reader, ILogNotices notices, Replica replica, WritePipeline pipeline, ServingPermission permission,
-    TimeSpan syncLimit, ILogger<LogFollower> logger, BackgroundTasks? tasks = null, ApplyBacklog? backlog = null)
+    TimeSpan syncLimit, ILogger<LogFollower> logger, BackgroundTasks? tasks = null)
 {
     private static readonly TimeSpan _maxWait = TimeSpan.FromMilliseconds(100);
 
@@ -45,7 +45,6 @@ internal sealed partial class LogFollower(
                 lastRead = requested;
                 var tail = await reader.ReadTailAsync(cancellationToken);
                 permission.LogResponded(requested);
-                backlog?.Note(tail.Position, replica.Tail.Position);
                 if (tail.LastZxid > replica.LastZxid)
                     pipeline.Batches.RequestCatchUp(tail.LastZxid);
                 // A restore of the database can lose the rows of the awaited tail. The replica may never get that far then, since a

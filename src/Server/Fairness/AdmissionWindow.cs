@@ -1,3 +1,5 @@
+using Coordination.Engine;
+
 namespace Coordination.Server.Fairness;
 
 /// <summary>Decides how much may be in the ordered pipeline: what fills the disks and the links, and a small queue.</summary>
@@ -7,12 +9,12 @@ namespace Coordination.Server.Fairness;
 /// <para>In an ensemble, all silos feed the queue of one leader. Each keeps the same amount in it, so the leader serves busy silos
 /// equally, and needs no scheduler of its own. Not thread-safe.</para>
 /// </remarks>
-internal sealed class AdmissionWindow(TimeProvider time)
+internal sealed class AdmissionWindow(TimeProvider time, long maxSize = AdmissionWindow.MaxSize)
 {
     /// <summary>Several full rows, so that the next flush never waits for clients. A quiet client waits behind this much.</summary>
     public const long Queued = 384 << 10;
 
-    private const long MaxSize = 32 << 20;
+    public const long MaxSize = 32 << 20;
 
     // Disks and links change, so the shortest latency is measured again. That needs an almost empty queue: with a full one, the
     // queue would count as a part of the link, and the window would grow with each period.
@@ -51,8 +53,9 @@ internal sealed class AdmissionWindow(TimeProvider time)
 
     public void Release(long cost)
     {
+        Invariant.Check(cost <= InFlight, "the window has released more than it has admitted");
         _released += cost;
-        if (!(_released >= _mark))
+        if (_mark is null || _released < _mark)
             return;
         _mark = null;
         long now = time.GetTimestamp();
@@ -63,6 +66,6 @@ internal sealed class AdmissionWindow(TimeProvider time)
         }
         long latency = Math.Max(1, now - _markedAt);
         _shortest = Math.Min(_shortest, latency);
-        Size = Math.Min(MaxSize, Queued + (long)((double)Math.Min(_peak, Size) * _shortest / latency));
+        Size = Math.Min(maxSize, Queued + (long)((double)Math.Min(_peak, Size) * _shortest / latency));
     }
 }

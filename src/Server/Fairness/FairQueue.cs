@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Coordination.Server.Fairness;
 
 /// <summary>What a flow has received from a <see cref="FairQueue{T}"/>.</summary>
@@ -13,7 +15,7 @@ internal sealed class FairTag
 /// The same credit puts a flow that has sent little before all busy ones. Not thread-safe.</remarks>
 internal sealed class FairQueue<T>
 {
-    private const long Credit = 256 << 10;
+    public const long Credit = 256 << 10;
 
     private readonly PriorityQueue<T, (long Start, long Order)> _items = new();
     // The virtual time: the latest start of an item that was served.
@@ -23,6 +25,8 @@ internal sealed class FairQueue<T>
     public int Count => _items.Count;
 
     public void Enqueue(T item, FairTag tag) => _items.Enqueue(item, (StartOf(tag), _order++));
+
+    public bool TryPeek([MaybeNullWhen(false)] out T item) => _items.TryPeek(out item, out _);
 
     public T Dequeue()
     {
@@ -34,8 +38,17 @@ internal sealed class FairQueue<T>
 
     public void Charge(FairTag tag, long cost) => tag.Finish = StartOf(tag) + cost;
 
+    /// <summary>Charges a flow that is served without waiting. The virtual time follows it, so that a long time without competition
+    /// is no debt.</summary>
+    public void Serve(FairTag tag, long cost)
+    {
+        _now = Math.Max(_now, StartOf(tag) - Credit);
+        Charge(tag, cost);
+    }
+
     /// <summary>Whether a flow has received more than the one that was served last.</summary>
     public bool IsAhead(FairTag tag) => tag.Finish > _now;
 
-    private long StartOf(FairTag tag) => Math.Max(_now - Credit, tag.Finish);
+    /// <summary>The virtual time at which the next service of a flow starts.</summary>
+    public long StartOf(FairTag tag) => Math.Max(_now - Credit, tag.Finish);
 }

@@ -42,15 +42,17 @@ internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memo
     // first call waits has twice the room of the others.
     private async Task<WriteGrant?> WaitAsync(WriteFlow flow, int cost, int bytes)
     {
+        long others = Interlocked.Add(ref _waitingBytes, bytes) - bytes;
+        bool hasRoom = others <= memory.MinLimit / (flow.Waiting == 0 ? 2 : 4) && memory.Used + bytes <= memory.Target;
+        long counted = hasRoom ? bytes : 0;
+        memory.AddUnowned(counted);
         try
         {
-            long others = Interlocked.Add(ref _waitingBytes, bytes) - bytes;
-            return others > memory.Limit / (flow.Waiting == 0 ? 2 : 4)
-                ? null
-                : await admission.AdmitAsync(flow, cost, _timeout, CancellationToken.None);
+            return hasRoom ? await admission.AdmitAsync(flow, cost, _timeout, CancellationToken.None) : null;
         }
         finally
         {
+            memory.AddUnowned(-counted);
             Interlocked.Add(ref _waitingBytes, -bytes);
         }
     }

@@ -11,7 +11,10 @@ internal enum SlowReason
     /// <summary>It was disconnected for that.</summary>
     Disconnected,
 
-    /// <summary>It was disconnected because its events kept the silo from following the log.</summary>
+    /// <summary>It was disconnected because it held memory, and had stopped reading or sending.</summary>
+    Stalled,
+
+    /// <summary>It was disconnected because it fell too far behind with its events.</summary>
     Events,
 
     /// <summary>An operator has limited it.</summary>

@@ -14,4 +14,8 @@ internal static class WriteCost
     /// <summary>The cost that the length of a request does not show: its further operations, and the events of this silo.</summary>
     public static int HiddenIn(in WriteOutcome outcome, long events) => (int)Math.Min(
         MaxHidden, ((long)Math.Max(outcome.Results.Length - 1, outcome.FailedOperation) * OfOperation) + (events * OfEvent));
+
+    /// <summary>Estimates the bytes of the events that a write has caused on this silo, from its first path.</summary>
+    public static int EventBytesOf(in WriteOutcome outcome, long events) =>
+        events == 0 ? 0 : (int)Math.Min(MaxHidden, events * (OfEvent + outcome.Results[0].Path.Length));
 }

@@ -24,6 +24,9 @@ internal sealed class WriteFlow(WriteAdmission admission, PrincipalFlows princip
     /// <summary>The <see cref="WriteCost.HiddenIn"/> of recent writes, which predicts that of the next.</summary>
     public int HiddenCost { get; set; }
 
+    /// <summary>The <see cref="WriteCost.EventBytesOf"/> of recent writes, which predicts that of the next.</summary>
+    public int EventBytes { get; set; }
+
     public bool HasCompleted { get; set; }
 
     /// <remarks>Until the first write has shown its hidden cost, further ones count as expensive. A burst could otherwise fill the
@@ -43,24 +46,45 @@ internal sealed class PrincipalFlows(string name)
 
     public FairQueue<WaitingWrite> Waiting { get; } = new();
 
+    /// <summary>The flows that have received a grant after a wait, and will ask again: they have writes in flight, do not wait,
+    /// and have not returned much of the grant.</summary>
+    public HashSet<WriteFlow> Returning { get; } = [];
+
+    /// <summary>The cost in flight that was admitted beyond the window, because its clients needed a response.</summary>
+    public long ForcedInFlight { get; set; }
+
     /// <summary>The number of open flows.</summary>
     public int Count { get; set; }
 }
 
-/// <summary>A flow's place in the queue. It stays there after a timeout, and is skipped.</summary>
-internal sealed class WaitingWrite(WriteFlow flow, int cost)
+/// <summary>A flow's place in the queue. It stays there after it is withdrawn, and is skipped.</summary>
+/// <param name="start">Its place in the virtual time of its principal.</param>
+internal sealed class WaitingWrite(WriteFlow flow, int cost, long start)
     : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public WriteFlow Flow => flow;
 
     public int Cost => cost;
 
+    public long Start => start;
+
     public bool IsWithdrawn { get; set; }
 }
 
+internal enum GrantKind
+{
+    /// <summary>Within the window.</summary>
+    Regular,
+
+    /// <summary>Beyond the window, for a flow that has sent little.</summary>
+    Express,
+
+    /// <summary>Beyond the window, for a client that needs a response.</summary>
+    Forced,
+}
+
 /// <summary>Room in the pipeline. Its holder must complete or refund all of it. The default is no room.</summary>
-/// <param name="IsExpress">Whether it was granted beyond the window, to a flow that has sent little.</param>
-internal readonly record struct WriteGrant(WriteFlow? Flow, int Cost, bool IsExpress = false)
+internal readonly record struct WriteGrant(WriteFlow? Flow, int Cost, GrantKind Kind = GrantKind.Regular)
 {
     /// <summary>Releases the room of a write. The caller holds the replica's lock, as for <see cref="WriteRequest.Complete"/>.
     /// </summary>

@@ -1,135 +1,255 @@
+using Coordination.Engine.Watches;
+using Coordination.Server.Fairness;
+
 namespace Coordination.Server.Memory;
 
-/// <summary>The memory that all connections may hold together: input, unsent responses and events, and watches.</summary>
-/// <remarks>Above two thirds of the limit, the largest consumers are slowed down. Above the limit, they are disconnected. The
-/// largest is the largest connection of the principal that holds the most, so that many small connections of one application do not
-/// displace the only one of another.</remarks>
-internal sealed class MemoryBudget(long limit, TimeProvider time)
+/// <summary>The memory that all clients hold together: requests, responses, events, watches, subscriptions and grain calls.
+/// </summary>
+/// <remarks>
+/// <para>What clients share counts once. Requests and responses wait, or are sent in smaller chunks, so they stay near a quarter of
+/// the limit. Watches and events cannot wait. <see cref="DisconnectRules"/> decides which clients lose them at the limit.</para>
+/// <para>A large request or response reserves all its room in one step, and holds no lock meanwhile. It always gets the room if it
+/// is the only one. Those that hold room wait only for the log or for their client, and a stalled client is disconnected. So
+/// waiting cannot deadlock.</para>
+/// </remarks>
+internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
 {
-    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(100);
-
+    private readonly SharedEvents _events = replica.State.Watches.Events;
     private readonly Lock _lock = new();
-    // The accounts whose bytes are not 0.
-    private readonly HashSet<MemoryAccount> _holders = [];
-    private long _used;
+    private readonly HashSet<MemoryAccount> _accounts = [];
+    private readonly FairQueue<Reservation> _waiting = new();
+    // The shares of the applications in _waiting, since it was last empty.
+    private readonly Dictionary<string, FairTag> _tags = [];
+    private long _limit = limits.ClientsBeside(limits.Base);
+    private long _accounted;
+    private long _transit;
+    private long _largeTransit;
+    private long _unowned;
     private long _peak;
-    private long _lastRanking;
     private long _disconnects;
+    private int _isEnforcing;
+    // The least lasting memory since the largest holders were last marked.
+    private long _lastingAtMarking;
 
-    public long Limit => limit;
+    public long Limit => Volatile.Read(ref _limit);
 
-    public long Used => Volatile.Read(ref _used);
+    /// <inheritdoc cref="MemoryLimits.MinClients"/>
+    public long MinLimit { get; } = limits.MinClients;
+
+    public long Used => Owned + Volatile.Read(ref _unowned);
+
+    /// <summary>The part of <see cref="Used"/> that disconnections can free.</summary>
+    public long Owned => Volatile.Read(ref _accounted) + _events.Bytes + Values.Bytes;
+
+    public RetainedValues Values { get; } = new();
 
     /// <summary>The number of connections that were closed for their memory.</summary>
     public long Disconnects => Volatile.Read(ref _disconnects);
 
-    public bool IsUnderPressure => Used > limit / 3 * 2;
+    public bool IsUnderPressure => Used > Limit / 3 * 2;
 
-    /// <summary>Returns the highest use since the last call.</summary>
-    public long TakePeak()
+    /// <summary>Whether connections should keep their buffers small.</summary>
+    public bool IsShort => Volatile.Read(ref _transit) > Limit / 4 || IsUnderPressure;
+
+    /// <summary>Whether large requests or responses wait for room.</summary>
+    public bool HasWaiters => _waiting.Count > 0;
+
+    /// <summary>The use down to which memory is freed, so that the next change does not exceed the limit again.</summary>
+    public long Target => Limit / 8 * 7;
+
+    private long Lasting => Volatile.Read(ref _accounted) - Volatile.Read(ref _transit);
+
+    /// <summary>Returns the highest use that a check has seen since the last call.</summary>
+    public long TakePeak() => Math.Max(Used, Interlocked.Exchange(ref _peak, Used));
+
+    /// <summary>Counts memory that no disconnection frees, or with a negative amount stops counting it. The caller has a limit of
+    /// its own.</summary>
+    public void AddUnowned(long bytes) => Interlocked.Add(ref _unowned, bytes);
+
+    /// <summary>Adapts the limit to the tree, and disconnects stalled clients. <see cref="DisconnectRules.CheckInterval"/> says how
+    /// often it is called.</summary>
+    public void Check(long treeUse)
     {
+        Volatile.Write(ref _limit, limits.ClientsBeside(treeUse));
+        Values.Refresh();
+        Volatile.Write(ref _peak, Math.Max(_peak, Used));
+        // A connection has bytes in transit while it has a backlog, or while the silo waits for its client.
+        if (Volatile.Read(ref _transit) > 0 || IsUnderPressure)
+            Apply(DisconnectRules.Check);
         lock (_lock)
+            GrantWaiting();
+    }
+
+    /// <summary>Slows clients down near the limit, and disconnects some above it. The caller holds no lock.</summary>
+    public void Enforce()
+    {
+        if (Used > Limit)
         {
-            (long peak, _peak) = (_peak, _used);
-            return peak;
+            Apply(DisconnectRules.Enforce);
+        }
+        else if (IsUnderPressure && Lasting > Volatile.Read(ref _lastingAtMarking) + (Limit / 32))
+        {
+            // A leak can use up the last third before the next check.
+            Volatile.Write(ref _lastingAtMarking, Lasting);
+            Apply(DisconnectRules.MarkLargest);
         }
     }
 
-    /// <remarks>The caller holds no lock, because this may disconnect any account.</remarks>
-    public void Change(MemoryAccount account, long bytes)
-    {
-        List<(MemoryAccount Account, long Bytes)> closed;
-        lock (_lock)
-        {
-            if (account.IsClosed)
-                return;
-            Set(account, bytes);
-            if (_used <= limit && !(IsUnderPressure && time.GetElapsedTime(_lastRanking) >= _interval))
-                return;
-            closed = Rank();
-        }
-        closed.ForEach(static one => one.Account.Disconnect(one.Bytes));
-    }
-
-    public void Close(MemoryAccount account)
+    /// <summary>Reserves room for a large request or response, if that is possible without waiting.</summary>
+    public bool TryReserve(MemoryAccount account, long bytes)
     {
         lock (_lock)
         {
-            account.IsClosed = true;
-            Set(account, 0);
+            if (_waiting.Count > 0 || !HasRoomFor(account, bytes))
+                return false;
+            Set(account, account.Lasting, account.Transit, bytes);
+            return true;
         }
     }
 
-    private void Set(MemoryAccount account, long bytes)
+    /// <summary>Waits for room. Applications take turns by bytes.</summary>
+    /// <remarks>The caller ends the wait, and later the reservation, with <see cref="Release"/>.</remarks>
+    public Reservation Reserve(MemoryAccount account, long bytes)
     {
-        Volatile.Write(ref _used, _used + bytes - account.Bytes);
-        _peak = Math.Max(_peak, _used);
-        account.Bytes = bytes;
-        account.IsAmongLargest &= bytes > 0;
-        _ = bytes > 0 ? _holders.Add(account) : _holders.Remove(account);
-    }
-
-    // Frees an eighth more than necessary, so that the ranking does not run for each change.
-    private List<(MemoryAccount, long)> Rank()
-    {
-        _lastRanking = time.GetTimestamp();
-        long rest = _used, kept = _used > limit ? limit / 8 * 7 : limit;
-        var closed = new List<(MemoryAccount, long)>();
-        foreach (var account in LargestFirst())
+        var reservation = new Reservation(account, bytes);
+        lock (_lock)
         {
-            long bytes = account.Bytes;
-            account.IsAmongLargest = rest > limit / 2;
-            if (rest > kept)
+            if (!_tags.TryGetValue(account.Principal, out var tag))
             {
-                closed.Add((account, bytes));
-                account.IsClosed = true;
-                Set(account, 0);
-                _disconnects++;
+                tag = new FairTag();
+                _tags.Add(account.Principal, tag);
             }
-            rest -= bytes;
+            _waiting.Enqueue(reservation, tag);
+            _waiting.Charge(tag, bytes);
+            GrantWaiting();
         }
-        return closed;
+        return reservation;
     }
 
-    // An account's rank is what its principal holds without its larger accounts.
-    private List<MemoryAccount> LargestFirst()
+    /// <summary>Grants a reservation before its turn, because its client needs a response. That must not endanger the limit.
+    /// </summary>
+    public void Expedite(Reservation reservation)
     {
-        var ranked = new List<(MemoryAccount Account, long Rank)>(_holders.Count);
-        foreach (var group in _holders.GroupBy(static account => account.Principal))
+        lock (_lock)
         {
-            long sum = 0;
-            foreach (var account in group.OrderBy(static account => account.Bytes))
-                ranked.Add((account, sum += account.Bytes));
+            if (!reservation.Task.IsCompleted && Used + reservation.Bytes <= Limit / 3 * 2)
+                Grant(reservation);
         }
-        return [.. ranked.OrderByDescending(static one => one.Rank).Select(static one => one.Account)];
     }
-}
 
-/// <summary>The memory of one connection in a <see cref="MemoryBudget"/>.</summary>
-/// <param name="disconnect">Closes the connection and frees its memory, of which it receives the amount. It must not block.</param>
-internal sealed class MemoryAccount(MemoryBudget budget, string principal, Action<long> disconnect) : IDisposable
-{
-    // Most connections never hold this much, and so never take the budget's lock.
-    private const long Step = 8 << 10;
-
-    public string Principal { get; set; } = principal;
-
-    public bool IsSlowed => IsAmongLargest && budget.IsUnderPressure;
-
-    internal long Bytes { get; set; }
-
-    internal bool IsAmongLargest { get; set; }
-
-    internal bool IsClosed { get; set; }
-
-    /// <inheritdoc cref="MemoryBudget.Change"/>
-    public void Update(long bytes)
+    /// <param name="account">The account whose reserved room is freed.</param>
+    /// <param name="waiting">Its reservation, if that may still be waiting.</param>
+    public void Release(MemoryAccount account, Reservation? waiting = null)
     {
-        if ((bytes -= bytes % Step) != Bytes)
-            budget.Change(this, bytes);
+        lock (_lock)
+        {
+            waiting?.TrySetCanceled();
+            Set(account, account.Lasting, account.Transit, reserved: 0);
+            GrantWaiting();
+        }
     }
 
-    public void Dispose() => budget.Close(this);
+    internal void Open(MemoryAccount account)
+    {
+        lock (_lock)
+            _accounts.Add(account);
+    }
 
-    internal void Disconnect(long bytes) => disconnect(bytes);
+    internal void Change(MemoryAccount account, long lasting, long transit)
+    {
+        lock (_lock)
+        {
+            Set(account, lasting, transit, account.Reserved);
+            _lastingAtMarking = Math.Min(_lastingAtMarking, Lasting);
+            GrantWaiting();
+        }
+        Enforce();
+    }
+
+    /// <returns>False if the account was closed already.</returns>
+    internal bool Close(MemoryAccount account)
+    {
+        lock (_lock)
+        {
+            Set(account, 0, 0, 0);
+            account.IsClosed = true;
+            GrantWaiting();
+            return _accounts.Remove(account);
+        }
+    }
+
+    internal void Disconnect(MemoryAccount account, DisconnectCause cause, long bytes)
+    {
+        if (!Close(account))
+            return;
+        Interlocked.Increment(ref _disconnects);
+        account.Holder.Disconnect(cause, bytes);
+    }
+
+    // One thread at a time applies the rules. The others do not wait for it, and the next change or check applies them again.
+    private void Apply(Action<MemoryBudget, MemoryAccount[]> rules)
+    {
+        if (Interlocked.Exchange(ref _isEnforcing, 1) == 1)
+            return;
+        try
+        {
+            MemoryAccount[] accounts;
+            lock (_lock)
+                accounts = [.. _accounts];
+            rules(this, accounts);
+        }
+        finally
+        {
+            Volatile.Write(ref _isEnforcing, 0);
+        }
+    }
+
+    private void Set(MemoryAccount account, long lasting, long transit, long reserved)
+    {
+        if (account.IsClosed)
+            return;
+        long bytes = account.Bytes;
+        long counted = account.CountedTransit;
+        long large = account.LargeTransit;
+        account.Lasting = lasting;
+        account.Transit = transit;
+        account.Reserved = reserved;
+        _accounted += account.Bytes - bytes;
+        _transit += account.CountedTransit - counted;
+        _largeTransit += account.LargeTransit - large;
+    }
+
+    private bool HasRoomFor(MemoryAccount account, long bytes)
+    {
+        long others = _largeTransit - account.LargeTransit;
+        return others == 0 || (others + bytes <= Limit / 4 && Used + bytes <= Target);
+    }
+
+    private void GrantWaiting()
+    {
+        while (_waiting.TryPeek(out var next) && (next.Task.IsCompleted || HasRoomFor(next.Account, next.Bytes)))
+        {
+            _waiting.Dequeue();
+            if (!next.Task.IsCompleted)
+                Grant(next);
+            if (_waiting.Count == 0)
+                _tags.Clear();
+        }
+    }
+
+    private void Grant(Reservation reservation)
+    {
+        var account = reservation.Account;
+        Set(account, account.Lasting, account.Transit, reservation.Bytes);
+        reservation.SetResult();
+    }
+
+    /// <summary>A place in the queue for room. Its task completes when the room is reserved.</summary>
+    internal sealed class Reservation(MemoryAccount account, long bytes)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public MemoryAccount Account => account;
+
+        public long Bytes => bytes;
+    }
 }

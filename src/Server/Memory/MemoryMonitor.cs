@@ -4,26 +4,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Memory;
 
-/// <summary>Checks the memory use of the process. Above the soft limit it logs a warning; above the hard limit it has writes
-/// rejected that make the tree grow, while deletes still succeed.</summary>
-/// <remarks>Only what was still in use after the last full collection counts, not garbage. The monitor requests a collection when
-/// that may change the result, with an increasing interval.</remarks>
+/// <summary>Checks the memory use of the tree. Above the soft limit it logs a warning; above the hard limit it has writes rejected
+/// that make the tree grow, while deletes still succeed.</summary>
+/// <remarks>The use is computed from the tree. As the last protection, the memory of the process counts instead if it is far
+/// higher. That is what was still in use after the last full collection. The monitor requests a collection when that may change the
+/// result, with an increasing interval.</remarks>
 internal sealed partial class MemoryMonitor(
-    MemoryLimits limits, IProcessMemory memory, Replica replica, WritePipeline pipeline, TimeProvider time,
+    MemoryLimits limits, IProcessMemory memory, MemoryBudget clients, Replica replica, WritePipeline pipeline, TimeProvider time,
     ILogger<MemoryMonitor> logger)
 {
-    // Less than any znode needs beside its path and data.
-    private const int MinBytesPerZnode = 96;
-
-    // One client can add more than 100 MB per second.
-    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _maxAgeAboveLimit = TimeSpan.FromMinutes(1);
 
     private readonly CollectionBackoff _backoff = new(time);
     private long _lastCollection = -1;
     private long _collectedAt;
-    // The state when Live was set.
-    private StateSize _measured;
     private bool _hasWarned;
     // The largest state since the last requested collection.
     private StateSize _largest;
@@ -31,35 +25,42 @@ internal sealed partial class MemoryMonitor(
 
     public bool IsAboveSoftLimit => _hasWarned;
 
-    /// <summary>The bytes in use after the last full collection.</summary>
-    public long Live { get; private set; }
+    /// <summary>The bytes that counted for the limits at the last check.</summary>
+    public long Use { get; private set; }
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        if (limits.Total > limits.Heap)
+            LogLimitsExceedHeap(limits.Total >> 20, limits.Heap >> 20);
+        // An event for watchers that are behind changes no account.
+        replica.RowApplied += _ => clients.Enforce();
         while (!cancellationToken.IsCancellationRequested)
         {
             Check(MeasureState());
-            await Polling.PauseAsync(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            clients.Check(Use);
+            await Polling.PauseAsync(DisconnectRules.CheckInterval, time, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     internal void Check(in StateSize size)
     {
-        var usage = memory.Measure();
+        long tree = limits.Base + size.TreeBytes;
+        if (limits.IsEmbedded)
+        {
+            CheckLimits(tree);
+            return;
+        }
+        var measured = memory.Measure();
+        var usage = measured with { Used = measured.Used - limits.Slack, Live = measured.Live - limits.Slack };
         _largest = StateSize.Max(_largest, size);
-        if (usage.FullCollection > 0 && usage.FullCollection != _lastCollection)
+        if (usage.FullCollection != _lastCollection)
         {
-            (_lastCollection, _collectedAt, _measured) = (usage.FullCollection, time.GetTimestamp(), size);
-            CheckLimits(usage.Live);
+            _lastCollection = usage.FullCollection;
+            _collectedAt = time.GetTimestamp();
         }
-        // A fast leak would use up the heap before a collection confirms it.
-        long growth = size.DataSize - _measured.DataSize + ((long)(size.Znodes - _measured.Znodes) * MinBytesPerZnode);
-        if (pipeline.HasRoomToGrow && Live + growth >= limits.Hard)
-        {
-            _measured = size;
-            CheckLimits(Live + growth);
-        }
+        CheckLimits(Math.Max(tree, usage.Live));
         if (!IsCollectionUseful(usage, size) || !_backoff.TryStart(IsUrgent(usage)))
             return;
         _largest = size;
@@ -74,7 +75,7 @@ internal sealed partial class MemoryMonitor(
 
     private void CheckLimits(long live)
     {
-        Live = live;
+        Use = live;
         bool hasRoom = live < (pipeline.HasRoomToGrow ? limits.Hard : ThresholdAfter(limits.Hard));
         if (hasRoom != pipeline.HasRoomToGrow)
         {
@@ -93,9 +94,13 @@ internal sealed partial class MemoryMonitor(
 
     // Until a limit is known to be exceeded, high memory use is reason enough; afterwards, a smaller state. But memory can
     // also become free while the state stays the same, and a silo that rejects writes may never collect by itself.
-    private bool IsCollectionUseful(in MemoryUsage usage, in StateSize size) =>
-        !pipeline.HasRoomToGrow ? size.IsLessThan(_largest) || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit
-        : usage.Used >= limits.Hard || (!_hasWarned && usage.Used >= limits.Soft);
+    private bool IsCollectionUseful(in MemoryUsage usage, in StateSize size)
+    {
+        if (pipeline.HasRoomToGrow)
+            return usage.Used >= limits.Hard || (!_hasWarned && usage.Used >= limits.Soft);
+        return usage.Live >= ThresholdAfter(limits.Hard)
+            && (size.IsLessThan(_largest) || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit);
+    }
 
     // The growth is so large that, if it is the tree, the limit would soon be far exceeded.
     private bool IsUrgent(in MemoryUsage usage) =>
@@ -106,9 +111,7 @@ internal sealed partial class MemoryMonitor(
         using (replica.Lock.EnterRead())
         {
             var state = replica.State;
-            return new StateSize(
-                state.Tree.Count, state.Tree.ApproximateDataSize + state.Tree.Acls.Bytes,
-                state.Sessions.Count, state.Watches.Count);
+            return new StateSize(state.Tree.MemoryBytes, state.Sessions.Count, state.Watches.Count);
         }
     }
 
@@ -120,27 +123,24 @@ internal sealed partial class MemoryMonitor(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Memory use fell to {Used} MB; accepting creates and growing sets again")]
     private partial void LogBelowHardLimit(long used);
-}
 
-/// <param name="Soft">The memory use in bytes from which on the silo logs a warning.</param>
-/// <param name="Hard">The memory use in bytes from which on the silo rejects writes that make the tree grow.</param>
-internal sealed record MemoryLimits(long Soft, long Hard)
-{
-    /// <summary>The bytes above the hard limit for the znodes of locks and of membership.</summary>
-    public long Reserve => Math.Max(8 << 20, Hard / 32);
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The limits on memory admit {Total} MB, but the heap has {Heap} MB; lower --memory-hard-limit or "
+            + "--connection-memory-limit, or the silo can run out of memory")]
+    private partial void LogLimitsExceedHeap(long total, long heap);
 }
 
 /// <summary>The size of the state that a silo keeps for its clients.</summary>
-internal readonly record struct StateSize(int Znodes, long DataSize, int Sessions, int Watches)
+internal readonly record struct StateSize(long TreeBytes, int Sessions, int Watches)
 {
     /// <summary>The maximum of each value.</summary>
     public static StateSize Max(in StateSize one, in StateSize other) => new(
-        Math.Max(one.Znodes, other.Znodes), Math.Max(one.DataSize, other.DataSize),
-        Math.Max(one.Sessions, other.Sessions), Math.Max(one.Watches, other.Watches));
+        Math.Max(one.TreeBytes, other.TreeBytes), Math.Max(one.Sessions, other.Sessions), Math.Max(one.Watches, other.Watches));
 
     /// <summary>Whether any value is smaller.</summary>
     public bool IsLessThan(in StateSize before) =>
-        Znodes < before.Znodes || DataSize < before.DataSize || Sessions < before.Sessions || Watches < before.Watches;
+        TreeBytes < before.TreeBytes || Sessions < before.Sessions || Watches < before.Watches;
 }
 
 /// <summary>Limits how often a collection is requested: after a second, then after twice the previous interval, up to a minute. The

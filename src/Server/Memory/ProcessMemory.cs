@@ -30,7 +30,10 @@ internal sealed class ProcessMemory(MemoryBudget connections) : IProcessMemory
         // Committed memory of the heap is not all in use, and the process also uses memory outside the heap.
         long outside = Math.Max(0, Environment.WorkingSet - last.TotalCommittedBytes);
         if (full.Index != _collection)
-            (_collection, _heldAtCollection) = (full.Index, connections.TakePeak());
+        {
+            _collection = full.Index;
+            _heldAtCollection = connections.TakePeak();
+        }
         return new MemoryUsage(
             outside + Math.Max(0, InUse(last) - connections.Used), outside + Math.Max(0, InUse(full) - _heldAtCollection),
             full.Index);
@@ -44,7 +47,7 @@ internal sealed class ProcessMemory(MemoryBudget connections) : IProcessMemory
     private static long InUse(in GCMemoryInfo collection) => collection.HeapSizeBytes - collection.FragmentedBytes;
 }
 
-/// <summary>The memory that counts for the limits.</summary>
+/// <summary>The measured memory of the process, without that of clients.</summary>
 internal interface IProcessMemory
 {
     MemoryUsage Measure();

@@ -1,5 +1,7 @@
 using Coordination.Server.Cluster;
+using Coordination.Server.Memory;
 using Coordination.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Terms;
 
@@ -8,14 +10,17 @@ namespace Coordination.Server.Terms;
 internal delegate Task<byte[]?> LogGrainCall(byte[] message);
 
 /// <summary>A silo's calls of the log grain: it sends requests, and polls for committed rows.</summary>
-internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, ClusterView cluster, TimeProvider time)
+internal sealed partial class GrainCaller(
+    LogGrainCall call, MessageSealer sealer, ClusterView cluster, MemoryLimits limits, TimeProvider time,
+    ILogger<GrainCaller> logger)
 {
     // So that a poll waits at the grain while the replies to others are on their way.
     private const int Polls = 3;
-    private const long MaxReceivedBytes = 64 << 20;
 
     private static readonly TimeSpan _callTimeout = RowFeeds.MaxWait + TimeSpan.FromSeconds(2);
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(500);
+    // Calls also fail for a few seconds whenever the grain moves, or Orleans starts.
+    private static readonly TimeSpan _warnAfter = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private readonly PriorityQueue<LogRow, long> _received = new();
@@ -23,6 +28,10 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
     // The incarnation of the silo that has last answered a poll; empty if a poll of it has failed since.
     private Guid _host;
     private Guid _refusedTerm;
+    private volatile string _lastFailure = "no call has been answered yet";
+    // When the first poll after the last answered one has failed, and whether that was logged.
+    private long? _failingSince;
+    private bool _hasWarned;
 
     /// <summary>Raised with the last zxid of received rows, or with 0 after a failed call. A handler must not block.</summary>
     public event Action<long>? Changed;
@@ -35,6 +44,9 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
                 return _host != Guid.Empty;
         }
     }
+
+    /// <summary>Why the last failed call has failed.</summary>
+    public string LastFailure => _lastFailure;
 
     /// <summary>Whether the cluster has a silo on which the grain stays.</summary>
     public bool HasParticipant => cluster.Silos.Any(static silo => silo.Entry.Role == SiloRole.Participant);
@@ -111,16 +123,33 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
                 _host = sender;
             foreach (var row in reply?.Rows ?? [])
                 Keep(row);
+            if (!cancellationToken.IsCancellationRequested)
+                WarnOfLastingFailure();
         }
         if (reply is null or { Rows.Count: > 0 })
             Changed?.Invoke(reply?.Rows[^1].LastZxid ?? 0);
         return reply is not null && (reply.IsAccepted || asked == Guid.Empty);
     }
 
+    private void WarnOfLastingFailure()
+    {
+        if (_host != Guid.Empty)
+        {
+            _failingSince = null;
+            _hasWarned = false;
+            return;
+        }
+        _failingSince ??= time.GetTimestamp();
+        if (_hasWarned || time.GetElapsedTime(_failingSince.Value) < _warnAfter)
+            return;
+        _hasWarned = true;
+        LogUnreachable(_lastFailure);
+    }
+
     private void Keep(LogRow row)
     {
         // The silo does not take rows now. It reads them from the database.
-        if (_receivedBytes >= MaxReceivedBytes)
+        if (_receivedBytes >= limits.Log / 2)
         {
             _received.Clear();
             _receivedBytes = 0;
@@ -137,13 +166,31 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, Clust
         {
             byte[] message = sealer.Seal(kind, content, out var sent);
             byte[]? response = await call(message).WaitAsync(_callTimeout, time, cancellationToken);
-            return sealer.Open(response, out var id) is { } opened && id.Kind == MessageKind.Reply
-                && GrainReply.Decode(opened) is var reply && reply.Call == sent ? (reply, id.Sender) : default;
+            if (response is null)
+                return Fail("the grain's silo lacks --forward-writes, or has the key of another database");
+            if (sealer.Open(response, out var id) is not { } opened)
+                return Fail("its reply is not authentic");
+            var reply = id.Kind == MessageKind.Reply ? GrainReply.Decode(opened) : null;
+            return reply is not null && reply.Call == sent ? (reply, id.Sender) : Fail("its reply belongs to another call");
         }
-        catch (Exception)
+        catch (TimeoutException)
+        {
+            return Fail($"it has not answered within {_callTimeout.TotalSeconds:0.#} s");
+        }
+        catch (Exception e)
         {
             // Whatever the cause is, the silo then takes turns with the others.
-            return default;
+            return Fail($"{e.GetType().Name}: {LogText.Of(e.Message)}");
         }
     }
+
+    private (GrainReply? Reply, Guid Sender) Fail(string cause)
+    {
+        _lastFailure = cause;
+        return default;
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "Cannot reach the log grain, so this silo takes turns with the others: {Cause}")]
+    private partial void LogUnreachable(string cause);
 }

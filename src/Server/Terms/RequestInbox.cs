@@ -5,12 +5,10 @@ namespace Coordination.Server.Terms;
 /// <summary>The forwarded requests of one term that its writer has not taken. Calls can overtake each other, so it restores the
 /// order of each silo's messages.</summary>
 /// <param name="wake">Called when there are messages to take. It must not block.</param>
-internal sealed class RequestInbox(Guid term, Action wake)
+/// <param name="maxBytes">Silos limit what they send, but repeat it while the writer waits for the database. They also repeat a
+/// message that is dropped.</param>
+internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
 {
-    // Silos limit what they send, but repeat it while the writer waits for the database. They also repeat a message that is
-    // dropped.
-    private const long MaxBytes = 128 << 20;
-
     private readonly Lock _lock = new();
     private readonly Dictionary<Guid, Sender> _senders = [];
     private List<byte[]> _ready = [];
@@ -25,10 +23,12 @@ internal sealed class RequestInbox(Guid term, Action wake)
         var message = ForwardMessage.Decode(encoded);
         lock (_lock)
         {
-            if (_bytes >= MaxBytes)
-                return;
             if (!_senders.TryGetValue(message.Silo, out var sender))
                 _senders[message.Silo] = sender = new Sender();
+            // Messages after a gap can fill the inbox. They leave it only after the message that closes the gap.
+            bool closesGap = _ready.Count == 0 && message.FirstNumber <= sender.Next;
+            if (_bytes >= maxBytes && !closesGap)
+                return;
             _bytes += encoded.Length;
             sender.Early.Enqueue((encoded, message.FirstNumber + message.Requests.Count), message.FirstNumber);
             while (sender.Early.TryPeek(out var next, out long first) && first <= sender.Next)

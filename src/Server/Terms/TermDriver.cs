@@ -1,6 +1,7 @@
 using Coordination.Engine.Log;
 using Coordination.Server.Cluster;
 using Coordination.Server.Forwarding;
+using Coordination.Server.Memory;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
@@ -28,6 +29,7 @@ internal sealed partial class TermDriver
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly TermTimes _times;
+    private readonly long _maxInboxBytes;
     // The term of the last applied row; empty if it has none, or was applied before the start.
     private Guid _term;
     private Guid _joinedLast;
@@ -36,11 +38,13 @@ internal sealed partial class TermDriver
 
     public TermDriver(
         Replica replica, WritePipeline pipeline, GrainEndpoint endpoint, GrainCaller caller, ClusterView cluster,
-        ILogNotices notices, CommitMetrics metrics, TermRules rules, TimeProvider time, ILogger<TermDriver> logger)
+        ILogNotices notices, CommitMetrics metrics, TermRules rules, MemoryLimits limits, TimeProvider time,
+        ILogger<TermDriver> logger)
     {
         (_replica, _pipeline, _endpoint, _caller, _cluster) = (replica, pipeline, endpoint, caller, cluster);
         (_notices, _metrics, _rules, _time, _logger) = (notices, metrics, rules, time, logger);
         _times = new TermTimes(time);
+        _maxInboxBytes = limits.Log / 2;
         replica.RowApplied += row => _term = Decision.TermOf(row.Body);
         // The thread takes received rows first, and reads only a gap from the database.
         caller.Changed += pipeline.Batches.RequestCatchUp;
@@ -59,7 +63,7 @@ internal sealed partial class TermDriver
     public string? FindReasonForTurns() =>
         _isForwarding || _cluster.Silos.Count < 2 ? null
         : !_caller.HasParticipant ? "all silos are observers"
-        : !_caller.IsConnected ? "this silo cannot reach the log grain"
+        : !_caller.IsConnected ? $"this silo cannot reach the log grain: {_caller.LastFailure}"
         : _endpoint.IsActive ? FindObstacle() ?? FindReasonForPause()
         : null;
 
@@ -106,7 +110,7 @@ internal sealed partial class TermDriver
         _times.Began();
         _endpoint.Feeds.Keep(identity => _cluster.Silos.Any(silo => silo.Identity == identity));
         // Before the row is committed: other silos can see it, and send requests, before the append returns.
-        var inbox = _endpoint.Inbox = new RequestInbox(NewTerm(), wake);
+        var inbox = _endpoint.Inbox = new RequestInbox(NewTerm(), wake, _maxInboxBytes);
         try
         {
             for (int attempt = 0; attempt < MaxBeginAttempts && _term == Guid.Empty; attempt++)

@@ -7,14 +7,20 @@ namespace Coordination.Cluster.Tests.Sharing;
 
 /// <summary>Sessions that send as fast as the server takes it, and need not read. The raw client keeps every request until its
 /// response, and always reads.</summary>
-internal sealed class Flood(IPEndPoint server) : IAsyncDisposable
+/// <param name="server">The server.</param>
+/// <param name="source">The address of the sessions, and so their application; null for the default.</param>
+internal sealed class Flood(IPEndPoint server, IPAddress? source = null) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly List<Socket> _sockets = [];
     private readonly List<Task> _tasks = [];
     private long _sentBytes;
+    private long _receivedBytes;
 
     public long SentBytes => Volatile.Read(ref _sentBytes);
+
+    /// <summary>The bytes that all sessions have read after their connect responses.</summary>
+    public long ReceivedBytes => Volatile.Read(ref _receivedBytes);
 
     public static byte[] Get(string path) => Frame(4, [.. Text(path), 0]);
 
@@ -40,6 +46,8 @@ internal sealed class Flood(IPEndPoint server) : IAsyncDisposable
         {
             var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = reads ? 1 << 20 : 4096 };
             _sockets.Add(socket);
+            if (source is not null)
+                socket.Bind(new IPEndPoint(source, 0));
             await socket.ConnectAsync(server);
             byte[] connect = [.. Int(45), .. new byte[12], .. Int(timeout), .. new byte[8], .. Int(16), .. new byte[17]];
             await socket.SendAsync(connect);
@@ -84,7 +92,10 @@ internal sealed class Flood(IPEndPoint server) : IAsyncDisposable
     private async Task DiscardAsync(Socket socket)
     {
         byte[] buffer = new byte[1 << 20];
-        while (await socket.ReceiveAsync(buffer, _stopping.Token) > 0)
+        while (await socket.ReceiveAsync(buffer, _stopping.Token) is > 0 and var received)
+        {
+            Interlocked.Add(ref _receivedBytes, received);
             await Task.Yield();
+        }
     }
 }

@@ -60,7 +60,7 @@ public sealed class NeighbourTests
                 await flood.StartAsync(20, static number => number == 0 ? Flood.WatchTree("/noisy") : null, reads: false);
                 await flood.StartAsync(1, _ => events);
             },
-            "has disconnected ip:127.0.0.1: its connections held the most memory");
+            "has disconnected ip:127.0.0.1");
         byte[] unread = Flood.Repeat([.. Flood.Set("/noisy/small", 1), .. Flood.Get("/noisy/large")], 50);
         await BesideAsync(flood => flood.StartAsync(50, _ => unread, reads: false));
         await BesideAsync(
@@ -91,19 +91,55 @@ public sealed class NeighbourTests
 
     [Theory]
     [ClusteredModes]
-    public async Task Watchers_of_a_distant_writer_do_not_keep_their_silo_behind(ClusterMode mode)
+    public async Task Watchers_of_a_distant_writer_neither_delay_other_writes_nor_lose_events(ClusterMode mode)
     {
+        const int Watchers = 300;
+        const int Bursts = 200;
+        const int Sets = 500;
         await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { NeedsNewProcesses = true });
         int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0, watched = (leader + 1) % 3;
-        var address = cluster.EndPoints[watched];
         await using var quiet = await cluster.ConnectAsync(watched);
-        quiet.KeepAlive(TimeSpan.FromSeconds(2));
         await quiet.CreateAsync("/noisy", null);
         await quiet.CreateAsync("/quiet", null);
         await quiet.AddWatchAsync("/quiet", AddWatchMode.Persistent);
+        await using Flood watchers = new(cluster.EndPoints[watched]), writer = new(cluster.EndPoints[leader]);
+        await watchers.StartAsync(Watchers, static number => number == 0 ? Flood.WatchTree("/noisy") : null, timeout: 40_000);
+        // The lengths of a response to addWatch, and of an event.
+        long beforeEvents = Watchers * 24;
+        long allEvents = (long)Watchers * Bursts * Sets * (32 + "/noisy".Length);
+        await Wait.UntilAsync(() => watchers.ReceivedBytes == beforeEvents);
+
+        byte[] sets = Flood.Repeat(Flood.Set("/noisy", 1), Sets);
+        await writer.StartAsync(1, number => number < Bursts ? sets : null);
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                Assert.True((await quiet.SetDataAsync("/quiet", [1])).IsOk);
+                Assert.Equal("/quiet", (await quiet.NextNotificationAsync(Wait.Timeout)).Path);
+                return watchers.ReceivedBytes == beforeEvents + allEvents;
+            },
+            () => $"{watchers.ReceivedBytes - beforeEvents} of {allEvents} bytes of events have arrived{cluster.Output}");
+        Assert.DoesNotContain("Closing connection", cluster.Output);
+    }
+
+    [Fact]
+    public async Task Watchers_that_fall_behind_without_end_are_disconnected()
+    {
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.LongTimeouts with
+        {
+            NeedsNewProcesses = true,
+            Arguments = static _ => ["--connection-memory-limit", "32"],
+        });
+        int leader = await cluster.FindLeaderAsync(), watched = (leader + 1) % 3;
+        var address = cluster.EndPoints[watched];
+        await using var quiet = await cluster.ConnectAsync(watched);
+        foreach (string path in (string[])["/quiet", "/noisy", s_longPath])
+            await quiet.CreateAsync(path, null);
+        await quiet.AddWatchAsync("/quiet", AddWatchMode.Persistent);
         await using Flood watchers = new(address), writer = new(cluster.EndPoints[leader]);
         await watchers.StartAsync(300, static number => number == 0 ? Flood.WatchTree("/noisy") : null);
-        byte[] sets = Flood.Repeat(Flood.Set("/noisy", 1), 500);
+        byte[] sets = Flood.Repeat(Flood.Set(s_longPath, 1), 500);
         await writer.StartAsync(2, _ => sets);
 
         await Wait.UntilAsync(

@@ -99,6 +99,31 @@ public sealed class MemoryLimitTests
         await client.CloseSessionAsync();
     }
 
+    [SiloFact(Timeout = 300_000)]
+    public async Task Idle_sessions_retain_nothing_of_their_large_requests_and_responses()
+    {
+        byte[] data = new byte[900_000];
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions
+        {
+            NeedsNewProcess = true,
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"0x{256 << 20:x}" },
+        });
+        var clients = await Task.WhenAll(
+            Enumerable.Range(0, 400).Select(_ => RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint)));
+        await clients[0].CreateAsync("/large", null);
+
+        await Task.WhenAll(clients.Select(async client =>
+        {
+            client.KeepAlive(TimeSpan.FromSeconds(2));
+            Assert.True((await client.SetDataAsync("/large", data)).IsOk);
+            Assert.True((await client.GetDataAsync("/large")).IsOk);
+        }));
+
+        Assert.True((await clients[0].CreateAsync("/after", data)).IsOk);
+        Assert.DoesNotContain("Memory use", silo.Output);
+        await Task.WhenAll(clients.Select(static client => client.DisposeAsync().AsTask()));
+    }
+
     private static Task WaitUntilDegradedAsync(HttpClient http) => Wait.UntilAsync(
         async () =>
         {

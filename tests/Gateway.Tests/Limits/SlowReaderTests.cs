@@ -102,9 +102,9 @@ public sealed class SlowReaderTests(MeasuredSilo silo) : IClassFixture<MeasuredS
 
         for (int i = 0; i < Znodes; i++)
             Assert.True((await client.CreateAsync($"{parent}/{i}", null)).IsOk);
+        await silo.Process.ExpectOutputAsync("the client does not read its responses or finish its request");
         byte[] received = await deaf.ReadToEndAsync();
-        Assert.InRange(received.Length, 1, Znodes * 100_000);
-        await silo.Process.ExpectOutputAsync("the client does not read its responses");
+        Assert.InRange(received.Length, 1, (Znodes - 1) * 100_000);
         await client.CloseSessionAsync();
     }
 

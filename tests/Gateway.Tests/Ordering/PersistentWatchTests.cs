@@ -39,6 +39,33 @@ public sealed class PersistentWatchTests(OrderingSilo silo)
         await client.CloseSessionAsync();
     }
 
+    // The client checks that an event precedes each response that includes its change.
+    [Fact(Timeout = 120_000)]
+    public async Task Clients_that_write_and_watch_one_tree_receive_all_events_in_order()
+    {
+        const int Writes = 1000;
+        var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => silo.ConnectAsync()));
+        await clients[0].CreateAsync("/shared-feed", null);
+        foreach (var client in clients)
+        {
+            await client.AddWatchAsync("/shared-feed", AddWatchMode.PersistentRecursive);
+            await client.AddWatchAsync("/shared-feed", AddWatchMode.Persistent);
+        }
+
+        await Task.WhenAll(clients.SelectMany(static client => Enumerable.Range(0, Writes).SelectMany(_ => new Task[]
+        {
+            client.SetDataAsync("/shared-feed", null), client.GetDataAsync("/shared-feed", watch: true),
+        })));
+
+        foreach (var client in clients)
+        {
+            await client.SyncAsync("/");
+            Assert.Equal(clients.Length * Writes, TakeEvents(client).Count());
+            await client.CloseSessionAsync();
+            await client.DisposeAsync();
+        }
+    }
+
     [Fact(Timeout = 120_000)]
     public async Task Recursive_watch_fires_for_all_descendants()
     {

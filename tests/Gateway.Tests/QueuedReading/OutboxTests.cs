@@ -8,7 +8,6 @@ using Coordination.Gateway.Connections;
 using Coordination.Gateway.Requests;
 using Coordination.Gateway.Sharing;
 using Coordination.Gateway.Tests.Wire;
-using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Memory;
 using ErrorCode = Coordination.Protocol.ErrorCode;
@@ -24,12 +23,16 @@ public sealed class OutboxTests : IAsyncLifetime
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
     private readonly TaskCompletionSource _aborted = new();
     private readonly TurnScheduler _turns = new();
+    private readonly Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
+    private MemoryBudget _memory = null!;
     private Outbox _outbox = null!;
     private int _encoded;
 
     public Task InitializeAsync()
     {
-        _outbox = new Outbox(_pipe.Writer, socket: null, _aborted.SetResult, _turns);
+        _memory = new MemoryBudget(new MemoryLimits(Heap: 1 << 30), _replica);
+        var output = new ClientOutput(_pipe.Writer, socket: null);
+        _outbox = new Outbox(output, _aborted.SetResult, _replica.State.Watches.Events, _memory, _turns);
         return Task.CompletedTask;
     }
 
@@ -58,6 +61,31 @@ public sealed class OutboxTests : IAsyncLifetime
             await Wait.ForAsync(progress);
         }
         await _outbox.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Large_value_needs_one_chunk_and_counts_after_the_tree_has_dropped_it()
+    {
+        byte[] value = new byte[900_000];
+        new Random(1).NextBytes(value);
+        ResponseFrame.Begin(_outbox.Buffer, 1, 0, ErrorCode.Ok);
+        _outbox.Defer(new DataResponse(new SharedValue(value, Node: null), default));
+        _outbox.Flush();
+        _memory.Values.Refresh();
+        Assert.Equal((value.Length, value.Length), (_memory.Used, _outbox.MeasureBacklog()));
+
+        var received = new List<byte>();
+        while (received.Count < value.Length + 92)
+        {
+            var input = await Wait.ForAsync(_pipe.Reader.ReadAsync().AsTask());
+            Assert.InRange(input.Buffer.Length, 1, 64 * 1024);
+            received.AddRange(input.Buffer.ToArray());
+            _pipe.Reader.AdvanceTo(input.Buffer.End);
+        }
+
+        Assert.Equal(received.Count - sizeof(int), new Protocol.JuteReader([.. received]).ReadInt());
+        Assert.Equal(value, received[24..^68]);
+        Assert.Equal(0, _memory.Used);
     }
 
     [Fact]
@@ -113,26 +141,29 @@ public sealed class OutboxTests : IAsyncLifetime
     {
         var (options, statistics) = (new GatewayOptions(), new ServerStatistics());
         var time = TimeProvider.System;
-        var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        var replica = _replica;
         var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
             null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!,
-            new SharedCapacity(_turns, null!, new MemoryBudget(1 << 30, time), null!, null!, null!, null!, time));
+            new SharedCapacity(_turns, null!, _memory, null!, null!, null!, null!, time));
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);
         return (channel, reads, writes);
     }
 
-    private void Defer(int xid, Action encoding) =>
-        _outbox.Defer(new Response(ResponseFrame.Begin(_outbox.Buffer, xid, 0, ErrorCode.Ok), () =>
+    private void Defer(int xid, Action encoding)
+    {
+        ResponseFrame.Begin(_outbox.Buffer, xid, 0, ErrorCode.Ok);
+        _outbox.Defer(new Response(() =>
         {
             encoding();
             _encoded++;
         }));
+    }
 
-    private sealed class Response(int start, Action encode) : DeferredResponse(start, OutboxTests.RetainedBytes)
+    private sealed class Response(Action encode) : DeferredResponse(OutboxTests.RetainedBytes)
     {
-        protected override void WriteRecord(JuteBuffer buffer) => encode();
+        protected override List<ResponsePart> CreateParts() => [BytesPart.Encode(_ => encode())];
     }
 }

@@ -149,7 +149,7 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<Checkpointer>(provider, TimeProvider.System));
         services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));
         services.AddSingleton(settings.Grains);
-        services.AddSingleton(new MemoryBudget(settings.ConnectionMemory, TimeProvider.System));
+        services.AddSingleton(MemoryLimits.Default with { FixedClients = settings.ConnectionMemory }).AddSingleton<MemoryBudget>();
         services.AddSingleton<SessionWriter>();
         services.AddSingleton<SlowedClients>().AddSingleton<WriteAdmission>().AddSingleton<SessionAdmission>();
         services.AddSingleton(static provider => new GrainReadiness { Grains = provider.GetRequiredService<IGrainFactory>() });

@@ -8,7 +8,10 @@ public sealed class WriteAdmissionTests
 {
     private const int Quantum = 32 << 10;
 
+    private static readonly MemoryLimits s_limits = new(Heap: 4L << 30) { FixedClients = 4 << 20 };
+
     private readonly ManualTimeProvider _time = new();
+    private readonly Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
     private readonly SlowedClients _slowed;
     private readonly WriteAdmission _admission;
     private readonly Queue<WriteGrant> _pipeline = new();
@@ -17,7 +20,7 @@ public sealed class WriteAdmissionTests
     public WriteAdmissionTests()
     {
         _slowed = new SlowedClients(_time);
-        _admission = new WriteAdmission(new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default), _slowed, _time);
+        _admission = new WriteAdmission(_replica, _slowed, s_limits, _time);
     }
 
     [Theory]
@@ -34,15 +37,18 @@ public sealed class WriteAdmissionTests
         Assert.InRange(shares["ip:one"].Sum(static one => (double)one) / shares["ip:other"].Sum(), 0.8, 1.25);
     }
 
-    [Fact]
-    public async Task Sessions_of_a_principal_get_equal_shares()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    [InlineData(40)]
+    public async Task Sessions_of_a_principal_get_equal_shares(int sessions)
     {
         Flood("ip:one", 1, 8 * Quantum);
-        Flood("ip:one", 39, Quantum);
+        Flood("ip:one", sessions - 1, Quantum);
 
         double[] shares = [.. (await RunAsync(writes: 8000)).GroupBy(static grant => grant.Flow).Select(SumOf)];
 
-        Assert.Equal(40, shares.Length);
+        Assert.Equal(sessions, shares.Length);
         Assert.InRange(shares.Max() / shares.Min(), 1, 1.25);
 
         static double SumOf(IEnumerable<WriteGrant> grants) => grants.Sum(static grant => grant.Cost);
@@ -57,7 +63,7 @@ public sealed class WriteAdmissionTests
         await RunAsync(writes: 500);
         var (small, large) = (_admission.Open(principal, 1), _admission.Open(principal, 2));
 
-        Assert.True(_admission.TryAdmit(small, 300) is { IsExpress: true });
+        Assert.True(_admission.TryAdmit(small, 300) is { Kind: GrantKind.Express });
         Assert.Null(_admission.TryAdmit(small, 300));
         Assert.Null(_admission.TryAdmit(large, 100_000));
         var next = _admission.AdmitAsync(large, 100_000, Timeout.InfiniteTimeSpan, default);
@@ -83,6 +89,21 @@ public sealed class WriteAdmissionTests
         all.Refund();
         Assert.Equal((0, 0), (flow.InFlight, _admission.WaitingWrites));
         Assert.NotNull(_admission.TryAdmit(flow, 1 << 20));
+    }
+
+    [Fact]
+    public void Many_overdue_large_writes_of_an_application_pass_the_window_one_at_a_time()
+    {
+        _admission.TryAdmit(_admission.Open("ip:first", 0), 1 << 20);
+        var large = Enumerable.Range(1, 150).Select(id => _admission.Enqueue(_admission.Open("ip:one", id), 500_000)).ToList();
+        var small = Enumerable.Range(1, 150).Select(id => _admission.Enqueue(_admission.Open("ip:other", id), Quantum)).ToList();
+
+        var forced = Assert.Single(large.Select(write => _admission.TryForce(write, write.Cost)).OfType<WriteGrant>());
+
+        Assert.All(small, write => Assert.NotNull(_admission.TryForce(write, 300)));
+        Assert.Equal(149, _admission.WaitingWrites);
+        forced.Release();
+        Assert.NotNull(_admission.TryForce(large[1], 500_000));
     }
 
     [Fact]
@@ -128,7 +149,7 @@ public sealed class WriteAdmissionTests
     [Fact]
     public async Task Waiting_grain_calls_have_a_limit_that_spares_other_callers()
     {
-        var grains = new GrainAdmission(_admission, new MemoryBudget(4 << 20, _time));
+        var grains = new GrainAdmission(_admission, new MemoryBudget(s_limits, _replica));
 
         var flood = Enumerable.Range(0, 30).Select(_ => WriteAsync(session: 1)).ToList();
         var other = WriteAsync(session: 2);

@@ -9,7 +9,9 @@ public sealed class MemoryMonitorTests : IDisposable
 {
     private const long Megabyte = 1 << 20;
 
-    private readonly TestProcessMemory _memory = new();
+    private static readonly MemoryLimits s_limits = new(Heap: 400 * Megabyte) { Soft = 200 * Megabyte, Hard = 300 * Megabyte };
+
+    private readonly TestProcessMemory _memory;
     private readonly RecordingLogger<MemoryMonitor> _log = new();
     private readonly ManualTimeProvider _time = new();
     private readonly WritePipeline _pipeline;
@@ -20,8 +22,8 @@ public sealed class MemoryMonitorTests : IDisposable
     {
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         _pipeline = new WritePipeline(replica, _time);
-        var limits = new MemoryLimits(Soft: 200 * Megabyte, Hard: 300 * Megabyte);
-        _monitor = new MemoryMonitor(limits, _memory, replica, _pipeline, _time, _log);
+        _memory = new TestProcessMemory { Buffers = s_limits.Slack };
+        _monitor = new MemoryMonitor(s_limits, _memory, new MemoryBudget(s_limits, replica), replica, _pipeline, _time, _log);
     }
 
     public void Dispose() => _pipeline.Dispose();
@@ -105,15 +107,36 @@ public sealed class MemoryMonitorTests : IDisposable
     }
 
     [Fact]
-    public void Growth_of_the_tree_counts_before_any_collection()
+    public void Size_of_the_tree_decides_without_any_collection()
     {
-        _memory.Tree = 250 * Megabyte;
+        foreach (var (megabytes, hasRoom) in ((int, bool)[])[(235, true), (237, false), (200, false), (198, true)])
+        {
+            _monitor.Check(new StateSize(megabytes * Megabyte, 1, 0));
+            Assert.Equal(hasRoom, _pipeline.HasRoomToGrow);
+        }
+        Assert.Equal(0, _memory.Requests);
+    }
+
+    [Fact]
+    public void Buffers_of_past_traffic_make_no_create_fail()
+    {
+        _memory.Tree = 290 * Megabyte;
         _memory.Collect();
-        CheckAfterASecond();
-        _monitor.Check(new StateSize(_znodes, (_znodes * 100) + (49 * Megabyte), 1, 0));
+        _monitor.Check(new StateSize(226 * Megabyte, 1, 0));
         Assert.True(_pipeline.HasRoomToGrow);
-        _monitor.Check(new StateSize(_znodes, (_znodes * 100) + (51 * Megabyte), 1, 0));
-        Assert.False(_pipeline.HasRoomToGrow);
+    }
+
+    [Fact]
+    public async Task Limits_that_exceed_the_heap_cause_a_warning()
+    {
+        var limits = s_limits with { FixedClients = 200 * Megabyte };
+        var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        var monitor = new MemoryMonitor(limits, _memory, new MemoryBudget(limits, replica), replica, _pipeline, _time, _log);
+
+        await _monitor.RunAsync(new CancellationToken(canceled: true));
+        await monitor.RunAsync(new CancellationToken(canceled: true));
+
+        Assert.StartsWith("Warning: The limits on memory admit 465 MB, but the heap has 400 MB", Assert.Single(_log.Lines));
     }
 
     [Fact]
@@ -189,6 +212,6 @@ public sealed class MemoryMonitorTests : IDisposable
     private void CheckAfterASecond()
     {
         _time.Advance(TimeSpan.FromSeconds(1));
-        _monitor.Check(new StateSize(_znodes, _znodes * 100, 1, 0));
+        _monitor.Check(new StateSize(_znodes * 100, 1, 0));
     }
 }

@@ -11,13 +11,16 @@ internal sealed class TestProcessMemory : IProcessMemory
     /// <summary>The bytes that remain after a collection.</summary>
     public long Tree { get; set; }
 
+    /// <summary>The bytes of pools, which a collection does not free either.</summary>
+    public long Buffers { get; init; }
+
     /// <summary>The bytes that a collection frees.</summary>
     public long Garbage { get; set; }
 
     /// <summary>How often a collection was requested.</summary>
     public int Requests { get; private set; }
 
-    public MemoryUsage Measure() => new(Tree + Garbage, _live, _fullCollection);
+    public MemoryUsage Measure() => new(Tree + Buffers + Garbage, _live, _fullCollection);
 
     public void RequestCollection()
     {
@@ -29,7 +32,7 @@ internal sealed class TestProcessMemory : IProcessMemory
     public void Collect()
     {
         Garbage = 0;
-        _live = Tree;
+        _live = Tree + Buffers;
         _fullCollection++;
     }
 }

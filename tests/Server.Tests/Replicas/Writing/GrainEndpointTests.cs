@@ -1,5 +1,8 @@
+using Coordination.Server.Cluster;
 using Coordination.Server.Forwarding;
+using Coordination.Server.Memory;
 using Coordination.Server.Terms;
+using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
@@ -13,7 +16,7 @@ public sealed class GrainEndpointTests
     private readonly ManualTimeProvider _time = new();
     private readonly MessageSealer _host = new(s_secret, Guid.NewGuid());
     private readonly MessageSealer _silo = new(s_secret, Guid.NewGuid());
-    private readonly RequestInbox _inbox = new(Guid.NewGuid(), static () => { });
+    private readonly RequestInbox _inbox = new(Guid.NewGuid(), static () => { }, maxBytes: 1 << 20);
     private readonly GrainEndpoint _endpoint;
 
     public GrainEndpointTests() => _endpoint = new GrainEndpoint(_host, new TermRules(), _time) { Inbox = _inbox };
@@ -71,6 +74,43 @@ public sealed class GrainEndpointTests
         Assert.Null(await _endpoint.AnswerAsync(second));
         Assert.False(Open(await _endpoint.AnswerAsync(Poll(_silo, Guid.NewGuid()))).IsAccepted);
         Assert.False(_endpoint.Feeds.IsHeard(_silo.Silo));
+    }
+
+    [Fact]
+    public async Task Full_inbox_takes_the_message_that_closes_its_gap()
+    {
+        var inbox = new RequestInbox(Guid.NewGuid(), static () => { }, maxBytes: 1);
+        _endpoint.Inbox = inbox;
+
+        foreach (int number in new[] { 1, 2, 0 })
+            await _endpoint.AnswerAsync(Requests(_silo, inbox.Term, number));
+
+        Assert.Equal([0, 1], inbox.Take().Select(static message => ForwardMessage.Decode(message).FirstNumber));
+    }
+
+    [Fact]
+    public async Task Caller_reports_why_it_cannot_reach_the_grain()
+    {
+        var log = new RecordingLogger<GrainCaller>();
+        SiloRecord[] silos = [CreateSilo(1), CreateSilo(2)];
+        var cluster = new ClusterView(silos[0].Identity, SiloRole.Participant, silos);
+        var caller = new GrainCaller(
+            static _ => throw new InvalidOperationException("no route"), _silo, cluster, MemoryLimits.Default, _time, log);
+        using var stopping = new CancellationTokenSource();
+
+        var polling = caller.RunAsync(stopping.Token);
+        await Wait.UntilAsync(() =>
+        {
+            _time.Advance(TimeSpan.FromSeconds(10));
+            return log.Lines.Length > 0;
+        });
+
+        Assert.Equal("InvalidOperationException: no route", caller.LastFailure);
+        Assert.EndsWith(caller.LastFailure, Assert.Single(log.Lines));
+        await stopping.CancelAsync();
+        await polling;
+
+        static SiloRecord CreateSilo(int id) => new(new SiloEntry(Guid.NewGuid(), $"{id}", SiloRole.Participant, 6), id, id, 0);
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Server;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
+using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Sweeping;
 using Coordination.Server.Terms;
@@ -258,9 +259,12 @@ internal sealed class SimulatedSilo
     {
         var (sealer, rules) = (new MessageSealer(new byte[32], Replica.Identity), World.Mutations.TermRules);
         Endpoint = new GrainEndpoint(sealer, rules, Process.Time);
-        var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, cluster, Process.Time);
+        var limits = new MemoryLimits(Heap: 4L << 30);
+        var caller = new GrainCaller(
+            message => World.LogGrain.CallAsync(this, message), sealer, cluster, limits, Process.Time,
+            NullLogger<GrainCaller>.Instance);
         var driver = new TermDriver(
-            Replica, Pipeline, Endpoint, caller, cluster, notices, World.Metrics, rules, Process.Time,
+            Replica, Pipeline, Endpoint, caller, cluster, notices, World.Metrics, rules, limits, Process.Time,
             NullLogger<TermDriver>.Instance)
         {
             NewTerm = () => new Guid(MakeRandom(16)),
