@@ -77,9 +77,13 @@ public sealed class SiloNetworks : IAsyncDisposable
 
     /// <summary>Limits what a silo sends to all other silos together, with a queue of 20 ms. Further packets are dropped.</summary>
     public void Narrow(int silo, int kilobitsPerSecond) =>
-        Shape(silo, "replace", "tbf", "rate", $"{kilobitsPerSecond}kbit", "burst", "128kb", "latency", "20ms");
+        Shape(silo, "wires", "replace", "tbf", "rate", $"{kilobitsPerSecond}kbit", "burst", "128kb", "latency", "20ms");
 
-    public void Widen(int silo) => Shape(silo, "delete");
+    public void Widen(int silo) => Shape(silo, "wires", "delete");
+
+    /// <summary>Limits what a silo sends to all clients together, with a queue of half a second.</summary>
+    public void NarrowToClients(int silo, int megabitsPerSecond) =>
+        Shape(silo, "wirec", "replace", "tbf", "rate", $"{megabitsPerSecond}mbit", "burst", "1mb", "latency", "500ms");
 
     /// <summary>The bytes that a silo has sent to the other silos, with the headers of their packets.</summary>
     public long BytesSentBy(int silo) =>
@@ -156,8 +160,8 @@ public sealed class SiloNetworks : IAsyncDisposable
         return process.ExitCode == 0 ? null : error;
     }
 
-    private void Shape(int silo, string verb, params string[] queue) =>
-        Run(["netns", "exec", NamespaceOf(silo), "tc", "qdisc", verb, "dev", "wires", "root", .. queue]);
+    private void Shape(int silo, string device, string verb, params string[] queue) =>
+        Run(["netns", "exec", NamespaceOf(silo), "tc", "qdisc", verb, "dev", device, "root", .. queue]);
 
     private void Make(int silo)
     {

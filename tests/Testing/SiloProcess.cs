@@ -54,6 +54,16 @@ public sealed class SiloProcess : IAsyncDisposable
 
     private ServerProcess Server => _server ?? throw new ObjectDisposedException(nameof(SiloProcess));
 
+    /// <summary>The CPU time and the highest resident memory of the running process.</summary>
+    public (TimeSpan Cpu, long PeakBytes) Usage
+    {
+        get
+        {
+            Current.Refresh();
+            return (Current.TotalProcessorTime, Current.PeakWorkingSet64);
+        }
+    }
+
     private Process Current => Server.Process;
 
     // A test that passes a data folder expects the files of a killed silo there. A signal ends the silo in a shared process.

@@ -75,6 +75,9 @@ public abstract class RawConnection : IAsyncDisposable
         }
     }
 
+    /// <summary>The time since the last frame has arrived.</summary>
+    public TimeSpan Silence => Stopwatch.GetElapsedTime(Interlocked.Read(ref _lastFrameReceived));
+
     /// <summary>Completes when the connect response arrives.</summary>
     public Task Handshake => _handshake.Task;
 
@@ -216,8 +219,7 @@ public abstract class RawConnection : IAsyncDisposable
                 PendingRequest? oldest;
                 lock (_gate)
                     oldest = _ordinary.TryPeek(out var request) ? request : null;
-                if (oldest is not null && oldest.Age > s_replyTimeout
-                    && Stopwatch.GetElapsedTime(Interlocked.Read(ref _lastFrameReceived)) > s_replyTimeout)
+                if (oldest is not null && oldest.Age > s_replyTimeout && Silence > s_replyTimeout)
                 {
                     End(new ConnectionLostException(
                         $"no reply within {s_replyTimeout.TotalSeconds} s to {oldest.Description}"));

@@ -1,0 +1,181 @@
+using System.Net;
+
+namespace Coordination.Cluster.Tests.Sharing.Healthy;
+
+/// <summary>What can happen on an ordinary day.</summary>
+public enum OrdinaryEvent
+{
+    None,
+
+    /// <summary>The follower of the instances pauses for five seconds.</summary>
+    Pause,
+
+    RollingRestart,
+
+    /// <summary>The leader is killed, and starts again.</summary>
+    NewLeader,
+
+    /// <summary>All instances share a link of 500 Mbit/s to their server.</summary>
+    SlowLink,
+
+    /// <summary>500 further instances start together, and stop together.</summary>
+    Crowd,
+}
+
+/// <summary>No limit harms a load that ZooKeeper serves with the same heap, which is that of the chart.</summary>
+/// <remarks>With tests/Testing/zookeeper.sh as COORDINATION_TEST_COMMAND, the standalone rows run against ZooKeeper.</remarks>
+[Trait("Runs", "alone")]
+public sealed class HealthyLoadTests(ITestOutputHelper output)
+{
+    private const int HeapMegabytes = 768;
+    private const int MinRounds = 3;
+
+    private static readonly Dictionary<string, Func<HealthyLoad>> s_loads = new()
+    {
+        [nameof(SolrState)] = static () => new SolrState(),
+        [nameof(CuratorCaches)] = static () => new CuratorCaches(),
+        [nameof(KafkaController)] = static () => new KafkaController(),
+        [nameof(HBaseAssignments)] = static () => new HBaseAssignments(),
+        [nameof(HelixViews)] = static () => new HelixViews(),
+        [nameof(ServiceDiscovery)] = static () => new ServiceDiscovery(),
+    };
+
+    // The times are the defaults. The last variable replaces the options of zookeeper.sh by Java's defaults.
+    private static readonly ClusterOptions s_options = new()
+    {
+        TickTime = ClusterOptions.Default.TickTime,
+        Lease = ClusterOptions.Default.Lease,
+        NeedsNewProcesses = true,
+        Environment = static _ => new Dictionary<string, string>
+        {
+            ["DOTNET_GCHeapHardLimit"] = $"0x{HeapMegabytes << 20:x}",
+            ["_JAVA_OPTIONS"] = $"-Xmx{HeapMegabytes}m -XX:-UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=4",
+        },
+    };
+
+    public static TheoryData<string> Loads => [.. s_loads.Keys];
+
+    public static IEnumerable<object[]> LoadsAndEvents => s_loads.Keys.SelectMany(
+        static _ => Enum.GetValues<OrdinaryEvent>().Skip(1), static (load, happening) => new object[] { load, happening });
+
+    [Theory]
+    [InlineData(nameof(ServiceDiscovery), ClusterMode.Ensemble, OrdinaryEvent.Pause)]
+    [InlineData(nameof(HelixViews), ClusterMode.Standalone, OrdinaryEvent.None)]
+    [Trait("Length", "long")]
+    public Task Sample_of_the_loads_is_served(string load, ClusterMode mode, OrdinaryEvent happening) =>
+        RunAsync(load, mode, happening);
+
+    [Theory]
+    [MemberData(nameof(Loads))]
+    [Trait("Length", "release")]
+    [Trait("Part", "loads")]
+    public Task Load_is_served_standalone(string load) => RunAsync(load, ClusterMode.Standalone, OrdinaryEvent.None);
+
+    [Theory]
+    [MemberData(nameof(Loads))]
+    [Trait("Length", "release")]
+    [Trait("Part", "loads")]
+    public Task Load_is_served_on_a_database(string load) => RunAsync(load, ClusterMode.LogGrain, OrdinaryEvent.None);
+
+    [Theory]
+    [MemberData(nameof(LoadsAndEvents))]
+    [Trait("Length", "release")]
+    [Trait("Part", "loads")]
+    public Task Load_is_served_by_an_ensemble_during_an_event(string load, OrdinaryEvent happening) =>
+        RunAsync(load, ClusterMode.Ensemble, happening);
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Load_is_served_beside_noisy_neighbours_with_the_default_limits()
+    {
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Standalone, s_options);
+        await using var load = new CuratorCaches();
+        await load.StartAsync(cluster.EndPoints, 0, 0);
+
+        await RunRoundsAsync(load, MakeNoiseAsync(cluster));
+
+        await load.VerifyAsync();
+        Assert.Empty(load.Losses);
+    }
+
+    private static async Task MakeNoiseAsync(ITestCluster cluster)
+    {
+        string longPath = $"/noisy/{new string('p', 2000)}";
+        await using var client = await cluster.ConnectAsync(0);
+        await client.CreateAsync("/noisy", new byte[500_000]);
+        await client.CreateAsync(longPath, null);
+        await using var flood = new Flood(cluster.EndPoints[0], IPAddress.Parse("127.0.0.2"));
+        byte[] unread = Flood.Repeat([.. Flood.Set(longPath, 1), .. Flood.Get("/noisy")], 50);
+        byte[] large = Flood.Set("/noisy", 500_000);
+        await flood.StartAsync(100, static number => number == 0 ? Flood.WatchTree("/noisy") : null, reads: false);
+        await flood.StartAsync(100, _ => unread, reads: false);
+        await flood.StartAsync(50, _ => large);
+        await flood.StartAsync(2, number => Flood.WatchMissing($"{longPath}/{Guid.NewGuid()}-{number}"));
+        await Wait.UntilAsync(
+            async () => (await FourLetterWord.AskAsync(cluster.EndPoints[0], "diag", Wait.Timeout))
+                .Contains("has disconnected ip:127.0.0.2"),
+            () => $"the noise has reached no limit{cluster.Output}");
+    }
+
+    private static async Task RunRoundsAsync(HealthyLoad load, Task happening)
+    {
+        try
+        {
+            for (int round = 0; round < MinRounds || !happening.IsCompleted; round++)
+                await Task.WhenAll(load.RunRoundAsync(round).WaitAsync(2 * Wait.Timeout), Task.Delay(load.Pace));
+        }
+        finally
+        {
+            await happening;
+        }
+    }
+
+    private static async Task CauseAsync(OrdinaryEvent happening, ITestCluster cluster, HealthyLoad load, int watched, int leader)
+    {
+        await Task.Delay(load.Pace / 2);
+        switch (happening)
+        {
+            case OrdinaryEvent.Pause:
+                cluster.Silos[watched].Pause();
+                await Task.Delay(TimeSpan.FromSeconds(5));
+                cluster.Silos[watched].Continue();
+                break;
+            case OrdinaryEvent.RollingRestart:
+                foreach (var silo in cluster.Silos)
+                {
+                    Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+                    await silo.StartAgainAsync();
+                }
+                break;
+            case OrdinaryEvent.NewLeader:
+                await cluster.Silos[leader].KillAsync();
+                await cluster.Silos[leader].StartAgainAsync();
+                break;
+            case OrdinaryEvent.Crowd:
+                await load.ComeAndGoAsync(500);
+                break;
+        }
+    }
+
+    private async Task RunAsync(string name, ClusterMode mode, OrdinaryEvent happening)
+    {
+        await using var networks = happening == OrdinaryEvent.SlowLink ? await SiloNetworks.MakeAsync(3) : null;
+        await using var cluster = await TestCluster.StartAsync(
+            mode, s_options with { Networks = networks, Silos = mode == ClusterMode.LogGrain ? 2 : 3 });
+        int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0;
+        int watched = (leader + 1) % cluster.Silos.Count;
+        networks?.NarrowToClients(watched, megabitsPerSecond: 500);
+        await using var load = s_loads[name]();
+        await load.StartAsync(cluster.EndPoints, watched, leader);
+
+        await RunRoundsAsync(load, CauseAsync(happening, cluster, load, watched, leader));
+
+        await load.VerifyAsync();
+        // ZooKeeper closes all connections when its leader stops. A silo closes only its own, and none for their load.
+        bool stopsServers = happening is OrdinaryEvent.RollingRestart or OrdinaryEvent.NewLeader;
+        Assert.True(stopsServers || !load.Losses.Any(), $"{load.Losses.FirstOrDefault()}{cluster.Output}");
+        Assert.All(cluster.Silos, static silo => Assert.DoesNotMatch(@"Closing connection .* kB|Memory use", silo.Output));
+        var (cpu, peak) = cluster.Silos[watched].Usage;
+        output.WriteLine($"{name}: {cpu.TotalSeconds:0.0} s of CPU time, at most {peak >> 20} MB");
+    }
+}
