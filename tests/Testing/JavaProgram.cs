@@ -13,8 +13,14 @@ public static class JavaProgram
     ];
 
     /// <exception cref="MissingProgramException">A library is not installed.</exception>
-    private static string ClassPath => string.Join(Path.PathSeparator, s_jars.Select(static name => $"/usr/share/java/{name}.jar")
-        .Select(static jar => File.Exists(jar) ? jar : throw new MissingProgramException(jar, "libcurator-recipes-java")));
+    private static string ClassPath => string.Join(Path.PathSeparator, NewerJars.Concat(DebianJars));
+
+    // They come first, and so replace the classes of Debian's versions.
+    private static string[] NewerJars =>
+        Environment.GetEnvironmentVariable("COORDINATION_NEWER_JARS") is { Length: > 0 } folder ? Directory.GetFiles(folder) : [];
+
+    private static IEnumerable<string> DebianJars => s_jars.Select(static name => $"/usr/share/java/{name}.jar")
+        .Select(static jar => File.Exists(jar) ? jar : throw new MissingProgramException(jar, "libcurator-recipes-java"));
 
     /// <summary>Compiles the sources in a folder.</summary>
     /// <returns>The folder of the classes, which exists until the process ends.</returns>

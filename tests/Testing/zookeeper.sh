@@ -3,6 +3,8 @@
 #
 #   COORDINATION_TEST_COMMAND=$PWD/tests/Testing/zookeeper.sh dotnet test -c Release tests/Gateway.Tests
 #
+# COORDINATION_NEWER_JARS names a folder whose libraries replace Debian's, for another version of ZooKeeper.
+#
 # By hand, for COORDINATION_TEST_SERVER:   tests/Testing/zookeeper.sh --client-port 2181 --data-dir DIR
 set -euo pipefail
 port="" data="" tick=2000 properties=() settings=() id="" main=ZooKeeperServerMain
@@ -42,4 +44,4 @@ jars=/usr/share/java
 classpath=$(printf "$jars/%s.jar:" zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler netty-transport netty-common netty-buffer netty-codec netty-resolver netty-transport-native-epoll netty-transport-native-unix-common snappy-java metrics-core commons-cli jackson-core jackson-databind jackson-annotations)
 exec java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn "${properties[@]}" \
   -Dzookeeper.enforceQuota=true \
-  -cp "$classpath" "org.apache.zookeeper.server.$main" "$data/zoo.cfg"
+  -cp "${COORDINATION_NEWER_JARS:+$COORDINATION_NEWER_JARS/*:}$classpath" "org.apache.zookeeper.server.$main" "$data/zoo.cfg"

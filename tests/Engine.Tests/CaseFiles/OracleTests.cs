@@ -4,7 +4,7 @@ using Coordination.Testing.CaseFiles;
 
 namespace Coordination.Engine.Tests.CaseFiles;
 
-/// <summary>Runs the cases on Apache ZooKeeper 3.8.0.</summary>
+/// <summary>Runs the cases on Apache ZooKeeper.</summary>
 /// <remarks>Starts a server for each case, because cases may read the root.</remarks>
 [Trait("Length", "long")]
 public sealed class OracleTests(ITestOutputHelper output)
