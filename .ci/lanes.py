@@ -3,7 +3,7 @@
 
 Tests are chosen as PROJECT:FILTER, such as Cluster:Length=long. A filter can use traits and FullyQualifiedName. The tests are
 divided into jobs, each with some classes of one project. A job runs its tests one after another. Tests of clusters with the trait
-Runs=alone run at the end, with no job beside them.
+Runs=alone run first, with no job beside them.
 """
 import argparse
 import os
@@ -165,7 +165,8 @@ def print_slowest(jobs: list[Job]) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     # A test of a cluster needs about one slow core, mostly to start its silos. With less, they lose their leases while they start.
-    parser.add_argument("--lanes", type=int, default=len(os.sched_getaffinity(0)), help="jobs at a time; by default one per core")
+    default_lanes = os.environ.get("COORDINATION_LANES", len(os.sched_getaffinity(0)))
+    parser.add_argument("--lanes", type=int, default=default_lanes, help="jobs at a time; by default one per core")
     parser.add_argument("--alone", action="append", default=[], metavar="PROJECT:FILTER", help="must match a test; runs alone")
     parser.add_argument("tests", nargs="*", metavar="PROJECT:FILTER", help="in the order of their start")
     arguments = parser.parse_args()
@@ -181,12 +182,12 @@ def main() -> int:
     alone = [job for _, jobs in plans for job in jobs] + selections
     if not together + alone:
         sys.exit("No test matches.")
-    for number, job in enumerate(together + alone, 1):
+    for number, job in enumerate(alone + together, 1):
         job.name = f"{number:02}-{job.project}"
 
     lanes = Lanes()
-    lanes.run(together, arguments.lanes)
     lanes.run(alone, 1)
+    lanes.run(together, arguments.lanes)
     print_slowest(together + alone)
     return 1 if lanes.has_failed else 0
 

@@ -55,9 +55,10 @@ public sealed class ReminderTests(Servers servers, ITestOutputHelper output) : P
         Assert.Empty((await Open(kind, "--Orleans:ServiceId=other").Reminders.ReadRows(0, 0)).Reminders);
     }
 
-    [Trait("Length", "long")]
     [Theory]
     [BothServers]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public async Task Hundred_thousand_reminders_load_in_ten_seconds(ServerKind kind)
     {
         const int Count = 100_000;

@@ -14,6 +14,8 @@ public sealed class RepairTests(ITestOutputHelper output)
     private readonly int[] _httpPorts = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
 
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public async Task Random_damage_is_repaired_under_load()
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");

@@ -9,6 +9,8 @@ namespace Coordination.Cluster.Tests.Ensembles;
 public sealed class SlowDiskTests
 {
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public async Task Slow_disks_in_distant_regions_only_make_the_ensemble_slow()
     {
         // The default timeouts, of which a flush exceeds the one for elections.

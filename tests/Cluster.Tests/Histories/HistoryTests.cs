@@ -23,9 +23,13 @@ public sealed class HistoryTests(ITestOutputHelper output)
     };
 
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Ensemble_keeps_all_promises_for_two_minutes() => RunAsync(EnsembleFaults.StartAsync, TimeSpan.FromMinutes(2));
 
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Ensemble_keeps_all_promises_with_slow_disks_and_links() => RunAsync(
         static () => EnsembleFaults.StartAsync(
             IFaults.Options with { FlushDelay = TimeSpan.FromMilliseconds(4), RoundTrip = TimeSpan.FromMilliseconds(10) }),
