@@ -185,7 +185,7 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
 
     // One row frees room for many grants, but a flow waits for one at a time. With few flows, each would get one grant for each
     // row, and its share would follow the size of its writes. So the room stays free for a flow that has received much less and is
-    // about to ask again. That lasts at most until its writes in flight are completed.
+    // about to ask again. That lasts at most until its grant is completed, so that a slow flow sets no pace.
     private static bool MustYield(WriteFlow flow, long start)
     {
         if (flow.Principal.Returning.Count == 0)
@@ -210,7 +210,8 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
     {
         var flow = grant.Flow!;
         flow.InFlight -= grant.Cost;
-        if (flow.InFlight == 0)
+        flow.InFlightSinceWait -= grant.Cost;
+        if (flow.InFlightSinceWait <= 0)
             flow.Principal.Returning.Remove(flow);
         if (grant.Kind == GrantKind.Express)
             _expressInFlight -= grant.Cost;
@@ -272,6 +273,7 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
         if (write.Flow.Waiting == 0)
             principal.Returning.Add(write.Flow);
         Grant(write.Flow, write.Cost);
+        write.Flow.InFlightSinceWait = write.Flow.InFlight;
         write.SetResult();
         return true;
     }

@@ -21,6 +21,9 @@ internal sealed class WriteFlow(WriteAdmission admission, PrincipalFlows princip
 
     public int Waiting { get; set; }
 
+    /// <summary>How much of what was in flight after its last wait is still in flight.</summary>
+    public long InFlightSinceWait { get; set; }
+
     /// <summary>The <see cref="WriteCost.HiddenIn"/> of recent writes, which predicts that of the next.</summary>
     public int HiddenCost { get; set; }
 
@@ -46,8 +49,8 @@ internal sealed class PrincipalFlows(string name)
 
     public FairQueue<WaitingWrite> Waiting { get; } = new();
 
-    /// <summary>The flows that have received a grant after a wait, and will ask again: they have writes in flight, do not wait,
-    /// and have not returned much of the grant.</summary>
+    /// <summary>The flows that have received a grant after a wait, and will ask again: that grant is still in flight, they do
+    /// not wait, and they have not returned much of it.</summary>
     public HashSet<WriteFlow> Returning { get; } = [];
 
     /// <summary>The cost in flight that was admitted beyond the window, because its clients needed a response.</summary>

@@ -92,6 +92,23 @@ public sealed class WriteAdmissionTests
     }
 
     [Fact]
+    public void Session_that_continues_slowly_after_a_burst_holds_no_other_back()
+    {
+        var (slow, fast) = (_admission.Open("ip:one", 1), _admission.Open("ip:one", 2));
+        var previous = _admission.Withdraw(_admission.Enqueue(slow, Quantum))!.Value;
+
+        for (int i = 0; i < 100; i++)
+        {
+            var next = _admission.TryAdmit(slow, 300)!.Value;
+            previous.Release();
+            previous = next;
+            var large = _admission.TryAdmit(fast, 100_000);
+            Assert.NotNull(large);
+            large.Value.Release();
+        }
+    }
+
+    [Fact]
     public void Many_overdue_large_writes_of_an_application_pass_the_window_one_at_a_time()
     {
         _admission.TryAdmit(_admission.Open("ip:first", 0), 1 << 20);
