@@ -35,8 +35,8 @@ internal sealed class TopControl(
         var passed = new SiloTopQuery(query.Path, query.By, caller.Session.Identities);
         var asking = peers.ReadAllAsync(
             new ReportRequest(ReportKind.Top, JsonSerializer.Serialize(passed, SiloTopJson.Default.SiloTopQuery)),
-            TopReportJson.Default.TopReport, cancellationToken);
-        TopReport[] reports = [await ReadOwnAsync(passed, cancellationToken), .. await asking];
+            PeerTopJson.Default.PeerTopReport, cancellationToken);
+        PeerTopReport[] reports = [await ReadOwnAsync(passed, cancellationToken), .. await asking];
         var report = Combine(reports, query, MaySeeClients(caller));
         return (ErrorCode.Ok, JsonSerializer.SerializeToUtf8Bytes(report, TopReportJson.Default.TopReport));
     }
@@ -45,7 +45,7 @@ internal sealed class TopControl(
     public async Task<string> ReportAsync(string query, CancellationToken cancellationToken)
     {
         var report = await ReadOwnAsync(JsonSerializer.Deserialize(query, SiloTopJson.Default.SiloTopQuery)!, cancellationToken);
-        return JsonSerializer.Serialize(report, TopReportJson.Default.TopReport);
+        return JsonSerializer.Serialize(report, PeerTopJson.Default.PeerTopReport);
     }
 
     private static TopQuery? Decode(byte[] request)
@@ -68,7 +68,7 @@ internal sealed class TopControl(
     private bool MaySeeClients(ControlCaller caller) => caller.Remote is IInProcessEndPoint
         || gateway.AllFourLetterWords || gateway.FourLetterWords.Contains("cons") || caller.IsPermitted;
 
-    private TopReport Combine(TopReport[] reports, TopQuery query, bool withClients)
+    private TopReport Combine(PeerTopReport[] reports, TopQuery query, bool withClients)
     {
         List<string> notes = [.. reports.SelectMany(static report => report.Notes).Distinct()];
         if (DescribeMissing(reports) is { } missing)
@@ -92,7 +92,7 @@ internal sealed class TopControl(
     }
 
     // A server of an ensemble stays a member after its silo was declared dead.
-    private string? DescribeMissing(TopReport[] reports)
+    private string? DescribeMissing(PeerTopReport[] reports)
     {
         var members = cluster.Members;
         if (reports.Length >= members.Count)
@@ -111,17 +111,15 @@ internal sealed class TopControl(
     private static Rates Round(Rates rates) =>
         new(Round(rates.Requests), Round(rates.Bytes), Round(rates.Watches), Round(rates.Errors));
 
-    private async Task<TopReport> ReadOwnAsync(SiloTopQuery query, CancellationToken cancellationToken)
+    private async Task<PeerTopReport> ReadOwnAsync(SiloTopQuery query, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken);
         try
         {
             string address = options.AdvertisedClientAddress;
-            return new SiloTop(recorder, replica, address).Read(query) with
-            {
-                Silo = replica.Identity,
-                Slowed = [.. slowed.Read().Take(MaxSlowed).Select(client => SharingChecks.Describe(client, address))],
-            };
+            var own = new SiloTop(recorder, replica, address).Read(query);
+            string[] delays = [.. slowed.Read().Take(MaxSlowed).Select(client => SharingChecks.Describe(client, address))];
+            return new PeerTopReport(own.Seconds, own.Total, own.Clients, own.Paths, own.Notes, delays, replica.Identity);
         }
         finally
         {

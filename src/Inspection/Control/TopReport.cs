@@ -59,10 +59,6 @@ internal sealed record TopReport(
     /// <summary>The notes that name the clients which a silo slows down; null from an earlier version. One silo's report has
     /// them only here, because not every reader may see clients.</summary>
     public IReadOnlyList<string>? Slowed { get; init; }
-
-    /// <summary>The silo incarnation, in the report of one silo; null from an earlier version.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Guid? Silo { get; init; }
 }
 
 [JsonSerializable(typeof(TopReport))]
