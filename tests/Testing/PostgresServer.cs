@@ -32,6 +32,8 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public string ConnectionString => $"Host=127.0.0.1;Port={Port};Username=coordination;Database=postgres";
 
+    public string Output => _output.All;
+
     public bool IsRunning => _process is { HasExited: false } && !_isPaused;
 
     private string BackupFolder => Path.Combine(_directory.Path, "kept");
@@ -49,6 +51,14 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <param name="network">The network, as CIDR.</param>
     public static Task<PostgresServer> StartForAsync(string network) => StartAsync(
         new PostgresServer("*"), $"host all all {network} trust\n");
+
+    /// <summary>Makes a role log in with its password, after a moment.</summary>
+    public async Task RequirePasswordAsync(string role)
+    {
+        string file = Path.Combine(DataFolder, "pg_hba.conf");
+        await File.WriteAllTextAsync(file, $"host all {role} all scram-sha-256\n{await File.ReadAllTextAsync(file)}");
+        await RunAsync("pg_ctl", ["reload", "-D", DataFolder]);
+    }
 
     private static async Task<PostgresServer> StartAsync(PostgresServer server, string access = "")
     {

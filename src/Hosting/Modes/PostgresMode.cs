@@ -67,6 +67,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void StartTasks(SiloTasks tasks)
     {
         SharedLog.StartTasks(tasks);
+        tasks.Run(_database.PausedSessions.RunAsync);
         if (Options[KnownOptions.ForwardWrites])
         {
             tasks.Run(tasks.Get<GrainCaller>().RunAsync);

@@ -101,7 +101,6 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
         {
             // After any failure: a server that has become a standby rejects all writes, and another is the primary.
             Close(failure);
-            PausedSessions.EndAfterAsync(failure, source).GetAwaiter().GetResult();
             if (PostgresFailures.IsCertainlyNotDone(failure))
                 throw PostgresFailures.Of(failure, $"cannot append row {rows[0].Position}");
             _isOutcomeUnknown = true;

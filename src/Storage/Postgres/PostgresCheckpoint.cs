@@ -10,13 +10,20 @@ namespace Coordination.Storage.Postgres;
 /// <remarks>An update does not wait for the disk until <see cref="FlushAsync"/>.</remarks>
 internal sealed class PostgresCheckpoint(PostgresConnections connections) : ICheckpoint
 {
-    public ValueTask<CheckpointState> ReadStateAsync(CancellationToken cancellationToken) => connections.RunAsync(
+    private static readonly TimeSpan _maxLoadWait = TimeSpan.FromMinutes(10);
+
+    // A load keeps its connection for as long as a backup takes. The pool's other one stays free for updates and for the log.
+    private readonly SemaphoreSlim _loading = new(1);
+
+    public ValueTask<CheckpointState> ReadStateAsync(CancellationToken cancellationToken) => connections.Pool.RunAsync(
         "cannot read the state of the checkpoint",
         connection => ReadStateAsync(connection, cancellationToken),
         cancellationToken);
 
     public async ValueTask<CheckpointState> LoadAsync(ICheckpointReceiver receiver, CancellationToken cancellationToken)
     {
+        if (!await _loading.WaitAsync(_maxLoadWait, cancellationToken))
+            throw new LogUnavailableException($"another backup has read the checkpoint for {_maxLoadWait.TotalMinutes:0} minutes");
         try
         {
             await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
@@ -35,13 +42,17 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
         {
             throw PostgresFailures.Of(failure, "cannot load the checkpoint");
         }
+        finally
+        {
+            _loading.Release();
+        }
     }
 
     public ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         // A retry is safe even if the first attempt was committed: the checkpoint is then no longer at the delta's base.
-        return connections.RunAsync(
+        return connections.Pool.RunAsync(
             "cannot update the checkpoint",
             async connection =>
             {
@@ -60,7 +71,7 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
             CancellationToken.None);
     }
 
-    public ValueTask<CheckpointState> FlushAsync(CancellationToken cancellationToken) => connections.RunAsync(
+    public ValueTask<CheckpointState> FlushAsync(CancellationToken cancellationToken) => connections.Pool.RunAsync(
         "cannot flush the checkpoint",
         async connection =>
         {

@@ -6,14 +6,17 @@ namespace Coordination.Storage.Postgres;
 /// <summary>The connections of one silo to its cluster's database.</summary>
 internal sealed class PostgresConnections : IAsyncDisposable
 {
+    /// <summary>The most connections that a silo keeps: those of <see cref="Dedicated"/>, <see cref="Silos"/>, <see cref="Tail"/>,
+    /// <see cref="Pool"/> and <see cref="Orleans"/>.</summary>
+    public const int Max = 3 + 1 + 1 + PoolSize + PoolSize;
+
     /// <summary>The timeout of statements that take milliseconds if the server responds.</summary>
     public const int QuickSeconds = 3;
 
     private const int ConnectSeconds = 5;
     private const int CommandSeconds = 10;
     private const int AppendSeconds = 5;
-    private const int MaxPooled = 16;
-    private const int MaxSiloConnections = 2;
+    private const int PoolSize = 2;
     private const int MaxPrepared = 32;
     private const int KeepAliveSeconds = 5;
 
@@ -21,23 +24,28 @@ internal sealed class PostgresConnections : IAsyncDisposable
     public static readonly TimeSpan MaxQuickLockWait = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan _maxLockWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan _maxPoolWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _maxQuickPoolWait = TimeSpan.FromSeconds(5);
 
     // Larger than a row of the log, so that a row needs one read.
     private const int BufferSize = 128 << 10;
 
+    private readonly PostgresServers _servers;
+
     private PostgresConnections(PostgresServers servers, string? options, string cluster)
     {
+        _servers = servers;
         var settings = new SessionSettings(cluster, options, _maxLockWait);
         var quickSettings = new SessionSettings(cluster, options, MaxQuickLockWait);
-        Pool = servers.CreateSource(settings, static server => server.MaxAutoPrepare = MaxPrepared);
+        Pool = servers.CreatePool(PoolSize, _maxPoolWait, settings, static server => server.MaxAutoPrepare = MaxPrepared);
+        Tail = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server => server.MaxAutoPrepare = MaxPrepared);
         // Orleans' tables contain nothing that was acknowledged to a client. If they waited for a standby that is away, each write
         // would occupy a connection.
         var orleansSettings = new SessionSettings(cluster, options, _maxLockWait, waitsForStandby: false);
-        Orleans = servers.CreateSource(orleansSettings, static server => server.MaxAutoPrepare = MaxPrepared);
-        Silos = servers.CreateSource(quickSettings, static server =>
+        Orleans = servers.CreatePool(PoolSize, _maxPoolWait, orleansSettings, static server => server.MaxAutoPrepare = MaxPrepared);
+        Silos = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server =>
         {
             server.MaxAutoPrepare = MaxPrepared;
-            server.MaxPoolSize = MaxSiloConnections;
             server.Timeout = QuickSeconds;
             server.CommandTimeout = QuickSeconds;
         });
@@ -49,17 +57,21 @@ internal sealed class PostgresConnections : IAsyncDisposable
         });
     }
 
-    /// <summary>Connections for single queries and transactions.</summary>
-    public PostgresSource Pool { get; }
+    /// <summary>Connections for the checkpoint, and for earlier rows of the log.</summary>
+    public PostgresPool Pool { get; }
 
-    /// <summary>Connections for heartbeats, which must not wait for a connection of <see cref="Pool"/>.</summary>
-    public PostgresSource Silos { get; }
+    /// <summary>The connection for the end of the log. A silo that cannot read it stops serving, so it waits behind no long
+    /// task.</summary>
+    public PostgresPool Tail { get; }
 
-    /// <summary>Connections without a pool, which their users keep open and can configure.</summary>
+    /// <summary>The connection for heartbeats, which must not wait for a connection of <see cref="Pool"/>.</summary>
+    public PostgresPool Silos { get; }
+
+    /// <summary>Connections without a pool, which their users keep open: one each for appends, LISTEN and NOTIFY.</summary>
     public PostgresSource Dedicated { get; }
 
     /// <summary>Connections for Orleans' ADO.NET providers.</summary>
-    public PostgresSource Orleans { get; }
+    public PostgresPool Orleans { get; }
 
     /// <summary>The server, the database and the schema, for the operator.</summary>
     public required string Description { get; init; }
@@ -83,7 +95,11 @@ internal sealed class PostgresConnections : IAsyncDisposable
             settings.TcpKeepAliveTime = KeepAliveSeconds;
             settings.TcpKeepAliveInterval = KeepAliveSeconds;
             settings.Pooling = true;
-            settings.MaxPoolSize = MaxPooled;
+            settings.MinPoolSize = 0;
+            settings.MaxPoolSize = 1;
+            // Npgsql replaces a connection after an hour. The server may reject the new one.
+            if (!settings.ShouldSerialize("Connection Lifetime"))
+                settings.ConnectionLifetime = 0;
             // A reset would discard the SessionSettings.
             settings.NoResetOnClose = true;
             settings.SearchPath = null;
@@ -95,40 +111,5 @@ internal sealed class PostgresConnections : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs an idempotent operation over a connection of the pool. If the connection was broken, it retries once over a
-    /// new one.</summary>
-    /// <exception cref="LogUnavailableException">The operation failed. The message begins with
-    /// <paramref name="failing"/>.</exception>
-    public async ValueTask<T> RunAsync<T>(
-        string failing, Func<NpgsqlConnection, ValueTask<T>> run, CancellationToken cancellationToken)
-    {
-        try
-        {
-            try
-            {
-                await using var connection = await Pool.OpenConnectionAsync(cancellationToken);
-                return await run(connection);
-            }
-            catch (Exception failure) when (PostgresFailures.IsLost(failure))
-            {
-                // The other connections in the pool are probably broken too.
-                Pool.Renew();
-            }
-            await using var fresh = await Pool.OpenConnectionAsync(cancellationToken);
-            return await run(fresh);
-        }
-        catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
-        {
-            await PausedSessions.EndAfterAsync(failure, Pool);
-            throw PostgresFailures.Of(failure, failing);
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await Pool.DisposeAsync();
-        await Silos.DisposeAsync();
-        await Dedicated.DisposeAsync();
-        await Orleans.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _servers.DisposeAsync();
 }

@@ -28,6 +28,7 @@ internal sealed class PostgresDatabase : IDataStore
         _connections = connections;
         _notices = new PostgresNotices(connections.Dedicated, cluster);
         Silos = new PostgresSiloTable(connections.Silos);
+        PausedSessions = new PausedSessions(connections);
         _log = new PostgresLog(connections, incarnation, cluster);
         _checkpoint = new PostgresCheckpoint(connections);
     }
@@ -46,6 +47,8 @@ internal sealed class PostgresDatabase : IDataStore
     public ILogNotices Notices => _notices;
 
     public ISiloTable Silos { get; }
+
+    public PausedSessions PausedSessions { get; }
 
     /// <inheritdoc cref="OpenAsync(string, string, CheckpointState, IEnumerable{ZnodeChange}, bool, CancellationToken)"/>
     public static Task<PostgresDatabase> OpenAsync(
@@ -132,7 +135,7 @@ internal sealed class PostgresDatabase : IDataStore
         }
     }
 
-    public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken) => _connections.RunAsync(
+    public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         "cannot read the size of the data",
         async connection =>
         {
@@ -149,7 +152,7 @@ internal sealed class PostgresDatabase : IDataStore
     /// <summary>Allocates a generation for a silo: at least <paramref name="min"/>, and above all earlier ones.</summary>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public ValueTask<int> TakeSiloGenerationAsync(string cluster, int min, CancellationToken cancellationToken) =>
-        _connections.RunAsync(
+        _connections.Pool.RunAsync(
             "cannot access the Orleans membership table",
             async connection =>
             {

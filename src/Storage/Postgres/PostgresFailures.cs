@@ -34,6 +34,10 @@ internal static class PostgresFailures
         || failure is TimeoutException or NpgsqlException { InnerException: TimeoutException }
             or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction };
 
+    /// <summary>Whether a running server has rejected a new connection, for example because it has too many, or for its
+    /// password.</summary>
+    public static bool IsRejection(Exception failure) => failure is PostgresException && !IsLost(failure);
+
     /// <summary>Whether the database is unavailable, as opposed to damaged data or a bug.</summary>
     public static bool IsUnavailable(Exception failure) =>
         (failure is NpgsqlException or TimeoutException or IOException or System.Net.Sockets.SocketException || IsCausedByNpgsql(failure))

@@ -28,17 +28,17 @@ internal sealed class PostgresLog : ILog
 
     public IAppendLock AppendLock { get; }
 
-    public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken) => _connections.RunAsync(
+    public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         "cannot read the first position of the log",
         async connection => (await LogQueries.ReadLastTrimmedAsync(connection, cancellationToken)).Position + 1,
         cancellationToken);
 
-    public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => _connections.RunAsync(
+    public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => _connections.Tail.RunAsync(
         "cannot read the tail of the log",
         connection => LogQueries.ReadTailAsync(connection, cancellationToken),
         cancellationToken);
 
-    public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) => _connections.RunAsync(
+    public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         $"cannot read row {position} of the log",
         async connection =>
         {
@@ -57,7 +57,7 @@ internal sealed class PostgresLog : ILog
         var row = rows[^1];
         try
         {
-            return await _connections.RunAsync(
+            return await _connections.Tail.RunAsync(
                 $"cannot read whether row {row.Position} is committed",
                 connection => IsCommittedAsync(connection, row),
                 CancellationToken.None);
@@ -72,13 +72,13 @@ internal sealed class PostgresLog : ILog
         LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         const string what = "the log cannot be read";
-        var tail = await _connections.RunAsync(
+        var tail = await _connections.Pool.RunAsync(
             what, connection => LogQueries.CheckPrefixAsync(connection, after, cancellationToken), cancellationToken);
         while (after.Position < tail.Position)
         {
             // One connection per chunk, so that a slow caller does not keep one.
             var last = after;
-            var rows = await _connections.RunAsync(
+            var rows = await _connections.Pool.RunAsync(
                 what,
                 connection => LogQueries.ReadChunkAsync(connection, last, tail.Position, cancellationToken),
                 cancellationToken);
@@ -98,7 +98,7 @@ internal sealed class PostgresLog : ILog
         while (range.IsWhole)
         {
             var last = range;
-            range = await _connections.RunAsync(
+            range = await _connections.Pool.RunAsync(
                 "cannot read the size of the log",
                 connection => LogQueries.MeasureAsync(connection, last.First, last.BytesLeft, cancellationToken),
                 cancellationToken);
@@ -139,7 +139,7 @@ internal sealed class PostgresLog : ILog
             SELECT coalesce((SELECT position FROM last), (SELECT forgotten_position FROM state)) + 1
               < (SELECT first_kept FROM bounds)
             """;
-        return _connections.RunAsync(
+        return _connections.Pool.RunAsync(
             "cannot trim the log",
             async connection =>
             {

@@ -1,13 +1,17 @@
+using System.Diagnostics;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
 
 /// <summary>The servers in a connection string, one of which is the primary.</summary>
-internal sealed class PostgresServers
+internal sealed class PostgresServers : IAsyncDisposable
 {
+    private static readonly TimeSpan _maxUnused = TimeSpan.FromSeconds(10);
+
     private readonly List<NpgsqlConnectionStringBuilder> _servers;
     private readonly List<NpgsqlDataSource> _sources = [];
     private readonly PrimaryFinder _finder;
+    private long _lastOpened;
 
     /// <param name="settings">The common settings of all connections. The host can be a list.</param>
     /// <exception cref="ArgumentException">A setting is invalid.</exception>
@@ -30,11 +34,37 @@ internal sealed class PostgresServers
     {
         NpgsqlDataSource[] sources = [.. _servers.Select(server => Build(server, settings, configure))];
         _sources.AddRange(sources);
-        return new PostgresSource(sources, _finder, Renew);
+        return new PostgresSource(sources, _finder, this);
     }
 
-    private void Renew()
+    /// <summary>Creates a pool, each of whose connections has its own source.</summary>
+    public PostgresPool CreatePool(
+        int size, TimeSpan maxWait, SessionSettings settings, Action<NpgsqlConnectionStringBuilder> configure) =>
+        new([.. Enumerable.Range(0, size).Select(_ => CreateSource(settings, configure))], maxWait);
+
+    /// <summary>Called when a source has returned a connection, a new one or one that it had kept.</summary>
+    public void OnOpened() => Volatile.Write(ref _lastOpened, Stopwatch.GetTimestamp());
+
+    /// <remarks>A server that is full, or has a new password, still serves the open connections, and they could not be opened
+    /// again. But if none is in use, none would reveal a failover: a pooler rejects connections while its server is gone.</remarks>
+    public void OnOpenFailed(Exception failure)
     {
+        bool isInUse = Stopwatch.GetElapsedTime(Volatile.Read(ref _lastOpened)) < _maxUnused;
+        if (!PostgresFailures.IsRejection(failure) || !isInUse)
+            Renew();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var source in _sources)
+            await source.DisposeAsync();
+    }
+
+    /// <summary>Closes the idle connections of all sources, and searches the primary again. Call it when a connection has failed,
+    /// since the others go to the same server.</summary>
+    public void Renew()
+    {
+        Volatile.Write(ref _lastOpened, 0);
         _finder.Forget();
         foreach (var source in _sources)
             source.Clear();

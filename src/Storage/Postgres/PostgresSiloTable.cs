@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Coordination.Storage.Postgres;
 
-internal sealed class PostgresSiloTable(PostgresSource source) : ISiloTable
+internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
 {
     private const int MaxSilos = 4_000;
 
@@ -124,7 +124,6 @@ internal sealed class PostgresSiloTable(PostgresSource source) : ISiloTable
         {
             if (PostgresFailures.IsLost(failure))
                 source.Renew();
-            await PausedSessions.EndAfterAsync(failure, source);
             throw PostgresFailures.Of(failure, "cannot access the table of silos");
         }
     }

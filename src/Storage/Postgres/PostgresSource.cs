@@ -1,80 +1,57 @@
-using System.Data.Common;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
 
 /// <summary>Opens connections to the primary.</summary>
-internal sealed class PostgresSource : DbDataSource
+/// <param name="sources">One for each server.</param>
+/// <param name="finder">Chooses among them.</param>
+/// <param name="servers">Owns the sources.</param>
+internal sealed class PostgresSource(IReadOnlyList<NpgsqlDataSource> sources, PrimaryFinder finder, PostgresServers servers)
 {
-    private readonly IReadOnlyList<NpgsqlDataSource> _servers;
-    private readonly PrimaryFinder _finder;
-    private readonly Action _renew;
-
-    public PostgresSource(IReadOnlyList<NpgsqlDataSource> servers, PrimaryFinder finder, Action renew)
-    {
-        _servers = servers;
-        _finder = finder;
-        _renew = renew;
-    }
-
-    public override string ConnectionString => _servers[0].ConnectionString;
+    public string ConnectionString => sources[0].ConnectionString;
 
     /// <summary>Whether a connection can be opened without a search for the primary.</summary>
-    public bool KnowsPrimary => _finder.HasResult;
+    public bool KnowsPrimary => finder.HasResult;
 
-    public new NpgsqlConnection OpenConnection()
+    /// <summary>Changes with each <see cref="Renew"/>: connections opened before may belong to a server that does not
+    /// respond.</summary>
+    public int Generation => finder.Generation;
+
+    /// <summary>Returns a connection that is not open yet.</summary>
+    public NpgsqlConnection CreateConnection() => FindPrimary().CreateConnection();
+
+    public NpgsqlConnection OpenConnection()
     {
-        var primary = _servers[_finder.FindAsync(CancellationToken.None).GetAwaiter().GetResult()];
+        var primary = FindPrimary();
         try
         {
             return primary.OpenConnection();
         }
         catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
         {
-            Renew();
+            servers.OnOpenFailed(failure);
             throw;
         }
     }
 
-    public new async ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellationToken = default)
+    public async ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellationToken)
     {
-        var primary = _servers[await _finder.FindAsync(cancellationToken)];
+        var primary = sources[await finder.FindAsync(cancellationToken)];
         try
         {
-            return await primary.OpenConnectionAsync(cancellationToken);
+            var connection = await primary.OpenConnectionAsync(cancellationToken);
+            servers.OnOpened();
+            return connection;
         }
         catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
         {
-            Renew();
+            servers.OnOpenFailed(failure);
             throw;
         }
     }
 
-    /// <summary>Closes the idle connections of all sources, and searches the primary again. Call it when a connection has failed,
-    /// since the others go to the same server.</summary>
-    public void Renew() => _renew();
+    /// <inheritdoc cref="PostgresServers.Renew"/>
+    public void Renew() => servers.Renew();
 
-    /// <summary>Changes with each <see cref="Renew"/>: connections opened before may belong to a server that does not
-    /// respond.</summary>
-    public int Generation => _finder.Generation;
-
-    protected override DbConnection CreateDbConnection() =>
-        _servers[_finder.FindAsync(CancellationToken.None).GetAwaiter().GetResult()].CreateConnection();
-
-    protected override DbConnection OpenDbConnection() => OpenConnection();
-
-    protected override async ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken = default) =>
-        await OpenConnectionAsync(cancellationToken);
-
-    protected override async ValueTask DisposeAsyncCore()
-    {
-        foreach (var server in _servers)
-            await server.DisposeAsync();
-    }
-
-    protected override void Dispose(bool disposing)
-    {
-        foreach (var server in _servers)
-            server.Dispose();
-    }
+    private NpgsqlDataSource FindPrimary() => sources[finder.FindAsync(CancellationToken.None).GetAwaiter().GetResult()];
 }

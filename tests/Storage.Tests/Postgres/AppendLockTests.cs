@@ -138,12 +138,12 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
 
     // The last five bytes of a request are the message that ends it. The other place is within the last row.
     [Theory]
-    [InlineData(1, 5, false, 1)]
-    [InlineData(3, 5, false, 1)]
-    [InlineData(3, 200, false, 0)]
-    [InlineData(3, 200, true, 0)]
-    public async Task Silo_that_is_paused_within_an_append_delays_others_for_one_lock_timeout_at_most(
-        int count, int unsentBytes, bool takesLock, int expectedTimeouts)
+    [InlineData(1, 5, false, true)]
+    [InlineData(3, 5, false, true)]
+    [InlineData(3, 200, false, false)]
+    [InlineData(3, 200, true, false)]
+    public async Task Silo_that_is_paused_within_an_append_blocks_others_only_until_the_next_check(
+        int count, int unsentBytes, bool takesLock, bool hasInserted)
     {
         var address = new NpgsqlConnectionStringBuilder(fixture.Server.ConnectionString);
         await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, address.Port));
@@ -157,14 +157,17 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         var rows = LogRows.Chain(_tail, [.. Enumerable.Repeat(new string('x', 500), count)]);
         var appending = Task.Run(() => paused.TryInsert(rows, _tail));
         await Wait.ForAsync(isPaused.Task);
-        if (expectedTimeouts > 0)
+        if (hasInserted)
             await WaitUntilLockedAsync();
 
         var other = Appender(new AppendLockLimits(Short, Long));
-        Assert.False(other.TryTakeLock(_tail, out _) && (takesLock || expectedTimeouts > 0));
-        for (int i = 0; i < expectedTimeouts; i++)
-            Assert.Throws<LogUnavailableException>(() => other.TryInsert([LogRows.After(_tail, "other")], _tail));
-        Assert.True(other.TryInsert([LogRows.After(_tail, "other")], _tail));
+        Assert.False(other.TryTakeLock(_tail, out _) && (takesLock || hasInserted));
+        if (hasInserted)
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        var inserting = Task.Run(() => other.TryInsert([LogRows.After(_tail, "other")], _tail));
+        if (hasInserted)
+            await Wait.UntilAsync(async () => await _database.PausedSessions.EndAsync(default));
+        Assert.True(await Wait.ForAsync(inserting));
 
         proxy.Restore();
         Assert.False(await Wait.ForAsync(appending));
