@@ -8,7 +8,7 @@ namespace Coordination.Storage.Postgres;
 internal static class OrleansSchema
 {
     /// <summary>The version of the statements. Any change to a statement must increment it.</summary>
-    public const int Version = 3;
+    public const int Version = 4;
 
     public const string StatementTable = "orleansquery";
 

@@ -20,7 +20,13 @@ internal static class OrleansStateStatements
               PRIMARY KEY (service, grain_type, key_first, key_second, key_text)
             )
             """),
+        // A version is an ETag, so it must not return after its row was deleted. The numbers descend, because silos of earlier
+        // versions add 1, and Orleans takes an unchanged version for a conflict.
+        new("orleans_state_version", null,
+            "CREATE SEQUENCE orleans_state_version AS integer INCREMENT -1 MINVALUE 1000000000 MAXVALUE 2000000000 CYCLE"),
     ];
+
+    private const string NextVersion = "nextval('orleans_state_version')";
 
     private const string IsGrain =
         """
@@ -38,13 +44,13 @@ internal static class OrleansStateStatements
         ("WriteToStorageKey",
             $"""
             WITH changed AS (
-              UPDATE orleans_state SET payload = @PayloadBinary, version = version + 1
+              UPDATE orleans_state SET payload = @PayloadBinary, version = {NextVersion}
               WHERE {IsGrain} AND version = @GrainStateVersion::integer
               RETURNING version
             ), made AS (
               INSERT INTO orleans_state
-              SELECT @ServiceId, @GrainTypeString, @GrainIdN0, @GrainIdN1, coalesce(@GrainIdExtensionString::text, ''), 1,
-                @PayloadBinary
+              SELECT @ServiceId, @GrainTypeString, @GrainIdN0, @GrainIdN1, coalesce(@GrainIdExtensionString::text, ''),
+                {NextVersion}, @PayloadBinary
               WHERE @GrainStateVersion::integer IS NULL
               ON CONFLICT DO NOTHING
               RETURNING version
@@ -55,7 +61,7 @@ internal static class OrleansStateStatements
             """),
         ("ClearStorageKey",
             $"""
-            UPDATE orleans_state SET payload = NULL, version = version + 1
+            UPDATE orleans_state SET payload = NULL, version = {NextVersion}
             WHERE {IsGrain} AND version = @GrainStateVersion::integer
             RETURNING version AS "NewGrainStateVersion"
             """),

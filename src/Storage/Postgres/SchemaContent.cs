@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Coordination.Storage.Postgres;
 
-/// <summary>The tables of a schema, with their columns and indexes. It is read from the catalog, which locks none of
+/// <summary>The tables and sequences of a schema, with their columns and indexes. It is read from the catalog, which locks none of
 /// them.</summary>
 internal sealed class SchemaContent
 {
@@ -11,7 +11,7 @@ internal sealed class SchemaContent
         WITH tables AS (
           SELECT class.oid, class.relname::text AS name
           FROM pg_class AS class JOIN pg_namespace AS namespace ON namespace.oid = class.relnamespace
-          WHERE namespace.nspname = $1 AND class.relkind IN ('r', 'p')
+          WHERE namespace.nspname = $1 AND class.relkind IN ('r', 'p', 'S')
         )
         SELECT name, NULL FROM tables
         UNION ALL
@@ -45,7 +45,7 @@ internal sealed class SchemaContent
     public bool Has(in SchemaPart part) => _parts.Contains((part.Table, part.Name));
 }
 
-/// <summary>A table, or a column or an index of a table.</summary>
+/// <summary>A table or a sequence, or a column or an index of a table.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="Name">The column or index; null for the table itself.</param>
 /// <param name="Text">The statement that creates it.</param>

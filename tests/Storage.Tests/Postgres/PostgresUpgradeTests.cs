@@ -112,7 +112,7 @@ public sealed class PostgresUpgradeTests(PostgresFixture fixture) : IAsyncLifeti
     {
         string all = string.Join('\n', OrleansSchema.Statements.Select(statement => $"{statement.Key}\n{statement.Text}"));
         string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(all)))[..16];
-        Assert.Equal((3, "ade8304b82dfde1e"), (OrleansSchema.Version, hash));
+        Assert.Equal((4, "dde2607f205f6372"), (OrleansSchema.Version, hash));
     }
 
     private async Task ExpectStatementsAsync(params (string Key, string Text)[] others)
