@@ -6,6 +6,7 @@ using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Runtime;
+using Orleans.Runtime.Placement;
 using Orleans.Utilities;
 
 namespace Coordination.Grains;
@@ -49,10 +50,8 @@ internal sealed class LogGrain(
     {
         if (endpoint is not null && !IsOnObserver)
             return endpoint.AnswerAsync(message);
-        // An observer is often far from the database. Orleans does not know the roles, so it places the grain again until it has
-        // chosen a participant.
         if (endpoint is not null)
-            DeactivateOnIdle();
+            LeaveObserver();
         return Task.FromResult<byte[]?>(null);
     }
 
@@ -79,6 +78,16 @@ internal sealed class LogGrain(
     {
         _observers.Unsubscribe(replica);
         return Task.CompletedTask;
+    }
+
+    // An observer is often far from the database. A participant names itself in its call. After any other call, Orleans places the
+    // grain again.
+    private void LeaveObserver()
+    {
+        if (RequestContext.Get(IPlacementDirector.PlacementHintKey) is SiloAddress)
+            MigrateOnIdle();
+        else
+            DeactivateOnIdle();
     }
 
     private void CheckIsEnabled()

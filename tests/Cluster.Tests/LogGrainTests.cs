@@ -1,6 +1,7 @@
 using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Grains;
+using Coordination.Server.Terms;
 using Orleans.Hosting;
 using Orleans.Runtime;
 using static Coordination.Testing.LogGrainTerms;
@@ -81,11 +82,50 @@ public sealed class LogGrainTests
     }
 
     [Fact]
+    public async Task Lone_writer_appends_itself_until_another_silo_writes()
+    {
+        await using var cluster = await PostgresCluster.StartAsync(s_options with { Silos = 2 });
+        int writer = await FindWriterAsync(cluster);
+        await using var other = await cluster.ConnectAsync(writer);
+        other.KeepAlive(TimeSpan.FromSeconds(1));
+        await using var lone = await cluster.ConnectAsync(1 - writer);
+        await lone.CreateAsync("/value", null);
+        int version = 0;
+
+        while (version < 2 * LoneWriter.MinRows)
+            await SetAsync(lone);
+        // Longer than the pause between two terms.
+        for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted;)
+            await SetAsync(lone);
+        Assert.All(cluster.Silos, static silo => Assert.Equal(TakesTurns, StateOf(silo)));
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await SetAsync(other);
+                await SetAsync(lone);
+                return WriterOf(cluster.Silos) is not null;
+            },
+            () => cluster.Output);
+
+        async Task SetAsync(RawZooKeeperClient client)
+        {
+            Assert.True((await client.SetDataAsync("/value", null, version)).IsOk);
+            version++;
+        }
+    }
+
+    [Fact]
     public async Task Log_grain_avoids_observers_and_the_sequencer_follows_it()
     {
         await using var cluster = await PostgresCluster.StartAsync(s_options with
         {
             Arguments = static silo => ["--peer-type", silo < 2 ? "observer" : "participant"],
+            // Orleans prefers the silo with the most free memory.
+            Environment = static silo => new Dictionary<string, string>
+            {
+                ["DOTNET_GCHeapHardLimit"] = $"0x{(silo < 2 ? 8L << 30 : 256 << 20):x}",
+            },
         });
         Assert.Equal(2, await FindWriterAsync(cluster));
         // The management grain answers from its gateway's cache, which only calls through that gateway correct after a move.

@@ -15,7 +15,7 @@ public sealed record ClusterOptions
     /// <inheritdoc cref="SiloOptions.NeedsNewProcess"/>
     public bool NeedsNewProcesses { get; init; }
 
-    /// <summary>Whether silos on PostgreSQL get <c>--forward-writes</c>.</summary>
+    /// <summary>Whether silos on PostgreSQL forward their writes to the log grain.</summary>
     public bool ForwardsWrites { get; init; }
 
     /// <summary>The name of the cluster, and of its schema.</summary>

@@ -51,7 +51,8 @@ public sealed class PostgresCluster : ITestCluster
     {
         string host = Options.Networks?.DatabaseAddressOf(Silos.Count) ?? "127.0.0.1";
         string direct = Database.ConnectionString.Replace("Host=127.0.0.1", $"Host={host}", StringComparison.Ordinal);
-        string[] forwarding = Options.ForwardsWrites ? ["--forward-writes", "true"] : [];
+        // A cluster that this version creates forwards by default.
+        string[] forwarding = Options.ForwardsWrites && Options.Version.Assembly is not null ? ["--forward-writes", "true"] : [];
         return _launcher.Launch(["--database", Options.ConnectionString(Silos.Count, direct), .. forwarding]);
     }
 

@@ -31,6 +31,7 @@ internal sealed class SiloLauncher(ClusterOptions options) : IAsyncDisposable
             UsesDefaultPorts = options.UsesDefaults,
             DataDirectory = folder,
             DiscardsData = true,
+            TakesTurns = store.Contains("--database") && !options.ForwardsWrites,
             NeedsNewProcess = options.NeedsNewProcesses,
             ReadyWithin = options.ReadyWithin,
             Environment = Hardware.AddTo(options.Environment(index)),

@@ -26,6 +26,10 @@ public sealed record SiloOptions
     /// <summary>The data folder; null for a temporary one.</summary>
     public string? DataDirectory { get; init; }
 
+    /// <summary>Whether a silo on PostgreSQL takes turns, unless an argument says otherwise. Released versions do that by default,
+    /// and the oldest lack the option.</summary>
+    internal bool TakesTurns { get; init; }
+
     /// <summary>Whether the test ignores the <see cref="DataDirectory"/> after the silo is disposed.</summary>
     internal bool DiscardsData { get; init; }
 

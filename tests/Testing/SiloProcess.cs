@@ -303,7 +303,14 @@ public sealed class SiloProcess : IAsyncDisposable
             yield return ((int)tickTime.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         }
 
-        foreach (string argument in _options.Arguments.Concat(Version.Arguments))
+        string[] arguments = [.. _options.Arguments, .. Version.Arguments];
+        if (_options.TakesTurns && Version.Assembly is null && !arguments.Contains("--forward-writes"))
+        {
+            yield return "--forward-writes";
+            yield return "false";
+        }
+
+        foreach (string argument in arguments)
             yield return argument;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override TimeSpan? SyncLimit => SharedLog.SyncLimitOf(Options);
 
+    public override bool UsesLogGrain =>
+        KnownOptions.ForwardWrites.Text(Options.Values) is null ? _database.ForwardsByDefault : Options[KnownOptions.ForwardWrites];
+
     protected override ImportTarget ImportTarget => new(
         token => PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(Options.Cluster), token), OpenStoreAsync,
         (content, token) => DatabaseRestore.RunAsync(connectionString, Options.Cluster, content, token),
@@ -56,7 +59,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void AddServices(IServiceCollection services)
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
-        if (Options[KnownOptions.ForwardWrites])
+        if (UsesLogGrain)
             services.AddLogGrainWriting(_database.TicketKey);
     }
 
@@ -68,7 +71,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     {
         SharedLog.StartTasks(tasks);
         tasks.Run(_database.PausedSessions.RunAsync);
-        if (Options[KnownOptions.ForwardWrites])
+        if (UsesLogGrain)
         {
             tasks.Run(tasks.Get<GrainCaller>().RunAsync);
             tasks.Run(tasks.Get<LogGrainChecks>().RunAsync);

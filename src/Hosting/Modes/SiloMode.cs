@@ -32,6 +32,9 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Whether the first write of a silo incarnation begins an epoch.</summary>
     public virtual bool BeginsEpoch => Options.PeerType == SiloRole.Participant;
 
+    /// <summary>Whether the silo forwards its writes to the log grain. Valid when the store is open.</summary>
+    public virtual bool UsesLogGrain => false;
+
     /// <summary>Why the silo accepts no writes, whenever that is so, and what the operator can do.</summary>
     public virtual (string ForHealthCheck, string ForConsole, string Remedy) ReadOnlyCause => (
         "the lease expired or the log cannot be read", "accepts no writes: its lease has expired, or it cannot read the log",

@@ -42,8 +42,7 @@ internal static class ServiceSettings
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });
-        var log = state.Store.Log;
-        bool canForward = log.LeaderLink is not null || (log.IsShared && options[KnownOptions.ForwardWrites]);
+        bool canForward = state.Store.Log.LeaderLink is not null || mode.UsesLogGrain;
         int maxLevel = canForward ? options[KnownOptions.FormatLevel] : options.FirstFormatLevel;
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, maxLevel));
         services.AddSingleton(provider => new CommitMetrics(provider.GetRequiredService<IMeterFactory>())

@@ -15,6 +15,7 @@ namespace Coordination.Server.Terms;
 internal sealed partial class TermDriver
 {
     private const int MaxBeginAttempts = 3;
+    private const string OneSiloWrites = "only one silo has writes, and it is faster without the log grain";
 
     private static readonly TimeSpan _idleCheck = TimeSpan.FromSeconds(1);
 
@@ -29,6 +30,7 @@ internal sealed partial class TermDriver
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly TermTimes _times;
+    private readonly LoneWriter _loneWriter;
     private readonly long _maxInboxBytes;
     // The term of the last applied row; empty if it has none, or was applied before the start.
     private Guid _term;
@@ -46,6 +48,8 @@ internal sealed partial class TermDriver
         _times = new TermTimes(time);
         _maxInboxBytes = limits.Log / 2;
         replica.RowApplied += row => _term = Decision.TermOf(row.Body);
+        _loneWriter = new LoneWriter(replica.State);
+        replica.RowApplied += row => _loneWriter.Observe(row.Body);
         // The thread takes received rows first, and reads only a gap from the database.
         caller.Changed += pipeline.Batches.RequestCatchUp;
     }
@@ -76,7 +80,7 @@ internal sealed partial class TermDriver
     {
         if (_term != _joinedLast)
             committer.ApplyDeciding = null;
-        if (_term == Guid.Empty && !_times.IsPaused && !_pipeline.IsStopped && FindObstacle() is null)
+        if (_term == Guid.Empty && !_times.IsPaused && !_loneWriter.Exists && !_pipeline.IsStopped && FindObstacle() is null)
             Begin(committer, wake);
         bool hasForwarded = false;
         for (; _term != Guid.Empty && _rules.CanJoin(_term, _joinedLast) && !_pipeline.IsStopped; hasForwarded = true)
@@ -89,7 +93,9 @@ internal sealed partial class TermDriver
     }
 
     private string? FindReasonForPause() =>
-        _times.IsPaused && _lastReason is { } reason ? $"forwarding pauses for {_times.Pause.TotalSeconds:0} s: {reason}" : null;
+        _times.IsPaused && _lastReason is { } reason and not OneSiloWrites
+            ? $"forwarding pauses for {_times.Pause.TotalSeconds:0} s: {reason}"
+            : null;
 
     // What prevents this silo from writing a term; null if nothing does. A silo that cannot forward would end each term.
     private string? FindObstacle()
@@ -125,7 +131,7 @@ internal sealed partial class TermDriver
         if (_term == inbox.Term)
             return;
         _endpoint.Inbox = null;
-        _times.Ended();
+        _times.Ended(hasFailed: true);
     }
 
     // Returns whether the term has ended.
@@ -163,7 +169,7 @@ internal sealed partial class TermDriver
             throw;
         }
         (_isForwarding, _endpoint.Inbox, _pipeline.Batches.CatchUpRequested) = (false, null, null);
-        _times.Ended();
+        _times.Ended(hasFailed: !_loneWriter.Exists);
         committer.ReleaseLock();
         // The audit log gets the outcomes of abandoned requests.
         committer.ApplyDeciding = _term == term ? row => _pipeline.Applier.ApplyRow(row, forwarder) : null;
@@ -181,7 +187,7 @@ internal sealed partial class TermDriver
             return $"the log grain has decided no write for {forwarder.Stall.TotalMilliseconds:0} ms";
         }
         if (isWriter)
-            return FindObstacle();
+            return FindObstacle() ?? (_loneWriter.Exists ? OneSiloWrites : null);
         return _caller.IsConnected && !_caller.IsRefused(term) ? null : "the silo of the log grain takes no writes";
     }
 

@@ -45,11 +45,12 @@ internal sealed class TermTimes(TimeProvider time)
 
     public void Began() => _began = time.GetTimestamp();
 
-    /// <summary>Begins a pause. It doubles after each short term, since a change between forwarding and turns delays
+    /// <summary>Begins a pause. It doubles after each short term that has failed, since a change between forwarding and turns delays
     /// writes.</summary>
-    public void Ended()
+    public void Ended(bool hasFailed)
     {
-        bool wasShort = time.GetElapsedTime(_began, _ended = time.GetTimestamp()) < _maxPause;
-        _pause = wasShort ? TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, _firstPause.Ticks, _maxPause.Ticks)) : _firstPause;
+        _ended = time.GetTimestamp();
+        bool doubles = hasFailed && time.GetElapsedTime(_began, _ended) < _maxPause;
+        _pause = doubles ? TimeSpan.FromTicks(Math.Clamp(2 * _pause.Ticks, _firstPause.Ticks, _maxPause.Ticks)) : _firstPause;
     }
 }

@@ -1,0 +1,52 @@
+using Coordination.Engine;
+using Coordination.Engine.Log;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>Finds out from the applied rows whether only one silo has writes.</summary>
+/// <remarks>That silo competes with no other, so a term only costs it a round trip and the publication of each row. The result
+/// affects only speed. It runs on the thread that applies rows, so it reads the state without a lock.</remarks>
+internal sealed class LoneWriter(CoordinationState state)
+{
+    /// <summary>The end of a term and the next beginning cost two rows, which is little against this number.</summary>
+    public const int MinRows = 500;
+
+    // The silo of the last writes, and the number of consecutive rows with only its writes. Invariant: _rows <= MinRows.
+    private Guid _silo;
+    private int _rows;
+
+    public bool Exists => _rows == MinRows;
+
+    public void Observe(ReadOnlyMemory<byte> row)
+    {
+        var batch = new BatchReader(row);
+        if (batch.Decisions.IsEmpty)
+            ObserveTurn(batch);
+        else
+            ObserveDecisions(new DecisionReader(batch.Decisions));
+        _rows = Math.Min(_rows + 1, MinRows);
+    }
+
+    // Such a row has the writes of one silo, but does not name it. A write without an open session counts as another silo's.
+    private void ObserveTurn(BatchReader batch)
+    {
+        if (batch.TryRead(out var entry) && entry.Change.Kind != EntryKind.Nothing)
+            ObserveWrite(state.Sessions.GetValueOrDefault(entry.Header.SessionId)?.Silo ?? Guid.Empty);
+    }
+
+    private void ObserveDecisions(DecisionReader decisions)
+    {
+        while (decisions.TryReadRun(out var first, out _))
+        {
+            if (first != Decision.MarkOf(first.Silo))
+                ObserveWrite(first.Silo);
+        }
+    }
+
+    private void ObserveWrite(Guid silo)
+    {
+        if (silo != _silo || silo == Guid.Empty)
+            _rows = 0;
+        _silo = silo;
+    }
+}
