@@ -16,7 +16,7 @@ public sealed class TcpProxy : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly HashSet<Socket> _sockets = [];
     private readonly Task _accepting;
-    private TaskCompletionSource _open = Opened();
+    private TaskCompletionSource _openForRequests = Opened();
     private TaskCompletionSource _openForAnswers = Opened();
     private bool _refuses;
     private volatile Func<byte[], int>? _findSilence;
@@ -49,6 +49,9 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>The least time that data takes in each direction.</summary>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>The bandwidth of each connection in each direction; 0 for no limit.</summary>
+    public int BytesPerSecond { get; init; }
+
     /// <summary>Forwards new connections to another server.</summary>
     public void Redirect(IPEndPoint target) => _target = target;
 
@@ -57,8 +60,18 @@ public sealed class TcpProxy : IAsyncDisposable
     {
         lock (_gate)
         {
-            if (_open.Task.IsCompleted)
-                _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            SilenceRequests();
+            SilenceAnswers();
+        }
+    }
+
+    /// <summary>Holds back only the data from the clients, and their new connections.</summary>
+    public void SilenceRequests()
+    {
+        lock (_gate)
+        {
+            if (_openForRequests.Task.IsCompleted)
+                _openForRequests = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 
@@ -99,7 +112,7 @@ public sealed class TcpProxy : IAsyncDisposable
         lock (_gate)
         {
             _refuses = false;
-            _open.TrySetResult();
+            _openForRequests.TrySetResult();
             _openForAnswers.TrySetResult();
         }
     }
@@ -145,9 +158,9 @@ public sealed class TcpProxy : IAsyncDisposable
             if (!TryEnter(client, server))
                 return;
             client.NoDelay = true;
-            await WaitUntilOpenAsync();
+            await WaitUntilOpenForRequestsAsync();
             await server.ConnectAsync(target, _stopping.Token);
-            var there = ForwardAsync(client, server, WaitUntilOpenAsync, isFromClient: true);
+            var there = ForwardAsync(client, server, WaitUntilOpenForRequestsAsync, isFromClient: true);
             var back = ForwardAsync(server, client, WaitUntilOpenForAnswersAsync, isFromClient: false);
             await Task.WhenAny(there, back);
         }
@@ -172,6 +185,8 @@ public sealed class TcpProxy : IAsyncDisposable
             {
                 while (Delay - Stopwatch.GetElapsedTime(receivedAt) is var left && left > TimeSpan.Zero)
                     await Task.Delay((int)Math.Ceiling(left.TotalMilliseconds), _stopping.Token);
+                if (BytesPerSecond > 0)
+                    await Task.Delay(TimeSpan.FromSeconds((double)data.Length / BytesPerSecond), _stopping.Token);
                 await waitUntilOpen();
                 int sent = 0;
                 if (isFromClient && _findSilence?.Invoke(data) is >= 0 and var position)
@@ -213,16 +228,16 @@ public sealed class TcpProxy : IAsyncDisposable
         chunks.TryComplete();
     }
 
-    private Task WaitUntilOpenAsync()
+    private Task WaitUntilOpenForRequestsAsync()
     {
         lock (_gate)
-            return _open.Task.WaitAsync(_stopping.Token);
+            return _openForRequests.Task.WaitAsync(_stopping.Token);
     }
 
     private Task WaitUntilOpenForAnswersAsync()
     {
         lock (_gate)
-            return Task.WhenAll(_open.Task, _openForAnswers.Task).WaitAsync(_stopping.Token);
+            return _openForAnswers.Task.WaitAsync(_stopping.Token);
     }
 
     private bool TryEnter(Socket client, Socket server)

@@ -29,6 +29,8 @@ internal sealed class ClientContext(
 
     internal LastZxid LastZxid { get; } = new();
 
+    internal ReadWindow Reads { get; } = new(options.TimeProvider);
+
     internal ConnectFailures Failures { get; } = new(target.Servers);
 
     internal ClientLog Log => log;

@@ -46,14 +46,14 @@ internal sealed class RequestQueue(ClientContext context)
         return request.AsVoidValueTask(cancellationToken);
     }
 
-    /// <summary>Sends a request, whose response is ignored, if that is possible immediately.</summary>
+    /// <summary>Sends a request, whose response is ignored, if that is possible immediately. It overtakes waiting ones.</summary>
     /// <param name="request">The request.</param>
     /// <param name="isNeeded">Called under the gate, so that no other request is sent between the check and this one.</param>
     internal void SendIfConnected(PendingRequest request, Func<bool> isNeeded)
     {
         lock (_gate)
         {
-            if (_rejection is not null || _connection is not { HasRoom: true } connection || _waiting.Count > 0 || !isNeeded())
+            if (_rejection is not null || _connection is not { HasRoom: true } connection || !isNeeded())
                 return;
             if (Append(connection, request) is not null || !connection.MustFlush())
                 return;
@@ -110,6 +110,7 @@ internal sealed class RequestQueue(ClientContext context)
     internal void Disconnect(ServerConnection connection)
     {
         _connection = null;
+        context.Reads.OnDisconnected();
         var unanswered = connection.TakeUnanswered();
         CountLoss(connection, unanswered);
         for (int i = unanswered.Count - 1; i >= 0; i--)

@@ -113,7 +113,7 @@ internal sealed class ResponseReader(
                 auth.Answer(header.Error, ref reader);
                 break;
             default:
-                ProcessResponse(header, ref reader, ref answered);
+                ProcessResponse(header, frame.Length, ref reader, ref answered);
                 break;
         }
     }
@@ -125,7 +125,7 @@ internal sealed class ResponseReader(
         context.Watches.Fire(type, reader.ReadString(), header.Zxid);
     }
 
-    private void ProcessResponse(in ReplyHeader header, ref JuteReader reader, ref int answered)
+    private void ProcessResponse(in ReplyHeader header, int length, ref JuteReader reader, ref int answered)
     {
         if (_ignoresResponses || MustRepeat(header))
             return;
@@ -141,6 +141,7 @@ internal sealed class ResponseReader(
         // Read-only servers do not keep the session alive.
         if (!connection.IsReadOnly)
             connection.Session.Renew(request.Timestamp);
+        context.Reads.OnAnswered(request, length, connection.Session.Timeout);
         context.LastZxid.Advance(header.Zxid);
         request.Zxid = header.Zxid;
         ClientDiagnostics.Answered(request, header.Error, _time);

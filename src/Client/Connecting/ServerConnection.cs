@@ -22,6 +22,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     private readonly TimeProvider _timers;
     private readonly int _maxRequestLength;
     private readonly InFlightRequests _inFlight;
+    private readonly ReadWindow _reads;
     private readonly Heartbeat _heartbeat;
     private readonly ResponseReader _reader;
     private readonly CancellationTokenSource _closing = new();
@@ -45,7 +46,8 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         _time = context.Time;
         _maxRequestLength = context.Options.LongestRequest;
         _inFlight = new InFlightRequests(context.Options.MaxInFlight);
-        _heartbeat = new Heartbeat(this, session, _time, isImpatient: context.Options.Transport is IClusterTransport);
+        _reads = context.Reads;
+        _heartbeat = new Heartbeat(this, session, _reads, _time, isImpatient: context.Options.Transport is IClusterTransport);
         // Another transport is user code, which must not run on the thread of all clients' timers.
         var tcp = _transport as TcpConnection;
         tcp?.ReportTo(_heartbeat);
@@ -70,7 +72,8 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     internal bool HasRoom => _buffered.Length < MaxBufferedBytes && _inFlight.HasRoom && _reason is null;
 
     /// <summary>Whether this request can be written. Under the gate.</summary>
-    internal bool HasRoomFor(PendingRequest request) => HasRoom && (!NeedsNumber(request) || Session.Writes.HasRoom);
+    internal bool HasRoomFor(PendingRequest request) =>
+        HasRoom && _reads.HasRoomFor(request) && (!NeedsNumber(request) || Session.Writes.HasRoom);
 
     /// <summary>Writes a request, which the next flush sends. Under the gate.</summary>
     /// <returns>Null, or why the request cannot be sent on any connection.</returns>
@@ -108,6 +111,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         if (fixedXid == 0)
         {
             _lastXid = xid;
+            _reads.OnSent(request);
             _inFlight.Add(request);
         }
         else
