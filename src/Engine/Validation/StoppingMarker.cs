@@ -16,6 +16,8 @@ internal static class StoppingMarker
 
     public static bool IsCreatedBy(WriteOperation operation) => operation switch
     {
+        // A claim gets its name from an element of any queue.
+        CreateOperation { Flags: CreateOperation.ClaimMode } claim => claim.Path.AsSpan().SequenceEqual("/zookeeper"u8),
         CreateOperation create => create.Path.AsSpan().StartsWith(Prefix),
         MultiOperation multi => Array.Exists(multi.Operations, IsCreatedBy),
         _ => false,
