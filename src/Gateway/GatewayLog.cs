@@ -48,6 +48,9 @@ internal sealed partial class GatewayLog(ILogger<GatewayLog> logger)
         Message = "Cannot reload the changed certificates of {Ports}; still using the previous ones: {Reason}")]
     public partial void CannotReloadCertificates(string ports, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Trusting {Anchor} on {Ports}: {File} contains it without its root")]
+    public partial void TrustingWithoutRoot(string anchor, string ports, string file);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot read the changes for a watch from the log; closing its connection")]
     public partial void WatchFailed(Exception e);
 

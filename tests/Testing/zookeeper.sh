@@ -20,6 +20,9 @@ while [ $# -gt 0 ]; do
     --sasl-users-file) properties+=("-Djava.security.auth.login.config=$2" -Dzookeeper.authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider) ;;
     --super-digest) properties+=("-Dzookeeper.DigestAuthenticationProvider.superDigest=$2") ;;
     --super-user) properties+=("-Dzookeeper.superUser=$2") ;;
+    --secure-client-port) settings+=("secureClientPort=$2" secureClientPortAddress=127.0.0.1 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory) ;;
+    --tls-key-store) settings+=("ssl.keyStore.location=$2") ;;
+    --tls-trust) settings+=("ssl.trustStore.location=$2") ;;
     --http-port | --four-letter-words | --max-client-connections) ;; # off, all, and any number
     --cluster | --silo-address | --silo-port | --gateway-port | --silo-lease) ;; # only silos have Orleans
     *) echo "zookeeper.sh: unknown option $1" >&2; exit 2 ;;

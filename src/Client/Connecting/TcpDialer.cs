@@ -107,8 +107,19 @@ internal static class TcpDialer
         }
     }
 
-    // The target host depends on the connection, so the caller's options are copied.
-    private static SslClientAuthenticationOptions WithTarget(SslClientAuthenticationOptions tls, string host) => new()
+    /// <summary>Copies the caller's options, because the target host depends on the connection.</summary>
+    internal static SslClientAuthenticationOptions WithTarget(SslClientAuthenticationOptions tls, string? host)
+    {
+        var copy = CopyPortable(tls, host);
+        if (OperatingSystem.IsLinux() || OperatingSystem.IsWindows())
+        {
+            copy.AllowRsaPkcs1Padding = tls.AllowRsaPkcs1Padding;
+            copy.AllowRsaPssPadding = tls.AllowRsaPssPadding;
+        }
+        return copy;
+    }
+
+    private static SslClientAuthenticationOptions CopyPortable(SslClientAuthenticationOptions tls, string? host) => new()
     {
         TargetHost = tls.TargetHost ?? host,
         AllowRenegotiation = tls.AllowRenegotiation,

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -12,46 +11,37 @@ internal abstract class PeerTls
     /// <summary>The name that the connecting side asks for.</summary>
     protected abstract string Name { get; }
 
-    protected abstract SslStreamCertificateContext Certificate { get; }
-
-    /// <summary>The accepted versions of TLS; by default those of the system.</summary>
-    protected virtual SslProtocols Protocols => SslProtocols.None;
-
-    /// <summary>The accepted cipher suites; null for those of the system.</summary>
-    protected virtual CipherSuitesPolicy? CipherSuites => null;
-
-    public Task AuthenticateAsync(SslStream stream, bool isServer, CancellationToken cancellationToken) => isServer
-        ? stream.AuthenticateAsServerAsync(
-            new SslServerAuthenticationOptions
+    public Task AuthenticateAsync(SslStream stream, bool isServer, CancellationToken cancellationToken)
+    {
+        if (isServer)
+        {
+            var server = new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = Certificate,
-                EnabledSslProtocols = Protocols,
-                CipherSuitesPolicy = CipherSuites,
                 ClientCertificateRequired = true,
-                CertificateChainPolicy = CreateChainPolicy(),
                 RemoteCertificateValidationCallback = Validate,
                 AllowTlsResume = false,
-            },
-            cancellationToken)
-        : stream.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions
-            {
-                TargetHost = Name,
-                ClientCertificateContext = Certificate,
-                EnabledSslProtocols = Protocols,
-                CipherSuitesPolicy = CipherSuites,
-                CertificateChainPolicy = CreateChainPolicy(),
-                RemoteCertificateValidationCallback = Validate,
-                AllowTlsResume = false,
-            },
-            cancellationToken);
+            };
+            Configure(server);
+            return stream.AuthenticateAsServerAsync(server, cancellationToken);
+        }
+        var client = new SslClientAuthenticationOptions
+        {
+            TargetHost = Name,
+            RemoteCertificateValidationCallback = Validate,
+            AllowTlsResume = false,
+        };
+        Configure(client);
+        return stream.AuthenticateAsClientAsync(client, cancellationToken);
+    }
 
-    protected abstract X509ChainPolicy CreateChainPolicy();
+    protected abstract void Configure(SslServerAuthenticationOptions handshake);
 
-    protected abstract bool IsMember(X509Certificate2 certificate, SslPolicyErrors errors);
+    protected abstract void Configure(SslClientAuthenticationOptions handshake);
+
+    protected abstract bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors);
 
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
-        certificate is X509Certificate2 presented && IsMember(presented, errors);
+        certificate is X509Certificate2 presented && IsMember(presented, chain, errors);
 }
 
 /// <summary>TLS with a key that all members derive from a shared secret. Having the key proves the membership.</summary>
@@ -63,6 +53,7 @@ internal sealed class SecretTls : PeerTls
     private const int Iterations = 100_000;
 
     private readonly byte[] _publicKey;
+    private readonly SslStreamCertificateContext _certificate;
 
     public SecretTls(string secret)
     {
@@ -77,20 +68,30 @@ internal sealed class SecretTls : PeerTls
         if (OperatingSystem.IsWindows())
             certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
         _publicKey = certificate.PublicKey.ExportSubjectPublicKeyInfo();
-        Certificate = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
+        _certificate = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
     }
 
     protected override string Name => "ensemble";
 
-    protected override SslStreamCertificateContext Certificate { get; }
+    protected override void Configure(SslServerAuthenticationOptions handshake)
+    {
+        handshake.ServerCertificateContext = _certificate;
+        handshake.CertificateChainPolicy = CreateChainPolicy();
+    }
 
-    protected override X509ChainPolicy CreateChainPolicy() => new()
+    protected override void Configure(SslClientAuthenticationOptions handshake)
+    {
+        handshake.ClientCertificateContext = _certificate;
+        handshake.CertificateChainPolicy = CreateChainPolicy();
+    }
+
+    protected override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(_publicKey);
+
+    private static X509ChainPolicy CreateChainPolicy() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
         RevocationMode = X509RevocationMode.NoCheck,
         DisableCertificateDownloads = true,
     };
-
-    protected override bool IsMember(X509Certificate2 certificate, SslPolicyErrors errors) =>
-        certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(_publicKey);
 }

@@ -15,7 +15,10 @@ internal static class KeyStoreFile
     {
         byte[] content = File.ReadAllBytes(path);
         if (!IsBinary(content))
-            return ReadPem(path, path, content.AsSpan().IndexOf("ENCRYPTED PRIVATE KEY"u8) < 0 ? null : password);
+        {
+            string text = TextOf(content);
+            return ParsePem(path, text, text, text.Contains("ENCRYPTED PRIVATE KEY", StringComparison.Ordinal) ? password : null);
+        }
         var all = ReadStore(path, content, password, withKey: true);
         var certificate = all.FirstOrDefault(static entry => entry.HasPrivateKey)
             ?? throw new CryptographicException($"{path} contains no certificate with a private key");
@@ -26,12 +29,9 @@ internal static class KeyStoreFile
     /// <inheritdoc cref="ReadOwn"/>
     public static (X509Certificate2, X509Certificate2Collection) ReadPem(string path, string keyPath, string? password)
     {
-        var certificate = password is null
-            ? X509Certificate2.CreateFromPemFile(path, keyPath)
-            : X509Certificate2.CreateFromEncryptedPemFile(path, password, keyPath);
-        var all = new X509Certificate2Collection();
-        all.ImportFromPemFile(path);
-        return (ForHandshakes(certificate), [.. all.Skip(1)]);
+        // A pipe can be read only once.
+        string text = File.ReadAllText(path);
+        return ParsePem(path, text, keyPath == path ? text : File.ReadAllText(keyPath), password);
     }
 
     /// <summary>Reads all certificates.</summary>
@@ -43,8 +43,29 @@ internal static class KeyStoreFile
         if (IsBinary(content))
             trusted = ReadStore(path, content, password, withKey: false);
         else
-            trusted.ImportFromPemFile(path);
+            trusted.ImportFromPem(TextOf(content));
         return trusted.Count > 0 ? trusted : throw new CryptographicException($"{path} contains no certificate");
+    }
+
+    /// <summary>Whether a path is the text of a PEM file instead. It can be a key, so no message may quote it.</summary>
+    public static bool IsContent(string path) => path.Contains("-----BEGIN", StringComparison.Ordinal);
+
+    private static string TextOf(byte[] content)
+    {
+        using var reader = new StreamReader(new MemoryStream(content));
+        return reader.ReadToEnd();
+    }
+
+    private static (X509Certificate2, X509Certificate2Collection) ParsePem(string path, string chain, string key, string? password)
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPem(chain);
+        if (all.Count > 0)
+            OwnCertificate.ExpectKnownKey(path, all[0]);
+        var certificate = password is null
+            ? X509Certificate2.CreateFromPem(chain, key)
+            : X509Certificate2.CreateFromEncryptedPem(chain, key, password);
+        return (ForHandshakes(certificate), [.. all.Skip(1)]);
     }
 
     private static bool IsJks(byte[] content) => content is [0xfe, 0xed, 0xfe, 0xed, ..];
@@ -61,7 +82,25 @@ internal static class KeyStoreFile
         // BouncyCastle reports damage with many types of exceptions.
         catch (Exception e)
         {
+            foreach (var certificate in TryReadWithoutKeys(content, password))
+                OwnCertificate.ExpectKnownKey(path, certificate);
             throw new CryptographicException($"{path} is damaged, or its password is wrong: {e.Message}", e);
+        }
+    }
+
+    // If this succeeds, the store and its password are right, and a key is the cause of the failure.
+    private static X509Certificate2Collection TryReadWithoutKeys(byte[] content, string? password)
+    {
+        try
+        {
+            var limits = new Pkcs12LoaderLimits(Pkcs12LoaderLimits.Defaults) { IgnorePrivateKeys = true };
+            return IsJks(content)
+                ? ReadJks(content, password?.ToCharArray(), withKey: false)
+                : X509CertificateLoader.LoadPkcs12Collection(content, password, loaderLimits: limits);
+        }
+        catch (Exception)
+        {
+            return [];
         }
     }
 

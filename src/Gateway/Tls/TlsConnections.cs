@@ -81,21 +81,14 @@ internal sealed class TlsConnections(TlsFiles files, ServerStatistics statistics
         var material = files.Current;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = material.Server,
-            EnabledSslProtocols = _options.Protocols,
-            CipherSuitesPolicy = _options.CipherSuites,
-            ClientCertificateRequired = _options.ClientAuthentication != ClientAuthentication.None,
-            AllowRenegotiation = false,
-            CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                IsTrusted(certificate, chain, errors, reject),
+                IsTrusted(certificate, material.Trust.FindProblem(chain, errors), reject),
         };
-        if (options.ClientCertificateRequired)
-            options.CertificateChainPolicy = material.CreateChainPolicy();
+        material.Configure(options);
         return options;
     }
 
-    private bool IsTrusted(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Action<string> reject)
+    private bool IsTrusted(X509Certificate? certificate, string? problem, Action<string> reject)
     {
         if (_options.ClientAuthentication == ClientAuthentication.None)
             return true;
@@ -106,10 +99,9 @@ internal sealed class TlsConnections(TlsFiles files, ServerStatistics statistics
             reject("the client sent no certificate");
             return false;
         }
-        if (errors == SslPolicyErrors.None)
+        if (problem is null)
             return true;
-        string problems = string.Join(", ", (chain?.ChainStatus ?? []).Select(static status => status.Status.ToString()));
-        reject($"invalid client certificate {certificate.Subject}: {(problems.Length > 0 ? problems : errors)}");
+        reject($"invalid client certificate {certificate.Subject}: {problem}");
         return false;
     }
 

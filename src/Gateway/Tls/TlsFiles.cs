@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using Coordination.Server;
 using Coordination.Server.Background;
 
 namespace Coordination.Gateway.Tls;
@@ -27,6 +28,7 @@ internal sealed class TlsFiles
         _log = log;
         _stamp = Stamp();
         _material = Read(options);
+        ReportAnchors();
     }
 
     public TlsOptions Options { get; }
@@ -75,6 +77,7 @@ internal sealed class TlsFiles
             _stamp = stamp;
             Volatile.Write(ref _material, TlsMaterial.Read(Options));
             _log.CertificatesReloaded(Options.Ports);
+            ReportAnchors();
             _task.Succeeded();
         }
         catch (Exception e) when (IsUnusable(e))
@@ -82,6 +85,14 @@ internal sealed class TlsFiles
             _log.CannotReloadCertificates(Options.Ports, e.Message);
             _task.Failed(e);
         }
+    }
+
+    private void ReportAnchors()
+    {
+        if (Options.ClientAuthentication == ClientAuthentication.None)
+            return;
+        foreach (string anchor in _material.Trust.DescribeAnchorsWithoutRoot())
+            _log.TrustingWithoutRoot(LogText.Of(anchor), Options.Ports, Options.Trust!);
     }
 
     private static bool IsUnusable(Exception e) => e is IOException or UnauthorizedAccessException

@@ -5,35 +5,48 @@ using System.Security.Cryptography.X509Certificates;
 namespace Coordination.Gateway.Tls;
 
 /// <summary>The contents of the files of <see cref="TlsOptions"/>.</summary>
+/// <remarks>No handshake resumes a session: that would lack the intermediate certificates, so it could not be checked.</remarks>
 /// <param name="Server">The server's certificate, its key, and the intermediate certificates.</param>
-/// <param name="Trusted">The root certificates that are trusted for clients.</param>
-internal sealed record TlsMaterial(SslStreamCertificateContext Server, X509Certificate2Collection Trusted)
+/// <param name="Trust">The certificates that the other side may present.</param>
+internal sealed record TlsMaterial(SslStreamCertificateContext Server, TrustStore Trust, TlsOptions Options)
 {
     /// <summary>Reads the files.</summary>
     /// <exception cref="CryptographicException">A file contains no certificate, or the key does not match the
     /// certificate.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
+    /// <exception cref="NotSupportedException">No handshake can succeed with the key.</exception>
     public static TlsMaterial Read(TlsOptions options)
     {
         var (certificate, intermediates) = ReadCertificate(options, ReadPassword(options.PasswordFile) ?? options.Password);
         var trusted = options.Trust is null
             ? []
             : KeyStoreFile.ReadTrusted(options.Trust, ReadPassword(options.TrustPasswordFile) ?? options.TrustPassword);
-        // Offline: missing intermediate certificates are not downloaded.
-        return new TlsMaterial(SslStreamCertificateContext.Create(certificate, intermediates, offline: true), trusted);
+        var own = OwnCertificate.Prepare(
+            options.KeyStore ?? options.Certificate!, certificate, intermediates, options.Protocols, options.CipherSuites);
+        return new TlsMaterial(own, new TrustStore(trusted, options.PrefersRoots), options);
     }
 
-    /// <summary>The policy that accepts certificates issued by <see cref="Trusted"/>.</summary>
-    public X509ChainPolicy CreateChainPolicy()
+    /// <summary>Sets all but the callback, which asks <see cref="Trust"/>, and checks the names that its port accepts.</summary>
+    public void Configure(SslServerAuthenticationOptions handshake)
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(Trusted);
-        return policy;
+        handshake.ServerCertificateSelectionCallback = null;
+        handshake.ServerCertificateContext = Server;
+        handshake.ClientCertificateRequired = Options.ClientAuthentication != ClientAuthentication.None;
+        handshake.CertificateChainPolicy = Trust.CreateChainPolicy();
+        handshake.EnabledSslProtocols = Options.Protocols;
+        handshake.CipherSuitesPolicy = Options.CipherSuites;
+        handshake.AllowRenegotiation = false;
+        handshake.AllowTlsResume = false;
+    }
+
+    /// <inheritdoc cref="Configure(SslServerAuthenticationOptions)"/>
+    public void Configure(SslClientAuthenticationOptions handshake)
+    {
+        handshake.ClientCertificateContext = Server;
+        handshake.CertificateChainPolicy = Trust.CreateChainPolicy();
+        handshake.EnabledSslProtocols = Options.Protocols;
+        handshake.CipherSuitesPolicy = Options.CipherSuites;
+        handshake.AllowTlsResume = false;
     }
 
     private static string? ReadPassword(string? file) => file is null ? null : File.ReadLines(file).FirstOrDefault() ?? "";

@@ -28,9 +28,12 @@ internal sealed record TlsOptions
     /// <summary>The password in a zoo.cfg, which applies if there is no <see cref="PasswordFile"/>.</summary>
     public string? Password { get; init; }
 
-    /// <summary>The PEM, PKCS #12 or JKS file with the root certificates that are trusted for clients; ZooKeeper's
+    /// <summary>The PEM, PKCS #12 or JKS file with the certificates that are trusted for clients; ZooKeeper's
     /// <c>ssl.trustStore.location</c>.</summary>
     public string? Trust { get; init; }
+
+    /// <summary>Whether a <see cref="Trust"/> with a root trusts only its self-signed entries.</summary>
+    public bool PrefersRoots { get; init; }
 
     /// <summary>Like <see cref="PasswordFile"/>, for <see cref="Trust"/>.</summary>
     public string? TrustPasswordFile { get; init; }

@@ -50,15 +50,7 @@ internal sealed partial class SiloTls(TlsFiles files, string cluster, ILogger<Si
         // Orleans requires a certificate here. The one in use is set below, together with its intermediate certificates.
         LocalServerCertificateSelector = (_, _) => files.Current.Server.TargetCertificate,
         OnAuthenticateAsServer = (_, authentication) =>
-        {
-            var material = files.Current;
-            var options = (SslServerAuthenticationOptions)authentication.SslServerAuthenticationOptions;
-            options.ServerCertificateSelectionCallback = null;
-            options.ServerCertificateContext = material.Server;
-            options.EnabledSslProtocols = files.Options.Protocols;
-            options.CipherSuitesPolicy = files.Options.CipherSuites;
-            options.CertificateChainPolicy = material.CreateChainPolicy();
-        },
+            files.Current.Configure((SslServerAuthenticationOptions)authentication.SslServerAuthenticationOptions),
     };
 
     private Orleans.Connections.Security.TlsOptions ForClient() => new()
@@ -68,13 +60,9 @@ internal sealed partial class SiloTls(TlsFiles files, string cluster, ILogger<Si
         RemoteCertificateValidation = (certificate, chain, errors) => IsValid(certificate, chain, errors, _silo),
         OnAuthenticateAsClient = (_, authentication) =>
         {
-            var material = files.Current;
             var options = (SslClientAuthenticationOptions)authentication.SslClientAuthenticationOptions;
             options.TargetHost = _silo;
-            options.ClientCertificateContext = material.Server;
-            options.EnabledSslProtocols = files.Options.Protocols;
-            options.CipherSuitesPolicy = files.Options.CipherSuites;
-            options.CertificateChainPolicy = material.CreateChainPolicy();
+            files.Current.Configure(options);
         },
     };
 
@@ -82,15 +70,12 @@ internal sealed partial class SiloTls(TlsFiles files, string cluster, ILogger<Si
     private bool IsValid(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, params string[] names)
     {
         bool isNamed = names.Any(name => certificate.MatchesHostname(name, allowWildcards: false, allowCommonName: false));
-        if (errors == SslPolicyErrors.None && isNamed)
-            return true;
-        string[] chainErrors = [.. (chain?.ChainStatus ?? []).Select(static status => status.Status.ToString())];
-        LogRejected(
-            LogText.Of(certificate.Subject),
-            !isNamed ? $"it has no subject alternative name {string.Join(" or ", names)}"
-                : chainErrors.Length > 0 ? string.Join(", ", chainErrors)
-                : errors.ToString());
-        return false;
+        string? problem = isNamed
+            ? files.Current.Trust.FindProblem(chain, errors)
+            : $"it has no subject alternative name {string.Join(" or ", names)}";
+        if (problem is not null)
+            LogRejected(LogText.Of(certificate.Subject), problem);
+        return problem is null;
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Closing an Orleans connection: invalid certificate {Subject}: {Reason}")]

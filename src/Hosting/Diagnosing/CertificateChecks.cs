@@ -48,9 +48,9 @@ internal sealed class CertificateChecks(SiloOptions options, DiagnosisLimits lim
     // A trust store may keep old roots, so it counts only when its last one expires.
     private static Expiry FindFirstExpiry(TlsFiles files)
     {
-        var (server, trusted) = files.Current;
+        var (server, trust, _) = files.Current;
         X509Certificate2?[] used =
-            [server.TargetCertificate, .. server.IntermediateCertificates, trusted.MaxBy(static root => root.NotAfter)];
+            [server.TargetCertificate, .. server.IntermediateCertificates, trust.Entries.MaxBy(static root => root.NotAfter)];
         var first = used.OfType<X509Certificate2>().MinBy(static certificate => certificate.NotAfter)!;
         return new Expiry(files.Options.Ports, first.Subject, first.NotAfter.ToUniversalTime());
     }

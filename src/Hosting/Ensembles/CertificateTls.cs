@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Gateway;
 using Coordination.Gateway.Tls;
@@ -17,15 +16,12 @@ internal sealed class CertificateTls(TlsOptions options, string cluster, ILogger
 
     protected override string Name { get; } = $"silo.{cluster}";
 
-    protected override SslStreamCertificateContext Certificate => _files.Current.Server;
+    protected override void Configure(SslServerAuthenticationOptions handshake) => _files.Current.Configure(handshake);
 
-    protected override SslProtocols Protocols => _files.Options.Protocols;
-
-    protected override CipherSuitesPolicy? CipherSuites => _files.Options.CipherSuites;
-
-    protected override X509ChainPolicy CreateChainPolicy() => _files.Current.CreateChainPolicy();
+    protected override void Configure(SslClientAuthenticationOptions handshake) => _files.Current.Configure(handshake);
 
     // A wildcard would match the name of Orleans clients, too.
-    protected override bool IsMember(X509Certificate2 certificate, SslPolicyErrors errors) =>
-        errors == SslPolicyErrors.None && certificate.MatchesHostname(Name, allowWildcards: false, allowCommonName: false);
+    protected override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        _files.Current.Trust.FindProblem(chain, errors) is null
+        && certificate.MatchesHostname(Name, allowWildcards: false, allowCommonName: false);
 }

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Migration.Files;
@@ -17,12 +16,16 @@ internal sealed class QuorumSecurity : IQuorumSecurity
 
     /// <param name="file">The zoo.cfg of a server; null for an ensemble without TLS and logins between its servers.</param>
     /// <param name="options">The options, with the JAAS file.</param>
+    /// <param name="report">Receives lines for the operator.</param>
+    /// <exception cref="InvalidDataException">A store is invalid.</exception>
     /// <exception cref="OptionException">The file demands a certificate or a login that the silo does not have.</exception>
-    public QuorumSecurity(ZooCfg? file, SiloOptions options)
+    public QuorumSecurity(ZooCfg? file, SiloOptions options, Action<string> report)
     {
         if (file is null)
             return;
         _tls = file.IsTrue("sslQuorum") ? TlsOptionsReader.ReadForQuorum(file, options.Values) : null;
+        foreach (string anchor in _tls is null ? [] : TlsFiles.Read(_tls).Trust.DescribeAnchorsWithoutRoot())
+            report($"trusting {anchor} for sslQuorum: {_tls!.Trust} contains it without its root");
         _verifiesHost = !"false".Equals(file["ssl.quorum.hostnameVerification"], StringComparison.OrdinalIgnoreCase);
         _login = file.IsTrue("quorum.auth.learnerRequireSasl") ? QuorumLogin.Read(file, options) : null;
     }
@@ -51,16 +54,14 @@ internal sealed class QuorumSecurity : IQuorumSecurity
         {
             // For each connection, since a certificate can be renewed while the silo follows.
             var material = TlsFiles.Read(tls);
-            stream.AuthenticateAsClient(new SslClientAuthenticationOptions
+            var handshake = new SslClientAuthenticationOptions
             {
                 TargetHost = host,
-                ClientCertificateContext = material.Server,
-                CertificateChainPolicy = material.CreateChainPolicy(),
-                EnabledSslProtocols = tls.Protocols,
-                CipherSuitesPolicy = tls.CipherSuites,
                 RemoteCertificateValidationCallback = (_, _, chain, errors) =>
-                    (rejection = FindProblem(host, chain, errors)) is null,
-            });
+                    (rejection = FindProblem(host, material.Trust.FindProblem(chain, errors), errors)) is null,
+            };
+            material.Configure(handshake);
+            stream.AuthenticateAsClient(handshake);
         }
         catch (Exception e) when (e is AuthenticationException or InvalidDataException or IOException)
         {
@@ -68,9 +69,9 @@ internal sealed class QuorumSecurity : IQuorumSecurity
         }
     }
 
-    private string? FindProblem(string host, X509Chain? chain, SslPolicyErrors errors) =>
-        (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != SslPolicyErrors.None
-            ? $"its certificate is not trusted ({string.Join(", ", (chain?.ChainStatus ?? []).Select(static s => s.Status))})"
-        : errors != SslPolicyErrors.None && _verifiesHost ? $"its certificate is not for {host} (ssl.quorum.hostnameVerification)"
+    private string? FindProblem(string host, string? distrust, SslPolicyErrors errors) =>
+        distrust is not null ? $"its certificate is not trusted ({distrust})"
+        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && _verifiesHost
+            ? $"its certificate is not for {host} (ssl.quorum.hostnameVerification)"
         : null;
 }

@@ -48,7 +48,7 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
     {
         if (_observer is null)
         {
-            var security = new QuorumSecurity(Setup.ZooCfg?.File, Options);
+            var security = new QuorumSecurity(Setup.ZooCfg?.File, Options, Setup.Report);
             _servers = await ListServersAsync(cancellationToken);
             // The rest blocks, and must leave the thread that polls the sockets.
             await Task.Yield();

@@ -71,6 +71,8 @@ internal static class TlsOptionsReader
         {
             Ports = "the silo ports",
             Trust = trust,
+            // These ports give full access, so an entry beside a root must not grant it by accident.
+            PrefersRoots = true,
         };
         CheckCertificate(options, "--silo-tls");
         if (trust is null)
@@ -82,7 +84,6 @@ internal static class TlsOptionsReader
     }
 
     /// <summary>Reads the settings with which a ZooKeeper server connects to its leader.</summary>
-    /// <exception cref="InvalidDataException">A store is invalid.</exception>
     public static TlsOptions ReadForQuorum(ZooCfg file, IConfiguration values)
     {
         var (versions, suites) = TlsAlgorithmsReader.Read(values, KnownOptions.SiloTlsProtocols, KnownOptions.SiloTlsCipherSuites);
@@ -99,7 +100,6 @@ internal static class TlsOptionsReader
             CipherSuites = suites,
         };
         CheckFiles(options);
-        TlsFiles.Read(options);
         return options;
 
         string Store(string name) => file[name] ?? throw new OptionException($"{file.Path}: following with sslQuorum needs {name}");
@@ -180,6 +180,8 @@ internal static class TlsOptionsReader
 
     private static void CheckFiles(TlsOptions options)
     {
+        if (options.Files.Any(KeyStoreFile.IsContent))
+            throw new OptionException($"a TLS option of {options.Ports} has the content of a PEM file, but needs its path");
         if (options.Files.FirstOrDefault(static file => !File.Exists(file)) is { } missing)
             throw new OptionException($"the TLS file {missing} does not exist");
     }

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using Coordination.Client;
+using Coordination.Client.Connecting;
 
 namespace Coordination.Inspection.Servers;
 
@@ -77,15 +78,7 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
         await connection.ConnectAsync(server.OwnHost, server.Port, cancellationToken);
         await using Stream stream = options.Tls is null ? connection.GetStream() : new SslStream(connection.GetStream());
         if (options.Tls is { } tls)
-        {
-            var authentication = new SslClientAuthenticationOptions
-            {
-                TargetHost = server.Host,
-                CertificateChainPolicy = tls.CertificateChainPolicy,
-                ClientCertificates = tls.ClientCertificates,
-            };
-            await ((SslStream)stream).AuthenticateAsClientAsync(authentication, cancellationToken);
-        }
+            await ((SslStream)stream).AuthenticateAsClientAsync(TcpDialer.WithTarget(tls, server.Host), cancellationToken);
         await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellationToken);
         using var reader = new StreamReader(stream, Encoding.UTF8);
         return await reader.ReadToEndAsync(cancellationToken);

@@ -25,7 +25,7 @@ internal static class ConsoleServer
         var endPoint = command.ReadEndPoint(arguments);
         string prefix = command.ReadPathPrefix(arguments);
         var options = ConnectionOptions.Read(arguments);
-        bool allowsAnonymousRead = command.ReadAnonymousRead(arguments, options.Tls?.ClientCertificates is { Count: > 0 });
+        bool allowsAnonymousRead = command.ReadAnonymousRead(arguments, options.Tls?.ClientCertificateContext is not null);
         string password = RandomNumberGenerator.GetHexString(24, lowercase: true);
         var passwords = ReadPasswords(arguments.GetValue(command.UsersFile));
         var readOnly = (arguments.GetValue(command.ReadOnly) ?? "")

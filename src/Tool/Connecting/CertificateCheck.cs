@@ -28,10 +28,13 @@ internal sealed class CertificateCheck
         CoordinationClientOptions options, int servers, CancellationToken cancellationToken)
     {
         var check = new CertificateCheck(servers);
-        options.Tls!.RemoteCertificateValidationCallback = check.Check;
+        var isTrusted = options.Tls!.RemoteCertificateValidationCallback;
+        var tls = TcpDialer.WithTarget(options.Tls, host: null);
+        tls.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+            isTrusted?.Invoke(sender, certificate, chain, errors) is true || check.Check(sender, certificate, chain, errors);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var connecting = CoordinationClient.ConnectAsync(
-            options with { Resolver = host => check.Count(host, options.Resolver(host)) }, ending.Token);
+            options with { Tls = tls, Resolver = host => check.Count(host, options.Resolver(host)) }, ending.Token);
         if (await Task.WhenAny(connecting, check._rejected.Task) != connecting)
             await ending.CancelAsync();
         try

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
+using Coordination.Gateway.Tls;
 using Coordination.Tool.Commands;
 
 namespace Coordination.Tool.Connecting;
@@ -24,7 +24,7 @@ internal static class TlsOptions
         "--tls-ca", $"trust the certificates in this PEM file instead of the system's ({AuthorityVariable})");
 
     private static readonly Option<string> s_certificate = FileOption.Create(
-        "--tls-cert", $"the client certificate, a PEM file ({CertificateVariable})");
+        "--tls-cert", $"the client certificate and its chain, a PEM file ({CertificateVariable})");
 
     private static readonly Option<string> s_key = FileOption.Create(
         "--tls-key", $"its private key, if that is in another PEM file ({KeyVariable})");
@@ -51,48 +51,43 @@ internal static class TlsOptions
             throw new ToolException(ExitCode.Usage, "--tls-key needs --tls-cert");
         if (!isWanted && authority is null && certificate is null)
             return null;
-        var options = new SslClientAuthenticationOptions();
+        var options = new SslClientAuthenticationOptions { AllowTlsResume = false };
         if (authority is not null)
-            options.CertificateChainPolicy = Trust(authority);
+            Use([authority], () => Trust(options, authority));
         if (certificate is not null)
-            options.ClientCertificates = [Load(certificate, key)];
+            Use([certificate, key ?? certificate], () => Present(options, certificate, key ?? certificate));
         return options;
     }
 
-    private static X509ChainPolicy Trust(string file)
+    private static void Trust(SslClientAuthenticationOptions options, string file)
     {
-        var policy = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        ReadPem(file, () => policy.CustomTrustStore.ImportFromPemFile(file));
-        return policy.CustomTrustStore.Count > 0
-            ? policy
-            : throw new ToolException(ExitCode.Usage, $"{file} contains no certificate in PEM format");
+        var trust = new TrustStore(KeyStoreFile.ReadTrusted(file, password: null));
+        options.CertificateChainPolicy = trust.CreateChainPolicy();
+        // As with the system's roots, a server may leave out an intermediate certificate that can be downloaded.
+        options.CertificateChainPolicy.DisableCertificateDownloads = !trust.HasRoot;
+        options.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+            !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && trust.FindProblem(chain, errors) is null;
     }
 
-    private static X509Certificate2 Load(string certificate, string? key)
+    private static void Present(SslClientAuthenticationOptions options, string file, string key)
     {
-        X509Certificate2 loaded = null!;
-        ReadPem(certificate, () => loaded = X509Certificate2.CreateFromPemFile(certificate, key));
-        if (!OperatingSystem.IsWindows())
-            return loaded;
-        // Windows' TLS cannot use a key that is only in memory.
-        using (loaded)
-            return X509CertificateLoader.LoadPkcs12(loaded.Export(X509ContentType.Pkcs12), password: null);
+        var (certificate, intermediates) = KeyStoreFile.ReadPem(file, key, password: null);
+        options.ClientCertificateContext = OwnCertificate.Prepare(file, certificate, intermediates);
     }
 
-    private static void ReadPem(string file, Action read)
+    private static void Use(string[] files, Action read)
     {
+        if (files.Any(KeyStoreFile.IsContent))
+            throw new ToolException(ExitCode.Usage, "a TLS option has the content of a PEM file, but needs its path");
         try
         {
             read();
         }
         // A key that does not belong to the certificate is an ArgumentException.
-        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException or NotSupportedException)
         {
-            throw new ToolException(ExitCode.Usage, $"{file} cannot be used: {exception.Message}");
+            bool namesFile = exception.Message.Contains(files[0], StringComparison.Ordinal);
+            throw new ToolException(ExitCode.Usage, (namesFile ? "" : $"{files[0]} cannot be used: ") + exception.Message);
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class KeyStoreTests : IDisposable
         await KeytoolAsync($"-importcert -noprompt -file root.pem -storetype {type} -keystore trust.jks -storepass another");
         var material = Read("secret");
         Assert.True(material.Server.TargetCertificate is { Subject: "CN=server", HasPrivateKey: true });
-        Assert.Equal(authority.Pem, Assert.Single(material.Trusted).ExportCertificatePem());
+        Assert.Equal(authority.Pem, Assert.Single(material.Trust.Entries).ExportCertificatePem());
         Assert.Contains("own.jks is damaged, or its password is wrong", Assert.Throws<CryptographicException>(() => Read("guess")).Message);
     }
 
