@@ -171,6 +171,8 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
     public Task WaitForRemovalAsync(CancellationToken cancellationToken) =>
         (_removal = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(cancellationToken);
 
+    public int? VersionOf(MemberId peer) => _network.VersionOf(peer);
+
     public void Send(Message message)
     {
         if (message is CheckpointRequest or RepairResponse)

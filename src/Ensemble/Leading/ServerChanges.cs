@@ -33,7 +33,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
             FormatLevel = (known ?? server).FormatLevel,
             IsVoter = known is { IsVoter: true } && server.Role == SiloRole.Participant,
         };
-        if (version is not null && version != latest.Version)
+        if (version is not null && version != latest.VisibleVersion)
             return BadVersion;
         if (latest.Servers.FirstOrDefault(other => other.Id != server.Id && ServerList.HaveSameAddress(other, server)) is { } same)
             return new Outcome(ErrorCode.BadArguments, $"server {same.Id} already has the address {server.Address}");
@@ -45,7 +45,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
     }
 
     public Outcome Remove(int id, long? version) =>
-        version is not null && version != state.Latest.Version ? BadVersion
+        version is not null && version != state.Latest.VisibleVersion ? BadVersion
         : state.Latest.Find(id) is { } server ? RemoveVote(server, state.Latest.Without(id))
         : Outcome.Ok;
 

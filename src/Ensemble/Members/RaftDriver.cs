@@ -108,6 +108,9 @@ internal sealed class RaftDriver
     /// <summary>Returns a number for a request. The member has never used it, not even before a restart.</summary>
     public long NextNumber() => _number++;
 
+    /// <inheritdoc cref="IPeers.VersionOf"/>
+    public int? VersionOf(MemberId peer) => _peers.VersionOf(peer);
+
     public void Send(Message message)
     {
         if (message.To == Id)

@@ -13,6 +13,15 @@ namespace Coordination.Ensemble.Servers;
 internal sealed record EnsembleState(
     Guid Id, long Version, IReadOnlyList<EnsembleServer> Servers, int Registrations, IReadOnlyList<RegisteredSilo> Silos)
 {
+    /// <summary>The zxid of the last change of the servers' lines, if that is before <see cref="Version"/>. A leader of an earlier
+    /// version drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? ListVersion { get; init; }
+
+    /// <summary>The version that clients see, and that <c>reconfig</c> compares. It never decreases.</summary>
+    [JsonIgnore]
+    public long VisibleVersion => ListVersion ?? Version;
+
     [JsonIgnore]
     public Membership Membership => new(
         Servers.Where(static server => server.IsVoter).Select(static server => server.Member),
@@ -20,7 +29,7 @@ internal sealed record EnsembleState(
 
     /// <summary>The value of <c>/zookeeper/config</c>.</summary>
     [JsonIgnore]
-    public string Configuration => $"{string.Join('\n', Servers.Select(static server => server.Line))}\nversion={Version:x}";
+    public string Configuration => $"{string.Join('\n', Servers.Select(static server => server.Line))}\nversion={VisibleVersion:x}";
 
     public EnsembleServer? Find(int id) => Servers.FirstOrDefault(server => server.Id == id);
 
@@ -42,6 +51,17 @@ internal sealed record EnsembleState(
     public EnsembleState With(EnsembleServer server) => Find(server.Id) == server
         ? this
         : this with { Servers = [.. Without(server.Id).Servers.Append(server).OrderBy(static each => each.Id)] };
+
+    /// <summary>Sets the versions of a state that follows another.</summary>
+    /// <param name="zxid">The zxid of its row.</param>
+    public EnsembleState After(EnsembleState previous, long zxid)
+    {
+        if (Servers.SequenceEqual(previous.Servers))
+            return this;
+        bool hasSameLines = Servers.Select(static each => each.Line)
+            .SequenceEqual(previous.Servers.Select(static each => each.Line));
+        return this with { Version = zxid, ListVersion = hasSameLines ? previous.VisibleVersion : null };
+    }
 
     public EnsembleState Without(int id) => this with { Servers = [.. Servers.Where(server => server.Id != id)] };
 }

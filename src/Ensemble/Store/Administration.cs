@@ -33,7 +33,7 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
         var current = result.State;
         var removed = current.Servers.Select(static server => server.Id)
             .Where(id => (leaving?.Contains(id) ?? true) && joining.All(server => server.Id != id)).ToList();
-        if (version is not null && version != current.Version)
+        if (version is not null && version != current.VisibleVersion)
             return Rejected(result, ErrorCode.BadVersion, "the servers have changed since that version");
         if (FindMistake(current, joining, removed) is { } mistake)
             return Rejected(result, ErrorCode.BadArguments, mistake);

@@ -36,7 +36,7 @@ internal sealed partial class EnsembleControl(
         {
             // In ZooKeeper's order of errors.
             var (joining, leaving, version) = ReadReconfig(request);
-            if (version is not null && version != (await administration.ReadAsync(cancellationToken)).State.Version)
+            if (version is not null && version != (await administration.ReadAsync(cancellationToken)).State.VisibleVersion)
                 return (ErrorCode.BadVersion, []);
             if (!caller.IsPermitted)
                 return (ErrorCode.NoAuth, []);

@@ -22,7 +22,7 @@ internal sealed class EnsembleReport(CommandResult result)
             HealthOf(server)?.FlushTime.TotalMilliseconds, HealthOf(server)?.Elections, HealthOf(server)?.Priority));
         if (isJson)
         {
-            JsonOutput.Write(new EnsembleStatusJson(ZnodeText.Hex(result.State.Version), servers, Problems));
+            JsonOutput.Write(new EnsembleStatusJson(ZnodeText.Hex(result.State.VisibleVersion), servers, Problems));
             return;
         }
         var table = new ConsoleTable("#ID", "ADDRESS", "ROLE", "STATE", "#LAG", "CLIENTS", "#FLUSH", "#ELECTIONS", "#PRIORITY");
