@@ -72,11 +72,13 @@ internal sealed partial class BackupCopies(
                 damage ??= ExceptionDispatchInfo.Capture(e);
                 continue;
             }
-            await program.RunAsync(file, cancellationToken);
-            BackupFolder.MarkAsCopied(file);
+            await BackupFolder.CopyAsync(file, () => program.RunAsync(file, cancellationToken));
             LogCopied(file);
         }
         damage?.Throw();
+        // There is nothing to retry, but the task has not succeeded.
+        if (folder.FindAbandoned() is { } mark)
+            throw new IOException($"the program has moved a backup, but has not succeeded. For a new backup now, delete {mark}");
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The backup program has succeeded for {File}")]

@@ -93,6 +93,19 @@ public sealed class BackupProgramTests : IDisposable
         Assert.Equal([copied], await File.ReadAllLinesAsync(_files.Combine("copy.files")));
     }
 
+    [Fact]
+    public async Task Program_that_moves_a_backup_and_fails_causes_a_finding_but_no_other_backup()
+    {
+        WriteProgram("#!/bin/sh\necho \"$1\" >> \"$0.files\"\nrm \"$1\"\nexit 1");
+        await using var silo = await BackupSilo.StartProcessAsync(Options);
+        await silo.ExpectOutputAsync("has exited with 1");
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        await Wait.UntilAsync(async () => (await DiagnoseAsync(silo)).Contains("has moved a backup"), () => silo.Output);
+        Assert.Empty(Find("*.backup"));
+        Assert.Single(await File.ReadAllLinesAsync(_files.Combine("copy.files")));
+    }
+
     [Theory]
     [InlineData("--backup-program needs --backup-dir")]
     [InlineData("must be the path of an existing file, without arguments", "--backup-dir", "backups")]

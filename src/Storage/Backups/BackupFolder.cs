@@ -14,9 +14,13 @@ internal sealed class BackupFolder(string path, string name, string service)
     private const string Temporary = ".tmp";
     // An empty file with this suffix records that a backup was copied elsewhere, for the next start and the next leader.
     private const string Copied = ".copied";
+    // Likewise while the program runs, and after it has moved the backup and failed.
+    private const string Copying = ".copying";
     private const int ServiceIdLength = 4;
 
     private readonly string _ending = $"-{service}.backup";
+
+    private string[] Endings => [_ending, _ending + Copying, _ending + Copied];
 
     /// <summary>Returns the folder as the silos of one service see it.</summary>
     public static BackupFolder Of(string path, string cluster, IDataStore store)
@@ -29,16 +33,37 @@ internal sealed class BackupFolder(string path, string name, string service)
 
     /// <summary>Returns the time of the latest backup; null if there is none.</summary>
     /// <param name="now">Backups with a later time are ignored: the clock was wrong when they were written.</param>
-    /// <remarks>A backup that was copied still counts if its file was moved away.</remarks>
-    public DateTimeOffset? FindLatest(DateTimeOffset now) => Files(_ending).Concat(Files(_ending + Copied))
+    /// <remarks>A backup still counts if the program has moved it. The files are listed in the order of their creation.</remarks>
+    public DateTimeOffset? FindLatest(DateTimeOffset now) => Endings.SelectMany(Files)
         .Where(file => file.Time <= now).Max(static file => (DateTimeOffset?)file.Time);
 
-    /// <summary>Lists the backups without <see cref="MarkAsCopied"/>, the latest first.</summary>
+    /// <summary>Lists the backups that were not copied, the latest first.</summary>
     public List<string> FindUncopied() =>
         [.. Files(_ending).Select(static file => Path.GetFullPath(file.Path)).Where(static file => !File.Exists(file + Copied))];
 
-    /// <remarks>The mark is not flushed: without it, the backup is only copied again.</remarks>
-    public static void MarkAsCopied(string file) => PrivateFiles.Open(file + Copied, FileMode.Create, FileShare.Read).Dispose();
+    /// <summary>Returns the mark of a backup that the program has moved without success, unless a later one was copied.</summary>
+    public string? FindAbandoned()
+    {
+        var copied = Files(_ending + Copied).FirstOrDefault().Time;
+        return Files(_ending + Copying).Find(mark => mark.Time > copied && !File.Exists(mark.Path[..^Copying.Length])).Path;
+    }
+
+    /// <summary>Runs the program that copies or moves a backup, and records the outcome.</summary>
+    public static async Task CopyAsync(string file, Func<Task> copy)
+    {
+        Mark(file + Copying);
+        try
+        {
+            await copy();
+        }
+        catch when (File.Exists(file))
+        {
+            File.Delete(file + Copying);
+            throw;
+        }
+        Mark(file + Copied);
+        File.Delete(file + Copying);
+    }
 
     /// <summary>Writes a backup. The file gets its name when it is complete and durable.</summary>
     /// <param name="time">The time for its name.</param>
@@ -77,12 +102,15 @@ internal sealed class BackupFolder(string path, string name, string service)
     /// <param name="now">Backups with a later time are ignored. Otherwise they would displace every new one.</param>
     public void Trim(int kept, DateTimeOffset now)
     {
-        foreach (string ending in (string[])[_ending, _ending + Copied])
+        foreach (string ending in Endings)
         {
             foreach (var (file, _) in Files(ending).Where(file => file.Time <= now).Skip(kept))
                 File.Delete(file);
         }
     }
+
+    // It is not flushed: without it, the backup is only written or copied again.
+    private static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
 
     // The latest first.
     private List<(string Path, DateTimeOffset Time)> Files(string ending)
