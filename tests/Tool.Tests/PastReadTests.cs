@@ -34,6 +34,10 @@ public sealed class PastReadTests(Servers servers) : IClassFixture<Servers>
         var limited = await RunAsync(0, Silo, "history", "/past", "--limit", "1");
         Assert.Matches(@"^\S+Z delete /past/b\n.*\n  - b\n$", limited.Text);
         Assert.Contains("There are older changes", limited.Error);
+        var soon = DateTime.UtcNow.AddMinutes(5);
+        var empty = await RunAsync(0, Silo, "history", "/past", "--until", $"{soon:HH:mm}", "-o", "json");
+        Assert.Equal("[]", empty.Text.Trim());
+        Assert.Contains($"No change matches until {soon.AddDays(-1):yyyy-MM-dd'T'HH:mm}:00.000Z (UTC)", empty.Error);
     }
 
     [Fact]

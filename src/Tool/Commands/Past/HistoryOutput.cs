@@ -172,12 +172,20 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
         while (before is not null);
     }
 
+    private static string Describe(string bound, LogPoint? point) =>
+        point is { } given ? $" {bound} {PastReader.Describe(given)}" : "";
+
     private void ReportEnd()
     {
         if (!_hasAny && request.Path.Contains('*'))
             Messages.Hint("No change matches. A * in the path is no wildcard; use --search for a pattern.");
         else if (!_hasAny && (request.Filter.Client ?? request.Filter.PathPart) is not null)
             Messages.Hint("No change matches. The only wildcard is *, and ephemeral descendants need --ephemeral.");
+        if (!_hasAny && (request.Filter.Since?.Time ?? request.Filter.Until?.Time) is not null)
+        {
+            string period = Describe("since", request.Filter.Since) + Describe("until", request.Filter.Until);
+            Messages.Hint($"No change matches{period} (UTC). A time without a date is the last such time before now.");
+        }
         if (_hasMore)
             Messages.Hint("There are older changes; use --limit or --since.");
         else if (reader.Reach is not { IsComplete: false } reach)
