@@ -40,10 +40,11 @@ internal static class ToolProgram
             result = root.Parse(split, s_parsing);
         if (result.Action is ParseErrorAction || (result.Errors.Count > 0 && result.Action is null or { Terminating: false }))
         {
-            Messages.Error(result.CommandResult.Command is RootCommand && result.UnmatchedTokens is [[not '-', ..] name, ..]
+            string message = result.CommandResult.Command is RootCommand && result.UnmatchedTokens is [[not '-', ..] name, ..]
                 ? UnknownCommand.Describe(name)
                 // The last one is the most specific.
-                : result.Errors[^1].Message);
+                : result.Errors[^1].Message;
+            Messages.Error(Secrets.HideInError(message, result));
             Messages.Hint($"Try '{CommandPath(result.CommandResult)} --help'.");
             return ExitCode.Usage;
         }

@@ -89,7 +89,7 @@ public sealed class InvalidArgumentTests
     [InlineData("cp /a zoo1:2181/a", "'zoo1:2181/a' is a server; use --servers, or --to for a copy. If it is a path, write /zoo1:2181/a.")]
     [InlineData(
         "acl /a digest:ann:secret:rw",
-        "'digest:ann:secret:rw' needs the hash of the password. For your own identity, use --digest and auth::rw.")]
+        "'digest:ann:***:rw' needs the hash of the password. For your own identity, use --digest and auth::rw.")]
     public async Task Invalid_argument_ends_the_program_with_one_clear_line(string arguments, string message)
     {
         var run = await ToolRun.RunShellAsync(_servers, $"coordination {arguments}");

@@ -59,7 +59,7 @@ internal static class EarlierData
 
         public async Task<bool> HasDataAsync(CancellationToken cancellationToken) => Database is null
             ? DataFolder.HasData(Folder)
-            : await PostgresDatabase.ExistsAsync(Database, Cluster, cancellationToken);
+            : await PostgresDatabase.ExistsAsync(ConnectionStringCheck.ExpectValid(Database), Cluster, cancellationToken);
 
         public override string ToString() => Database is null ? Folder : $"the schema {Cluster} of the database";
     }

@@ -158,8 +158,9 @@ internal sealed partial class JaasFile
     private void Expect(string mark)
     {
         var token = Take();
+        // Without the token, which can be a password.
         if (!token.IsMark(mark))
-            throw new FormatException($"line {token.Line}: expected {mark}, found {token.Text}");
+            throw new FormatException($"line {token.Line}: expected {mark}");
     }
 
     public readonly record struct Token(string Text, int Line)

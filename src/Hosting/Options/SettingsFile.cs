@@ -62,8 +62,13 @@ internal sealed class SettingsFile
     }
 
     private static string TextOf(Exception failure) => failure is JsonException { LineNumber: { } line, BytePositionInLine: { } place }
-        ? $"line {line + 1}, byte {place + 1}: {failure.Message.Split(" LineNumber:")[0]}"
+        ? $"line {line + 1}, byte {place + 1}: {CauseOf(failure.Message)}"
         : failure.Message;
+
+    // For an invalid literal, the parser quotes the rest of the file, with its passwords.
+    private static string CauseOf(string message) => message.Contains("invalid JSON literal", StringComparison.Ordinal)
+        ? "expected true, false, null or a text in quotes"
+        : message.Split(" LineNumber:")[0];
 
     private IEnumerable<OptionSetting> ReadTop(IConfigurationSection setting)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine.Parsing;
 using Coordination.Protocol;
+using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands;
 
@@ -26,12 +27,13 @@ internal static class AclText
         var entries = new List<Acl>();
         foreach (string text in result.Tokens.SelectMany(static token => token.Value.Split(',')))
         {
+            string shown = Secrets.HideInAcl(text);
             if (TryParse(text, out var entry) && HasPassword(entry.Identity))
-                result.AddError($"'{text}' needs the hash of the password. For your own identity, use --digest and auth::{Format(entry.Permissions)}.");
+                result.AddError($"'{shown}' needs the hash of the password. For your own identity, use --digest and auth::{Format(entry.Permissions)}.");
             else if (entry.Permissions != Permissions.None)
                 entries.Add(entry);
             else
-                result.AddError($"'{text}' is not an ACL entry such as world:anyone:r, auth::cdrwa or digest:USER:HASH:rw.");
+                result.AddError($"'{shown}' is not an ACL entry such as world:anyone:r, auth::cdrwa or digest:USER:HASH:rw.");
         }
         return [.. entries];
     }

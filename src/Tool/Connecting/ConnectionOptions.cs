@@ -127,6 +127,8 @@ internal static class ConnectionOptions
     private static string ConnectionString(ParseResult arguments)
     {
         string servers = arguments.GetValue(s_servers) ?? Variable(ServersVariable) ?? DefaultServers;
+        if (servers.Split('/')[0].Contains('@') || (servers.Contains("://", StringComparison.Ordinal) && servers.Contains('@')))
+            throw new ToolException(ExitCode.Usage, "--servers needs host:port without a login; use --digest or --sasl");
         // Only a root: the servers are the default ones.
         return servers.StartsWith('/') ? DefaultServers + servers : servers;
     }

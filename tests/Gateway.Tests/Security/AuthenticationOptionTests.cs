@@ -40,7 +40,7 @@ public sealed class AuthenticationOptionTests
     [InlineData("the section Server is missing", "Client { a.DigestLoginModule required user_a=\"b\"; };")]
     [InlineData("line 1: the Krb5LoginModule needs the options keyTab and principal", "Server { a.Krb5LoginModule required; };")]
     [InlineData("unexpected end of the file", "Server { a.DigestLoginModule required user_anna=\"b\"")]
-    [InlineData("expected =, found b", "Server { a.DigestLoginModule required user_anna b; };")]
+    [InlineData("line 1: expected =", "Server { a.DigestLoginModule required user_anna b; };")]
     [InlineData("the file contains no users", "Server { a.DigestLoginModule required; };")]
     public async Task Invalid_users_file_stops_the_start_with_one_line(string expected, string users)
     {

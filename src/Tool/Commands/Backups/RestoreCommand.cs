@@ -81,7 +81,7 @@ internal sealed class RestoreCommand
 
     private static Task<StoreReader> OpenLogAsync(string source, string cluster, CancellationToken cancellationToken)
     {
-        bool isDatabase = source.Contains('=', StringComparison.Ordinal) && !Directory.Exists(source);
+        bool isDatabase = (source.Contains('=') || ConnectionStringCheck.IsUrl(source)) && !Directory.Exists(source);
         return StoreFiles.OpenAsync(new StoreLocation(isDatabase ? null : source, isDatabase ? source : null, cluster), cancellationToken);
     }
 

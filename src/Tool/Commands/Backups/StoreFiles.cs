@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Tool.Output;
 
@@ -9,7 +10,7 @@ internal static class StoreFiles
 {
     public static async Task<StoreReader> OpenAsync(StoreLocation location, CancellationToken cancellationToken) =>
         location.Database is { } database
-            ? await StoreReader.OpenDatabaseAsync(database, location.Cluster, cancellationToken)
+            ? await StoreReader.OpenDatabaseAsync(ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken)
             : StoreReader.OpenFolder(location.Folder!);
 
     /// <summary>Creates a data folder or fills a database, and shows the progress in the given unit.</summary>
@@ -19,7 +20,7 @@ internal static class StoreFiles
         using var progress = new Progress(unit);
         var counted = content with { Changes = CountAsync() };
         if (target.Database is { } database)
-            await DatabaseRestore.RunAsync(database, target.Cluster, counted, cancellationToken);
+            await DatabaseRestore.RunAsync(ConnectionStringCheck.ExpectValid(database), target.Cluster, counted, cancellationToken);
         else
             await FolderRestore.RunAsync(target.Folder!, counted, cancellationToken);
 

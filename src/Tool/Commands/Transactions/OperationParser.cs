@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Coordination.Tool.Commands.Coordinating.Completing;
+using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Transactions;
 
@@ -57,6 +58,6 @@ internal sealed class OperationParser
                 return new TransactionStep(name, path, transaction => transaction.Check(path, version));
         }
 
-        ToolException Invalid(string problem) => new(ExitCode.Usage, $"in '{text}': {problem}");
+        ToolException Invalid(string problem) => new(ExitCode.Usage, $"in '{Secrets.HideInAcl(text)}': {problem}");
     }
 }
