@@ -7,30 +7,10 @@ using Coordination.Storage;
 
 namespace Coordination.Hosting;
 
-/// <summary>Prevents that a silo with <c>--zoo-cfg</c> replaces a ZooKeeper server without its current data, or without its
-/// ensemble.</summary>
+/// <summary>Prevents that a silo with <c>--zoo-cfg</c> replaces a ZooKeeper server without its current data.</summary>
 internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, ImportTarget target, Action<string> report)
 {
     private static string Confirm => $"If the data is right as it is, set {KnownOptions.ZooCfgAcceptData} true";
-
-    /// <summary>Makes the <c>server.N</c> lines the ensemble, unless the silo has a database or has taken over alone.</summary>
-    /// <exception cref="OptionException">The silo must not start.</exception>
-    public static SiloOptions AddEnsemble(ZooCfg file, SiloOptions options)
-    {
-        var values = options.Values;
-        if (file.ServerCount > 1 && !KnownOptions.IsCluster(values) && !new FollowerFile(options.DataDir).HasTakenOver)
-            values[KnownOptions.Ensemble.Name] = string.Join(',', file.ServerLines);
-        if (KnownOptions.Ensemble.Text(values) is not null && KnownOptions.ServerId.Text(values) is null)
-        {
-            values[KnownOptions.ServerId.Name] = file.MyId is { Length: > 0 } id
-                ? id
-                : throw new OptionException(
-                    $"{file.Path} lists {file.ServerCount} servers, but its dataDir has no myid. Set --server-id");
-        }
-        options = SiloOptionsReader.Read(values) with { DataDir = options.DataDir };
-        SiloOptionsReader.CheckClusterOptions(options);
-        return options;
-    }
 
     /// <summary>Imports the data of a single server, if the silo has none. Otherwise checks that its data is current.</summary>
     /// <returns>Whether the silo is a server of an ensemble that must not begin without the data of ZooKeeper.</returns>
@@ -53,7 +33,7 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         }
         if (hasData && !options[KnownOptions.ZooCfgAcceptData])
             await CheckCopyAsync(source, file.DataLogDir ?? source, cancellationToken);
-        if (hasData || target.ReceivesDataFromPeers)
+        if (hasData || (target.ReceivesDataFromPeers && !options.FoundsAlone))
             return target.ReceivesDataFromPeers;
         if (file.ServerCount > 1)
             throw new OptionException($"{source} has the data of an ensemble. Run 'coordination migrate import' first");
@@ -117,6 +97,8 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
             throw new OptionException($"{gap}. Correct the dataLogDir of --zoo-cfg, or add the missing files. {Confirm}");
         var import = new ServerImport(new ZooKeeperFolders([source]), server, DateTimeOffset.UtcNow);
         await target.RestoreAsync(import.Content, cancellationToken);
+        if (options.FoundsAlone)
+            new FoundingFile(options.DataDir).Create();
         foreach (string warning in import.FindWarnings())
             report($"warning: {warning}");
         report(

@@ -73,6 +73,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
             await Task.Delay(_poll, cancellationToken);
         Setup.Waiting?.Invoke();
         _store = await WaitAsync(_node.OpenStoreAsync(cancellationToken), cancellationToken);
+        new FoundingFile(Options.DataDir).Delete();
         await SiloStore.CheckFirstZxidAsync(_store, Options.FirstZxid, cancellationToken);
         return _store;
     }

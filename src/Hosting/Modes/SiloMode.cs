@@ -50,9 +50,14 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     public static SiloMode Select(SiloSetup setup)
     {
         if (setup.ZooCfg is { } zooCfg)
-            setup = setup with { Options = ZooCfgStart.AddEnsemble(zooCfg.File, setup.Options) };
+        {
+            var options = ZooCfgEnsemble.Apply(
+                zooCfg.File, setup.Options, finding => setup.Report($"{zooCfg.File.Path}: {finding.Subject}: {finding.Problem}"));
+            setup = setup with { Options = options };
+        }
         return setup.Options[KnownOptions.Ensemble] is not null ? new EnsembleMode(setup)
-            : setup.Options[KnownOptions.Database] is { } database ? new PostgresMode(setup, database)
+            : setup.Options[KnownOptions.Database] is { } database
+                ? new PostgresMode(setup, ConnectionStringCheck.ExpectValid(database))
             : new StandaloneMode(setup);
     }
 

@@ -48,6 +48,8 @@ internal sealed class OptionSources
         Configuration = configuration.AddInMemoryCollection(values.Current).Build();
         if (ZooCfg?.File is { } file)
         {
+            if (!values.Current.ContainsKey(KnownOptions.PeerType.Name))
+                ZooCfgEnsemble.IgnorePeerType(Configuration);
             if (!values.Current.ContainsKey(KnownOptions.MetricsPort.Name))
                 Configuration[ZooCfgOptions.OptionalMetricsPort] = "true";
             if (!values.Current.ContainsKey(KnownOptions.ClientPortUnification.Name))
@@ -102,6 +104,16 @@ internal sealed class OptionSources
         : variables["ASPNETCORE_ENVIRONMENT"] is string { Length: > 0 } webName ? webName
         : DefaultEnvironment;
 
+    // An argument that is no option can be a secret, or its rest after a space.
+    private static string DescribeUnknown(string argument, string? previous)
+    {
+        bool followsSecret = previous == KnownOptions.Database.Name || previous == KnownOptions.SuperDigest.Name;
+        if (followsSecret && !argument.StartsWith("--", StringComparison.Ordinal))
+            return $"the argument after the value of --{previous} is no option. Put a value with spaces in quotes";
+        int end = argument.IndexOfAny([' ', ':', '\n']);
+        return OptionNames.Unknown(end < 0 ? argument : $"{argument[..end]}...", "--");
+    }
+
     private static List<OptionSetting> FromCommandLine(string[] arguments)
     {
         const string prefix = "--";
@@ -112,7 +124,7 @@ internal sealed class OptionSources
             int equals = argument.IndexOf('=');
             string name = equals < 0 ? argument : argument[..equals];
             if (!name.StartsWith(prefix, StringComparison.Ordinal) || OptionNames.Find(name[prefix.Length..]) is not { } option)
-                throw new OptionException(OptionNames.Unknown(name, prefix));
+                throw new OptionException(DescribeUnknown(name, settings.LastOrDefault().Option));
             string value = equals >= 0 ? argument[(equals + 1)..]
                 : i + 1 < arguments.Length && !arguments[i + 1].StartsWith(prefix, StringComparison.Ordinal) ? arguments[++i]
                 : throw new OptionException($"{name} has no value");

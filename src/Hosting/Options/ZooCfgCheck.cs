@@ -14,7 +14,7 @@ internal static class ZooCfgCheck
         var zooCfg = new ZooCfgOptions(file);
         return Find(zooCfg, reportsLines: true, values =>
         {
-            var options = ZooCfgStart.AddEnsemble(file, SiloOptionsReader.Read(values));
+            var options = ZooCfgEnsemble.Apply(file, SiloOptionsReader.Read(values), zooCfg.Findings.Add);
             foreach (var tls in ((TlsOptions?[])[options.Tls, options.Console.Tls, options.SiloTls]).OfType<TlsOptions>())
                 TlsFiles.Read(tls);
             if (options[KnownOptions.Ensemble] is not null)
@@ -31,6 +31,7 @@ internal static class ZooCfgCheck
         var values = new ConfigurationBuilder().AddInMemoryCollection(zooCfg.Values).Build();
         values[KnownOptions.ZooCfg.Name] = zooCfg.File.Path;
         values[ZooCfgOptions.OptionalMetricsPort] = "true";
+        ZooCfgEnsemble.IgnorePeerType(values);
         var errors = new List<Finding>();
         try
         {

@@ -57,7 +57,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         from setting in settings.OrderBy(static setting => setting.Key, StringComparer.Ordinal)
         let problem = FindProblem(setting.Key, setting.Value)
         where problem is not null
-        select new Finding(setting.Key, problem);
+        select new Finding(SubjectOf(setting.Key), problem);
 
     /// <summary>Finds the names of settings that have no effect on a silo, and need none.</summary>
     public IEnumerable<string> FindUnneeded() =>
@@ -81,10 +81,22 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
 
     private static bool IsTrue(string value) => value.Equals("true", StringComparison.OrdinalIgnoreCase);
 
+    // After a line break in the wrong place, a password is the name of the next setting.
+    private string SubjectOf(string name)
+    {
+        if (settings[name].Trim('=').Length > 0)
+            return name;
+        string previous = settings.Keys.TakeWhile(key => key != name).LastOrDefault("");
+        bool isSecret = previous.EndsWith("password", StringComparison.Ordinal)
+            || previous.EndsWith("superDigest", StringComparison.Ordinal);
+        return isSecret ? $"the line after {previous}" : name;
+    }
+
     private bool IsHttpsForced => IsTrue(settings.GetValueOrDefault("admin.forceHttps", ""));
 
     // The AdminServer uses the stores of the quorum.
     private bool IsApplied(string name) => s_applied.Contains(name) || name.StartsWith("superUser.", StringComparison.Ordinal)
+        || (name is "standaloneEnabled" && settings.Keys.Count(IsServer) == 1)
         || (name is "metricsProvider.className" && HasPlainMetricsPort(settings))
         || (IsHttpsForced && (name is "admin.needClientAuth" || name.StartsWith("ssl.quorum.keyStore.", StringComparison.Ordinal)
             || name.StartsWith("ssl.quorum.trustStore.", StringComparison.Ordinal)));

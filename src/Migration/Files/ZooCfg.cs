@@ -11,6 +11,9 @@ internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> S
 
     public int ServerCount => Servers.Count();
 
+    public bool IsEnsembleOfOne =>
+        ServerCount == 1 && "false".Equals(this["standaloneEnabled"], StringComparison.OrdinalIgnoreCase);
+
     public IEnumerable<QuorumServer> QuorumServers =>
         Servers.SelectMany(static server => QuorumServer.ParseAll($"{server.Key}={server.Value}", "localhost"));
 

@@ -146,6 +146,54 @@ public sealed class ZooCfgTests : IDisposable
     }
 
     [Fact]
+    [Trait("Length", "long")]
+    public async Task Single_line_founds_an_ensemble_with_the_data_of_ZooKeeper()
+    {
+        // The first start ends after the import.
+        await SelectSingle($"server.1=127.0.0.1:{FreePort.Take()}:1\nclientPortAddress=127.0.0.1").Mode.ImportAsync(default);
+        await using var silo = await SiloProcess.StartAsync(new()
+        {
+            DataDirectory = Data,
+            Arguments = ["--zoo-cfg", _folder.Combine("zoo.cfg"), "--silo-port", $"{FreePort.Take()}", "--gateway-port", "0"],
+        });
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        Assert.True((await client.ExistsAsync("/a")).IsOk);
+        Assert.Contains("Mode: leader", await FourLetterWord.AskAsync(silo.ClientEndPoint, "srvr", Wait.Timeout));
+        Assert.False(File.Exists(Path.Combine(Data, "founding")));
+    }
+
+    [Theory]
+    [InlineData("server.1=zk1:2888:3888", "--ensemble-secret-file")]
+    [InlineData("server.1=localhost:2888:3888\nsslQuorum=true", "--silo-tls")]
+    public async Task Single_line_without_its_secret_is_standalone_and_stays_so(string lines, string reason)
+    {
+        var (mode, report) = SelectSingle(lines);
+        Assert.IsType<StandaloneMode>(mode);
+        Assert.Contains(reason, report);
+        Assert.Contains(ZooCfgCheck.Find(mode.Setup.ZooCfg!.File), finding => report.EndsWith(finding.Problem));
+        await mode.ImportAsync(default);
+        (mode, report) = SelectSingle("server.1=localhost:2888:3888");
+        Assert.IsType<StandaloneMode>(mode);
+        Assert.Contains("has the data of a standalone silo", report);
+    }
+
+    [Fact]
+    public async Task Single_line_imports_nothing_if_founding_is_forbidden()
+    {
+        Assert.True(await SelectSingle("server.1=localhost:2888:3888", "--no-founding", "true").Mode.ImportAsync(default));
+        Assert.False(DataFolder.HasData(Data));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true, "--peer-type", "observer")]
+    [InlineData(true, "--database", "Host=127.0.0.1")]
+    public void PeerType_of_the_file_applies_only_with_a_database(bool isObserver, params string[] arguments) =>
+        Assert.Equal(isObserver, Options(Read($"{Ensemble}\npeerType=observer", arguments)).PeerType == SiloRole.Observer);
+
+    [Fact]
     public async Task First_zxid_applies_to_a_new_server_only()
     {
         await using (var silo = await SiloProcess.StartAsync(new() { DataDirectory = Data, Arguments = ["--first-zxid", "0x700000123"] }))
@@ -177,6 +225,15 @@ public sealed class ZooCfgTests : IDisposable
     {
         File.WriteAllText(_folder.Combine("zoo.cfg"), text);
         return OptionSources.Read(["--zoo-cfg", _folder.Combine("zoo.cfg"), .. arguments], new Dictionary<string, string>(), []);
+    }
+
+    private (SiloMode Mode, string Report) SelectSingle(string lines, params string[] arguments)
+    {
+        File.WriteAllText(Path.Combine(_files.Path, "myid"), "1");
+        var sources = Read($"dataDir={_files.Path}\nstandaloneEnabled=false\n{lines}", ["--data-dir", Data, .. arguments]);
+        string report = "";
+        var mode = SiloMode.Select(new SiloSetup(Options(sources)) { ZooCfg = sources.ZooCfg, Report = line => report += line });
+        return (mode, report);
     }
 
     private async Task ExpectRejectedAsync(string text, string data, string reason)
