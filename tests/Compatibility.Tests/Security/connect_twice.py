@@ -9,12 +9,17 @@ import struct
 import sys
 
 SESSION = struct.pack(">iiqiqi16s", 44, 0, 0, 10000, 0, 16, bytes(16))
-# The other ports write first. The gateway responds to an empty preamble of Orleans.
+# The first message of an Orleans client, in Orleans' serialization: its version, its id and its cluster.
+PREAMBLE = (
+    b"\x20\x08\x15\x03\x21\x20\x20\x60\0\0\0\0\x41\x15sys.client\xe0\xe0"
+    b"\x21\x60\0\0\0\0\x41\x09test\xe0\xe0\x42\x19coordination\xe0"
+)
+# The other ports write first.
 REQUESTS = {
     "secure": SESSION,
     "unified": SESSION,
     "http": b"GET /commands/ruok HTTP/1.0\r\n\r\n",
-    "gateway": b"\x02\x00\x00\x00\x20\xe0",
+    "gateway": struct.pack("<i", len(PREAMBLE)) + PREAMBLE,
 }
 
 
