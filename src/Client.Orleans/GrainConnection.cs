@@ -9,13 +9,15 @@ using Orleans;
 namespace Coordination.Client;
 
 /// <summary>A connection that sends its bytes as calls to a grain. One more call is always pending, and returns what the server
-/// sends later.</summary>
+/// sends later. During a large response, there are several.</summary>
 internal sealed class GrainConnection : ITransportConnection
 {
     // Several calls hide the latency. With more, each would contain fewer requests.
     private const int MaxConcurrentCalls = 4;
 
     private static readonly TimeSpan s_maxGathering = TimeSpan.FromMilliseconds(2);
+    // On a narrow link, further calls would only wait behind each other until their timeout.
+    private static readonly TimeSpan s_maxRoundTrip = TimeSpan.FromMilliseconds(500);
 
     private readonly IConnectionGrain _grain;
     private readonly ChunkOrder _order = new();
@@ -24,6 +26,9 @@ internal sealed class GrainConnection : ITransportConnection
         readerScheduler: PipeScheduler.Inline, writerScheduler: PipeScheduler.ThreadPool, useSynchronizationContext: false));
     private Exception? _failure;
     private long _lastNumber;
+    private long _lastReceive;
+    // Changed under the lock of _order.
+    private int _receivers = 1;
     private volatile bool _isNear;
     private bool _isDelivering;
     private bool _isClosed;
@@ -93,12 +98,39 @@ internal sealed class GrainConnection : ITransportConnection
     {
         try
         {
-            for (long number = 1; !Volatile.Read(ref _isClosed); number++)
-                await DeliverAsync(await _grain.ReceiveAsync(number).ConfigureAwait(false)).ConfigureAwait(false);
+            while (!Volatile.Read(ref _isClosed))
+            {
+                long began = Stopwatch.GetTimestamp();
+                var chunk = await _grain.ReceiveAsync(Interlocked.Increment(ref _lastReceive)).ConfigureAwait(false);
+                // This can overtake the last bytes, which another call then brings.
+                if (chunk == ConnectionChunk.Gone && AdjustReceivers(isBulk: false) < 0)
+                    return;
+                bool isBulk =
+                    chunk.Bytes?.Length >= ConnectionChunk.MostBytes / 4 && Stopwatch.GetElapsedTime(began) < s_maxRoundTrip;
+                await DeliverAsync(chunk).ConfigureAwait(false);
+                int change = AdjustReceivers(isBulk);
+                if (change < 0)
+                    return;
+                if (change > 0)
+                    _ = ReceiveAllAsync();
+            }
         }
         catch (Exception exception)
         {
             TryClose(exception);
+        }
+    }
+
+    // Returns 1 for another receiver, and -1 to end the caller. Receivers also end while chunks wait for an earlier one or for the
+    // reader, so that none gets too far ahead.
+    private int AdjustReceivers(bool isBulk)
+    {
+        lock (_order)
+        {
+            int wanted = _receivers + (isBulk && _order.Count < ChunkOrder.MaxReceivers / 2 ? 1 : -1);
+            int change = Math.Clamp(wanted, 1, ChunkOrder.MaxReceivers) - _receivers;
+            _receivers += change;
+            return change;
         }
     }
 

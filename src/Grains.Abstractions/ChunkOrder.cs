@@ -9,8 +9,14 @@ internal sealed class ChunkOrder
     /// <summary>How far a chunk may be ahead of the next one. Neither side has as many calls in flight.</summary>
     internal const int MaxAhead = 32;
 
+    /// <summary>How many calls of a client can wait for chunks.</summary>
+    internal const int MaxReceivers = 16;
+
     private readonly ConnectionChunk?[] _chunks = new ConnectionChunk?[MaxAhead];
     private long _taken;
+
+    /// <summary>How many chunks have arrived and were not taken.</summary>
+    internal int Count { get; private set; }
 
     /// <summary>Whether the next chunk has arrived.</summary>
     internal bool HasNext => _chunks[SlotOf(_taken + 1)] is not null;
@@ -28,6 +34,7 @@ internal sealed class ChunkOrder
         if (chunk.Number > _taken + MaxAhead)
             return false;
         _chunks[SlotOf(chunk.Number)] = chunk;
+        Count++;
         return true;
     }
 
@@ -40,6 +47,7 @@ internal sealed class ChunkOrder
             return false;
         slot = null;
         _taken++;
+        Count--;
         return true;
     }
 

@@ -15,6 +15,8 @@ internal sealed class ConnectionOutput : PipeWriter
 
     private readonly Lock _gate = new();
     private readonly ArrayBufferWriter<byte> _unflushed = new();
+    // The pending calls of the client, oldest first.
+    private readonly Queue<TaskCompletionSource<ConnectionChunk>> _receivers = [];
     private byte[] _bytes = [];
     private int _start;
     private int _end;
@@ -22,9 +24,8 @@ internal sealed class ConnectionOutput : PipeWriter
     private int _holdCount;
     private long _lastNumber;
     private TaskCompletionSource<FlushResult>? _flushing;
-    // The pending call of the client; null if there is none.
-    private TaskCompletionSource<ConnectionChunk>? _receiver;
-    private bool _isWaitingForLong;
+    // How many receivers have waited since the last CompleteLongWait.
+    private int _waitingForLong;
     private bool _isEnded;
     private bool _hasSentEnd;
 
@@ -113,7 +114,7 @@ internal sealed class ConnectionOutput : PipeWriter
     }
 
     /// <summary>Takes the next chunk, or waits for it.</summary>
-    /// <remarks>Only one call can wait. A new one completes the previous one with an empty chunk.</remarks>
+    /// <remarks>If too many calls wait, the oldest completes with an empty chunk.</remarks>
     public Task<ConnectionChunk> TakeAsync()
     {
         lock (_gate)
@@ -121,38 +122,40 @@ internal sealed class ConnectionOutput : PipeWriter
             var chunk = Next();
             if (chunk != ConnectionChunk.Nothing)
                 return Task.FromResult(chunk);
-            _receiver?.SetResult(chunk);
-            _receiver = new TaskCompletionSource<ConnectionChunk>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _isWaitingForLong = false;
-            return _receiver.Task;
+            if (_receivers.Count == ChunkOrder.MaxReceivers)
+                CompleteReceiver(chunk);
+            var receiver = new TaskCompletionSource<ConnectionChunk>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _receivers.Enqueue(receiver);
+            return receiver.Task;
         }
     }
 
-    /// <summary>Completes the pending call with an empty chunk if it has waited since the previous call of this method.</summary>
+    /// <summary>Completes the calls with an empty chunk that have waited since the previous call of this method.</summary>
     public void CompleteLongWait()
     {
         lock (_gate)
         {
-            if (_isWaitingForLong)
+            while (_waitingForLong > 0)
                 CompleteReceiver(ConnectionChunk.Nothing);
-            _isWaitingForLong = _receiver is not null;
+            _waitingForLong = _receivers.Count;
         }
     }
 
     private void SendToReceiver()
     {
-        if (_receiver is null || _holdCount > 0)
-            return;
-        var chunk = Next();
-        if (chunk != ConnectionChunk.Nothing)
+        while (_receivers.Count > 0 && _holdCount == 0)
+        {
+            var chunk = Next();
+            if (chunk == ConnectionChunk.Nothing)
+                return;
             CompleteReceiver(chunk);
+        }
     }
 
     private void CompleteReceiver(ConnectionChunk chunk)
     {
-        _receiver?.SetResult(chunk);
-        _receiver = null;
-        _isWaitingForLong = false;
+        _receivers.Dequeue().SetResult(chunk);
+        _waitingForLong = Math.Max(0, _waitingForLong - 1);
     }
 
     private ConnectionChunk Next()

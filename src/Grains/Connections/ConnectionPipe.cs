@@ -15,8 +15,9 @@ internal sealed class ConnectionPipe : IDuplexPipe
     private readonly ChunkOrder _order = new();
     private readonly Pipe _input;
     private readonly ConnectionOutput _output = new();
+    // The latest numbers of ReceiveAsync, by their remainder. Concurrent calls overtake each other.
+    private readonly long[] _receives = new long[ChunkOrder.MaxAhead];
     private Task _delivering = Task.CompletedTask;
-    private long _lastReceive;
     private bool _isClosed;
 
     /// <param name="maxUnread">How many bytes may wait for the server to read them before the client has to wait.</param>
@@ -67,9 +68,10 @@ internal sealed class ConnectionPipe : IDuplexPipe
     /// <summary>Waits until something is available for the client. Called in turns of the grain.</summary>
     internal Task<ConnectionChunk> ReceiveAsync(long number)
     {
-        if (number <= _lastReceive)
+        ref long latest = ref _receives[(ulong)number % ChunkOrder.MaxAhead];
+        if (number <= latest)
             return _nothing;
-        _lastReceive = number;
+        latest = number;
         return _output.TakeAsync();
     }
 

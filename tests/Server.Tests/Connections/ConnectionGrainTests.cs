@@ -113,6 +113,21 @@ public sealed class ConnectionGrainTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Waiting_calls_carry_a_megabyte_in_one_round_trip()
+    {
+        await SendAsync(1, "a");
+        var calls = Enumerable.Range(1, ChunkOrder.MaxReceivers).Reverse().Select(number => _grain.ReceiveAsync(number)).ToArray();
+        await Wait.AssertPendingAsync(calls);
+        byte[] all = new byte[1 << 20];
+        Random.Shared.NextBytes(all);
+
+        await Wait.ForAsync(Pipe.Output.WriteAsync(all).AsTask());
+
+        var chunks = await Wait.ForAsync(Task.WhenAll(calls));
+        Assert.True(all.SequenceEqual(chunks.OrderBy(static chunk => chunk.Number).SelectMany(static chunk => chunk.Bytes!)));
+    }
+
+    [Fact]
     public async Task Client_waits_when_server_does_not_read()
     {
         await SendAsync(1, "a");
