@@ -20,6 +20,7 @@ public sealed class OrleansSession : IAsyncDisposable
     private readonly IGrainFactory _grains;
     private readonly CoordinationClient _client;
     private readonly string _name;
+    private readonly CounterCalls _counters = new();
 
     internal OrleansSession(IGrainFactory grains, CoordinationClient client, string name)
     {
@@ -122,13 +123,14 @@ public sealed class OrleansSession : IAsyncDisposable
             _ = Hedging.Observe(SyncAsync());
     }
 
-    /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync"/>.</summary>
+    /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
     /// <remarks>This is a direct call, which has no order with the others. After a failure, the block may be unused.</remarks>
     public Task<NumberBlock> TakeNumbersAsync(string counter, int count, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(counter);
         ObjectDisposedException.ThrowIf(_client.State == SessionState.Closed, this);
-        return _grains.GetGrain<ISequencerGrain>(0).TakeAsync(counter, count).WaitAsync(cancellationToken);
+        return _counters.TakeAsync(_grains.GetGrain<ISequencerGrain>(0), counter, count, () => GetTicketAsync(cancellationToken))
+            .WaitAsync(cancellationToken);
     }
 
     /// <summary>Gets a ticket for direct calls of the grains, after all earlier requests. Their paths have no root.</summary>

@@ -12,6 +12,7 @@ public sealed class GrainSession
 {
     private const int MaxAttachAttempts = 3;
 
+    private readonly CounterCalls _counters = new();
     private readonly IGrainFactory _grains;
     private readonly SessionOpening _opening;
     private readonly ConditionalWeakTable<IZnodeObserver, SeeingObserver> _observers = [];
@@ -78,12 +79,12 @@ public sealed class GrainSession
     /// <exception cref="ZnodeException">CONNECTIONLOSS: the log cannot be read now.</exception>
     public async Task SyncAsync() => Saw(await Sequencer.GetLastZxidAsync().ConfigureAwait(false));
 
-    /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync"/>.</summary>
+    /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
     /// <exception cref="ArgumentException">The name or the count is out of bounds.</exception>
     /// <exception cref="ZnodeException">The write failed.</exception>
     public async Task<NumberBlock> TakeNumbersAsync(string counter, int count)
     {
-        var block = await Sequencer.TakeAsync(counter, count).ConfigureAwait(false);
+        var block = await _counters.TakeAsync(Sequencer, counter, count, () => Task.FromResult(NamedTicket)).ConfigureAwait(false);
         Saw(block.Zxid);
         return block;
     }
@@ -103,8 +104,8 @@ public sealed class GrainSession
         HeartbeatName.Send(_opening.ClientName!);
         var usual = Hedging.Observe(KeepAliveAsUsualAsync());
         await ((Task)usual).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return usual.IsCompletedSuccessfully || usual.Exception?.InnerException is ZnodeException { Code: ErrorCode.AuthFailed }
-            || !HasRoutes()
+        return usual.IsCompletedSuccessfully || !HasRoutes()
+            || usual.Exception?.InnerException is ZnodeException { Code: ErrorCode.AuthFailed or ErrorCode.NoAuth }
             ? await usual.ConfigureAwait(false)
             : await KeepAliveElsewhereAsync(usual).ConfigureAwait(false);
     }

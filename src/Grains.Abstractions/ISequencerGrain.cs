@@ -11,15 +11,23 @@ public interface ISequencerGrain : IGrainWithIntegerKey
     /// <param name="counter">The name of the counter: 1 to 256 characters.</param>
     /// <param name="count">How many numbers to take: 1 to 1,000,000.</param>
     /// <exception cref="ArgumentException">The name or the count is out of bounds.</exception>
-    /// <exception cref="ZnodeException">The write failed.</exception>
+    /// <exception cref="ZnodeException">The write failed, or the silos enforce a login, which needs a ticket.</exception>
     [AlwaysInterleave]
     Task<NumberBlock> TakeAsync(string counter, int count);
+
+    /// <summary>Like <see cref="TakeAsync(string, int)"/>, with the login that a ticket proves. Needs silos of 0.4.0.</summary>
+    [AlwaysInterleave]
+    Task<NumberBlock> TakeAsync(string counter, int count, SessionTicket? ticket);
 
     /// <summary>Takes one number from a named counter, formatted as the ten-digit suffix of a sequential znode.</summary>
     /// <exception cref="ArgumentException">The name is out of bounds.</exception>
     /// <exception cref="ZnodeException">The write failed, or the number has more than ten digits.</exception>
     [AlwaysInterleave]
     Task<string> TakeSuffixAsync(string counter);
+
+    /// <summary>Like <see cref="TakeSuffixAsync(string)"/>, with the login that a ticket proves. Needs silos of 0.4.0.</summary>
+    [AlwaysInterleave]
+    Task<string> TakeSuffixAsync(string counter, SessionTicket? ticket);
 
     /// <summary>Reads the zxid of the last entry of the log; the high 32 bits are the epoch. It never decreases, so it can serve as
     /// a fencing token. A client that sets <see cref="SessionTicket.Seen"/> to it sees everything that was written before this

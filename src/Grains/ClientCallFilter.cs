@@ -1,3 +1,4 @@
+using Coordination.Grains.Clients;
 using Orleans;
 using Orleans.Runtime;
 
@@ -10,7 +11,7 @@ internal sealed class ClientCallFilter : IIncomingGrainCallFilter
     private static readonly HashSet<Type> _grains =
     [
         typeof(IZnodeGrain), typeof(ISessionGrain), typeof(ISequencerGrain), typeof(ILogGrain), typeof(IConnectionGrain),
-        typeof(IMultiGrain), typeof(ISessionRouteGrain),
+        typeof(IMultiGrain), typeof(ISessionRouteGrain), typeof(IGatewayListGrain),
     ];
 
     // Called by the client library itself, to find grains and to cancel calls. These types are internal.
@@ -24,7 +25,9 @@ internal sealed class ClientCallFilter : IIncomingGrainCallFilter
     public Task Invoke(IIncomingGrainCallContext context)
     {
         var type = context.InterfaceMethod.DeclaringType!;
-        return _grains.Contains(type) || !IsClient(context.SourceId) || IsAllowed(type, context.MethodName)
+        bool isClient = IsClient(context.SourceId);
+        CallingClient.Enter(isClient ? context.SourceId : null);
+        return _grains.Contains(type) || !isClient || IsAllowed(type, context.MethodName)
             ? context.Invoke()
             : throw new UnauthorizedAccessException($"Clients may not call {type.Name}.{context.MethodName}");
     }
@@ -32,7 +35,7 @@ internal sealed class ClientCallFilter : IIncomingGrainCallFilter
     private static bool IsAllowed(Type type, string method) =>
         type == typeof(IManagementGrain) ? _managementMethods.Contains(method) : _clientInterfaces.Contains(type.FullName!);
 
-    // Code in a silo but outside of grains also calls as a client. ClientNameCheck rejects other clients with its name.
+    // Code in a silo but outside of grains also calls as a client. HeaderRewriter rejects other clients with its name.
     public static bool IsClient(GrainId? source) =>
         source is { } id && id.IsClient() && !id.Key.AsSpan().StartsWith(ClientNameCheck.SiloPrefix);
 }

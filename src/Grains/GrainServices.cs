@@ -14,6 +14,7 @@ internal static class GrainServices
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()
+            .AddSingleton<AbandonedRecords>().AddSingleton<GatewayList>()
             .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 

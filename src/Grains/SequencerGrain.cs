@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
+using Coordination.Server.Activity;
 using Coordination.Server.Terms;
 using Coordination.Server.Writing;
 using Orleans;
@@ -12,7 +13,9 @@ namespace Coordination.Grains;
 
 /// <inheritdoc cref="ISequencerGrain"/>
 [CollectionAgeLimit(Minutes = 2)]
-internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader, TermDriver? terms = null) : Grain, ISequencerGrain
+internal sealed class SequencerGrain(
+    SiloWriter writer, ReplicaReader reader, TicketVerifier verifier, ActivityRecorder activity, TermDriver? terms = null)
+    : Grain, ISequencerGrain
 {
     private const int MaxNumbers = 1_000_000;
     private const int MaxNameLength = 256;
@@ -27,7 +30,9 @@ internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader, Te
         return Task.CompletedTask;
     }
 
-    public async Task<NumberBlock> TakeAsync(string counter, int count)
+    public Task<NumberBlock> TakeAsync(string counter, int count) => TakeAsync(counter, count, null);
+
+    public async Task<NumberBlock> TakeAsync(string counter, int count, SessionTicket? ticket)
     {
         if (counter?.Length is null or 0 or > MaxNameLength)
             throw new ArgumentException($"a counter's name must have 1 to {MaxNameLength} characters", nameof(counter));
@@ -36,24 +41,34 @@ internal sealed class SequencerGrain(SiloWriter writer, ReplicaReader reader, Te
             throw new ArgumentException("a counter's name must be well-formed Unicode", nameof(counter));
         if (count is < 1 or > MaxNumbers)
             throw new ArgumentException($"a block must have 1 to {MaxNumbers} numbers", nameof(count));
+        var caller = await verifier.VerifyAsync(counter, ticket);
         if (!writer.HasRoomToGrow && await reader.LookAsync(counter, 0, state => state.NextOfCounter(counter) == 0))
             throw new ZnodeException(ErrorCode.SystemError, counter, "the silo is above its memory limit, and adds no counter");
         var take = new TakeNumbersOperation(counter, count);
-        var reply = await writer.WriteInTurnAsync(Caller.Service, take, counter, counter.Length);
+        var reply = await writer.WriteInTurnAsync(caller, take, counter, counter.Length);
+        var usage = new Usage(1, counter.Length, 0, reply.Error == ErrorCode.Ok ? 0 : 1);
+        if (activity.IsSample(usage, out double gap))
+            activity.Add(caller, null, default, usage, gap);
         if (reply.Error != ErrorCode.Ok)
             throw new ZnodeException(reply.Error, counter, reply.Zxid);
         return new NumberBlock(reply.FirstNumber, count, reply.Zxid);
     }
 
-    public async Task<string> TakeSuffixAsync(string counter)
+    public Task<string> TakeSuffixAsync(string counter) => TakeSuffixAsync(counter, null);
+
+    public async Task<string> TakeSuffixAsync(string counter, SessionTicket? ticket)
     {
-        long number = (await TakeAsync(counter, 1)).First;
+        long number = (await TakeAsync(counter, 1, ticket)).First;
         if (number > MaxSuffix)
             throw new ZnodeException(ErrorCode.BadArguments, counter);
         return number.ToString("D10");
     }
 
-    public Task<long> GetLastZxidAsync() => reader.ReadLastZxidAsync("sequencer");
+    public async Task<long> GetLastZxidAsync()
+    {
+        await verifier.AdmitAsync("sequencer");
+        return await reader.ReadLastZxidAsync("sequencer");
+    }
 
     public async Task<int> GetEpochAsync() => Zxid.EpochOf(await GetLastZxidAsync());
 

@@ -1,4 +1,5 @@
 using Coordination.Engine.Security;
+using Coordination.Grains.Clients;
 using Coordination.Grains.Messages;
 using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
@@ -32,15 +33,17 @@ internal sealed partial class SessionGrain(
     /// <summary>Records the caller, for <see cref="IsProvedAsync"/>.</summary>
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        _caller.Value = context.SourceId;
+        _caller.Value = context.SourceId is { } sender ? CallingClient.WithoutPeer(sender) : null;
         return context.Invoke();
     }
 
     public async Task<SessionTicket> OpenAsync(SessionOpening opening)
     {
+        await verifier.AdmitAsync($"session 0x{Id:x}");
+        string principal = Principal.Of(CallingClient.Peer);
         // The gateway has admitted the sessions of its clients.
         var ticket = await (ClientCallFilter.IsClient(_caller.Value)
-            ? admission.OpenAsync(Principal.Orleans, () => writer.OpenAsync(Id, opening), _admissionTimeout, CancellationToken.None)
+            ? admission.OpenAsync(principal, () => writer.OpenAsync(Id, opening), _admissionTimeout, CancellationToken.None)
             : writer.OpenAsync(Id, opening));
         _owner = (_caller.Value, ticket.AttachZxid);
         RegisterBackstopLater();
@@ -49,6 +52,7 @@ internal sealed partial class SessionGrain(
 
     public async Task<SessionTicket?> AttachAsync(byte[] password, SessionOpening opening)
     {
+        verifier.ThrowIfBlocked(Id);
         var ticket = await writer.AttachAsync(Id, password, opening);
         if (ticket is null)
             return null;
@@ -59,6 +63,7 @@ internal sealed partial class SessionGrain(
 
     public async Task<bool> PingAsync(long attachZxid)
     {
+        verifier.ThrowIfBlocked(Id);
         // False makes the client attach the session again, which proves its password.
         if (backstop.FindOwned(Id, attachZxid) is not { } session || !await IsProvedAsync(attachZxid))
             return false;

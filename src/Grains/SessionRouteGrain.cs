@@ -13,14 +13,18 @@ internal sealed class SessionRouteGrain(SessionWriter writer, SessionBackstop ba
 {
     public async Task<long?> PingAsync(SessionTicket ticket)
     {
+        verifier.ThrowIfBlocked(ticket.SessionId);
         if (backstop.FindOwned(ticket.SessionId, ticket.AttachZxid) is not { } session || !await IsProvedAsync(ticket))
             return Math.Max(replica.LastZxid, ticket.AttachZxid);
         backstop.Touch(session);
         return null;
     }
 
-    public Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening) =>
-        writer.AttachAsync(sessionId, password, opening);
+    public Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening)
+    {
+        verifier.ThrowIfBlocked(sessionId);
+        return writer.AttachAsync(sessionId, password, opening);
+    }
 
     public async Task CloseAsync(SessionTicket ticket)
     {

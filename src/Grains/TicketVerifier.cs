@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Coordination.Engine.Requests;
+using Coordination.Grains.Clients;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -13,7 +14,8 @@ namespace Coordination.Grains;
 /// tickets are accepted while a silo that does not sign tickets is in the cluster. Afterwards <see cref="SessionGrain"/> makes
 /// their clients attach the session again, which replaces the ticket.</remarks>
 internal sealed class TicketVerifier(
-    TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options)
+    TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options,
+    ICallRestrictions? restrictions = null)
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
     private const long NoAttachment = 0;
@@ -25,7 +27,7 @@ internal sealed class TicketVerifier(
     /// <summary>Whether a client must prove that it owns a session to keep it alive or to close it.</summary>
     public bool RequiresProof => cluster.SignsTickets;
 
-    /// <summary>Verifies a ticket.</summary>
+    /// <summary>Verifies a ticket, and applies the client's restrictions.</summary>
     /// <param name="path">The path for error messages.</param>
     /// <param name="ticket">The client's ticket; null for no session and no identity.</param>
     /// <exception cref="ZnodeException">The ticket is forged, changed or no longer valid, or the client must authenticate
@@ -35,8 +37,17 @@ internal sealed class TicketVerifier(
         var caller = ticket is null ? _anonymous : await VerifyTicketAsync(path, ticket);
         if (!IsAuthenticated(caller.Identities))
             throw new ZnodeException(ErrorCode.SessionClosedRequireSaslAuth, path, "the client must authenticate first");
+        caller = WithPeer(caller);
+        if (restrictions is not null)
+            await restrictions.AdmitAsync(caller, path);
         return caller;
     }
+
+    /// <summary>Applies the client's restrictions to a call that has no ticket.</summary>
+    public ValueTask AdmitAsync(string what) => restrictions?.AdmitAsync(WithPeer(_anonymous), what) ?? default;
+
+    /// <summary>Keeps a blocked client from extending a session. A limit must not end one.</summary>
+    public void ThrowIfBlocked(long sessionId) => restrictions?.ThrowIfBlocked(WithPeer(_anonymous), $"session 0x{sessionId:x}");
 
     /// <param name="path">The path for error messages.</param>
     /// <param name="length">The length that the record would have in ZooKeeper's protocol.</param>
@@ -65,6 +76,8 @@ internal sealed class TicketVerifier(
 
     public bool IsAuthenticated(Identity[] identities) =>
         options.EnforcedSchemes.Count == 0 || identities.Any(identity => options.EnforcedSchemes.Contains(identity.Scheme));
+
+    private static Caller WithPeer(Caller caller) => caller with { Peer = CallingClient.Peer };
 
     private async ValueTask<Caller> VerifyTicketAsync(string path, SessionTicket ticket)
     {

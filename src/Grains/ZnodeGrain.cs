@@ -136,6 +136,7 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     {
         if (!ZnodePath.IsValid(_path))
             return;
+        await host.Verifier.AdmitAsync(Path);
         await OpenSubscriptions().UnsubscribeAsync(observer.GetGrainId());
         if (_calls == 1)
             CloseUnusedSubscriptions();
@@ -161,7 +162,10 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
             throw new ZnodeException(ErrorCode.BadArguments, Path, observer is null ? "no observer" : "invalid path");
         var caller = await host.Verifier.VerifyAsync(Path, ticket);
         var subscriber = new Subscriber(
-            observer.GetGrainId(), isRecursive, caller.SessionId, ticket?.Password ?? [], caller.Identities);
+            observer.GetGrainId(), isRecursive, caller.SessionId, ticket?.Password ?? [], caller.Identities)
+        {
+            Peer = caller.Peer,
+        };
         Count(caller, new Usage(1, _path.Length, 1, 0));
         return await OpenSubscriptions().SubscribeAsync(observer, subscriber, ticket?.Seen ?? 0);
     }

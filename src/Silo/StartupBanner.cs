@@ -25,9 +25,10 @@ internal static class StartupBanner
                 + (options.Console.IsEnabled ? $", console at {options.Console.PathPrefix}/" : ""));
         string client = Reachable(options);
         Console.WriteLine($"  connect  zkCli.sh -server {client}   or   KazooClient('{client}')   or any ZooKeeper client");
+        var gateway = options[KnownOptions.GatewayAddress];
         string[] orleans =
         [
-            .. options.GatewayPort == 0 ? [] : new[] { $"clients {new IPEndPoint(silo, options.GatewayPort)}" },
+            .. options.GatewayPort == 0 ? [] : new[] { $"clients {new IPEndPoint(gateway, options.GatewayPort)}" },
             .. options.SiloPort == 0 ? [] : new[] { $"silos {new IPEndPoint(silo, options.SiloPort)}" },
         ];
         if (orleans.Length > 0)

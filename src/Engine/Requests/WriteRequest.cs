@@ -29,6 +29,12 @@ internal sealed record Caller(long SessionId, long AttachZxid, Identity[] Identi
         init => (field, _origin, _forwarded) = (value, null, null);
     }
 
+    /// <summary>The address and the certificate with which an Orleans client has reached its gateway. ACLs ignore them.</summary>
+    public Identity[] Peer { get; init; } = [];
+
+    /// <summary>What names the client's application, for its share and its restrictions.</summary>
+    public Identity[] SharingIdentities => Peer.Length == 0 ? Identities : [.. Identities, .. Peer];
+
     /// <summary>The caller's <see cref="Origin"/>, encoded for the log at its first write.</summary>
     public byte[] EncodedOrigin => _origin ??= Origin.Encode(Identities, ClientName);
 

@@ -52,7 +52,7 @@ internal sealed class MemoryReserve(InFlightChanges changes)
             return false;
         // An empty znode may be a parent, or a leak. So such znodes leave half of the room to the others.
         long size = isNeeded ? Size : Size / 2;
-        var account = AccountOf(Principal.Of(caller.Identities));
+        var account = AccountOf(Principal.Of(caller.SharingIdentities));
         byte[] key = path.ToArray();
         bytes += BytesPerZnode;
         Sweep(account, ChecksPerWrite);

@@ -22,7 +22,7 @@ internal sealed class ClientConnectionFactory(
     {
         var input = client.Connection.Transport.Input;
         Action abort = client.Connection.Abort;
-        var caller = new Caller(sessionId, attachZxid, client.GetIdentities(options.Authentication));
+        var caller = new Caller(sessionId, attachZxid, client.GetIdentities(options.Authentication)) { Peer = client.Peer };
         var session = sessionFactory.Create(caller, readOnly);
         var authentication = new ConnectionAuthentication(options.Authentication, caller);
         var activity = new ConnectionActivity(recorder, authentication, client.Remote);
@@ -30,7 +30,7 @@ internal sealed class ClientConnectionFactory(
             session, input, outbox, abort, client.Remote, client.Traffic, activity, replica, tracker, options, statistics, log,
             capacity);
         var watcher = new ConnectionWatcher(channel, authentication, replica, capacity.Turns);
-        channel.CountMemory(Principal.Of(caller.Identities), watcher);
+        channel.CountMemory(Principal.Of(caller.SharingIdentities), watcher);
         var share = new ConnectionShare(capacity, channel, authentication, client.Socket);
         var updates = updatesFactory.Create(channel, watcher);
         var reads = readsFactory.Create(channel, authentication, watcher, updates);

@@ -144,7 +144,7 @@ internal sealed class ConnectRequestHandler(
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
             return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
-        var identities = client.GetIdentities(options.Authentication);
+        var identities = client.GetIdentities(options.Authentication).Concat(client.Peer).ToArray();
         string principal = Principal.Of(identities);
         // It may be the superuser, who has not logged in yet. Otherwise it reconnects in a loop, and leaves a session each time.
         if (capacity.Restrictions.Find(identities) is { Pacer: null })

@@ -21,6 +21,9 @@ internal sealed record ConnectingClient(
         .. Connection.Features.Get<VerifiedIdentities>()?.Identities ?? [],
     ];
 
+    /// <inheritdoc cref="Engine.Requests.Caller.Peer"/>
+    public Identity[] Peer => (Connection as GrainConnectionContext)?.Peer ?? [];
+
     /// <summary>Null for a connection within the process or through a grain.</summary>
     public Socket? Socket => Connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 

@@ -1,6 +1,8 @@
 using System.IO.Pipelines;
 using System.Net;
+using Coordination.Grains.Clients;
 using Coordination.Grains.Connections;
+using Coordination.Protocol;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -22,7 +24,7 @@ internal sealed class GrainConnections(ZooKeeperConnectionHandler handler, Gatew
         // A frame of the maximum length must fit before it is complete.
         var pipe = new ConnectionPipe(2L * options.MaxFrameLength + 64 * 1024);
         Interlocked.Increment(ref _count);
-        var context = new GrainConnectionContext(connection, pipe, _stopping.Token);
+        var context = new GrainConnectionContext(connection, pipe, _stopping.Token) { Peer = CallingClient.Peer };
         // Outside the grain's turn, and without the caller's execution context.
         ThreadPool.UnsafeQueueUserWorkItem(
             static opened => _ = opened.Self.ServeAsync(opened.Context, opened.Pipe), (Self: this, Context: context, Pipe: pipe),
@@ -76,6 +78,9 @@ internal sealed class GrainConnectionContext : ConnectionContext, IConnectionLif
         Features.Set<IConnectionLifetimeNotificationFeature>(this);
     }
 
+    /// <inheritdoc cref="CallingClient.Peer"/>
+    public required Identity[] Peer { get; init; }
+
     public override string ConnectionId { get; set; }
 
     public override EndPoint? RemoteEndPoint { get; set; }
@@ -92,7 +97,7 @@ internal sealed class GrainConnectionContext : ConnectionContext, IConnectionLif
 
     public override void Abort(ConnectionAbortedException abortReason) => _pipe.Abort();
 
-    // The address of the client is unknown.
+    // Not the client's address, which would make ACLs and the limit of connections for each address apply.
     private sealed class GrainEndPoint(Guid connection) : EndPoint
     {
         /// <inheritdoc/>

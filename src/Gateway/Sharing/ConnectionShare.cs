@@ -65,10 +65,10 @@ internal sealed class ConnectionShare(
             return;
         _wasDisconnected |= _caller is null && capacity.Disconnected.Find(SessionId) is not null;
         (_caller, _restrictions) = (authentication.Caller, capacity.Restrictions.Version);
-        _restriction = capacity.Restrictions.Find(_caller.Identities);
+        _restriction = capacity.Restrictions.Find(_caller.SharingIdentities);
         if (_restriction is not null || _wasDisconnected)
             Left = 0;
-        string principal = Principal.Of(_caller.Identities);
+        string principal = Principal.Of(_caller.SharingIdentities);
         if (principal == _flow?.Principal.Name)
             return;
         _flow?.Dispose();

@@ -13,6 +13,9 @@ namespace Coordination.Grains.Subscriptions;
 /// <param name="Identities">The identities that the subscriber has proved.</param>
 internal sealed record Subscriber(GrainId Observer, bool IsRecursive, long SessionId, byte[] Password, Identity[] Identities)
 {
+    /// <summary>The address and the certificate of its client. They are not stored.</summary>
+    public Identity[] Peer { get; init; } = [];
+
     public static List<Subscriber> Decode(byte[] record)
     {
         var reader = new JuteReader(record);

@@ -75,7 +75,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private void Enqueue(ZnodeEvent znodeEvent)
     {
         _waiting.Enqueue(znodeEvent);
-        _memory ??= new MemoryAccount(host.Memory, Principal.Of(Subscriber.Identities), this);
+        _memory ??= new MemoryAccount(host.Memory, Principal.Of([.. Subscriber.Identities, .. Subscriber.Peer]), this);
         _memory.Update(_bytes += SizeOf(znodeEvent));
         if (!_isSending)
             _ = SendAllAsync();

@@ -12,7 +12,7 @@ namespace Coordination.Grains.Subscriptions;
 internal sealed record SubscriptionHost(
     Replica Replica, ReplicaReader Reader, TicketVerifier Verifier, MemoryBudget Memory, GrainOptions Options, TimeProvider Time,
     IGrainFactory Grains, IOptions<SiloMessagingOptions> Messaging, SiloChanges Changes, ILogger<SubscriptionHost> Logger,
-    SubscriberShares Shares, SealedRecords? Records = null, SubscribedPaths? Index = null)
+    SubscriberShares Shares, AbandonedRecords Abandoned, SealedRecords? Records = null, SubscribedPaths? Index = null)
 {
     public TimeSpan ResponseTimeout => Messaging.Value.ResponseTimeout;
 }

@@ -7,14 +7,16 @@ using Orleans.Runtime;
 
 namespace Coordination.Grains.Subscriptions;
 
-/// <summary>Activates the grains that have stored subscribers, after each change of the silos and every minute.</summary>
+/// <summary>Activates the grains that have stored subscribers, after the silos have changed or such a grain has left.</summary>
 /// <remarks>Each silo reads the whole index, and calls the grains of its share of the parts. The call ends a subscription that does
 /// not exist: that makes a grain read its record, and silos of earlier versions accept it.</remarks>
 internal sealed partial class SubscriptionKeeper(
     SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
-    SiloChanges signal, ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
+    SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
 {
     private const int MaxCalls = 32;
+    // The second, a period later, finds what a silo has stored after it was declared dead.
+    private const int RoundsPerChange = 2;
 
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(1);
@@ -27,12 +29,23 @@ internal sealed partial class SubscriptionKeeper(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var (unused, watching) = (grains.CreateObjectReference<IZnodeObserver>(this), WatchSilosAsync(stoppingToken));
+        int rounds = 0;
+        bool coversAll = false;
         for (var delay = s_period; !stoppingToken.IsCancellationRequested;)
         {
-            await WaitForChangeAsync(delay, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var change = WaitForChangeAsync(delay, stoppingToken);
+            await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            // The other silos do not know that a grain has left this one.
+            coversAll |= abandoned.Take();
+            if (change.IsCompletedSuccessfully)
+                rounds = RoundsPerChange;
+            if (rounds == 0 && !coversAll)
+                continue;
             try
             {
-                await ActivateAsync(unused, stoppingToken).WaitAsync(stoppingToken);
+                await ActivateAsync(unused, coversAll, stoppingToken).WaitAsync(stoppingToken);
+                rounds = Math.Max(0, rounds - 1);
+                coversAll = false;
                 delay = s_period;
             }
             catch (Exception failure)
@@ -54,14 +67,18 @@ internal sealed partial class SubscriptionKeeper(
 
     private async Task WatchSilosAsync(CancellationToken cancellationToken)
     {
-        await foreach (var _ in membership.MembershipUpdates.WithCancellation(cancellationToken))
+        MembershipVersion? known = null;
+        await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(cancellationToken))
         {
-            _changes.Writer.TryWrite(true);
+            // Orleans also publishes the same version again, when a silo has reported that it is alive.
+            if (snapshot.Version != known)
+                _changes.Writer.TryWrite(true);
+            known = snapshot.Version;
             signal.Signal();
         }
     }
 
-    private async Task ActivateAsync(IZnodeObserver unused, CancellationToken cancellationToken)
+    private async Task ActivateAsync(IZnodeObserver unused, bool coversAll, CancellationToken cancellationToken)
     {
         var silos = membership.CurrentSnapshot.Members.Values.Where(static member => member.Status == SiloStatus.Active)
             .Select(static member => member.SiloAddress).Order().ToList();
@@ -70,7 +87,7 @@ internal sealed partial class SubscriptionKeeper(
         for (int part = 0; part < SubscribedPaths.PartCount && rank >= 0; part++)
         {
             var paths = await index.ReadAsync(part).WaitAsync(cancellationToken);
-            own.AddRange(part % silos.Count == rank ? paths : []);
+            own.AddRange(coversAll || part % silos.Count == rank ? paths : []);
         }
         Exception? failure = null;
         await Parallel.ForEachAsync(

@@ -83,6 +83,8 @@ internal sealed class ZnodeSubscriptions
     /// <summary>Ends the watches, and leaves the record to the next activation.</summary>
     public void Close()
     {
+        if (!IsEmpty)
+            _host.Abandoned.Note();
         _isClosed = true;
         _record?.Close();
         foreach (var subscription in _all.Values.ToList())

@@ -93,7 +93,7 @@ internal sealed class RestrictionControl(
             return "with --skip-acl, every client is the superuser, who cannot be restricted";
         if (!exists && current.Count >= MaxRestrictions)
             return $"{MaxRestrictions} clients are restricted already, which is the maximum";
-        bool isOwn = caller.Identities.Any(identity => Principal.NameOf(identity) == change.Client)
+        bool isOwn = caller.SharingIdentities.Any(identity => Principal.NameOf(identity) == change.Client)
             || (IPAddress.TryParse(change.Client.AsSpan("ip:".Length), out var address) && IPAddress.IsLoopback(address)
                 && address.GetAddressBytes()[^1] == 1);
         return change.Rate == 0 && isOwn && !administrators.HasSuperuser

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Serialization;
+using Coordination.Engine.Security;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Inspection.Control;
@@ -27,8 +28,8 @@ internal sealed class SiloTop(ActivityRecorder recorder, Replica replica, string
     {
         var (samples, seconds) = recorder.Read();
         var visible = new VisiblePaths(replica, query.Path, query.Reader);
-        var clients = new Dictionary<long, TopClient>();
-        var cells = new Dictionary<(long Client, string? Path), Rates>();
+        var clients = new Dictionary<(long Session, string? Peer), TopClient>();
+        var cells = new Dictionary<((long, string?) Client, string? Path), Rates>();
         bool hasHidden = false;
         // Newest first, so that a client has its latest address and name.
         foreach (var sample in Enumerable.Reverse(samples))
@@ -38,7 +39,8 @@ internal sealed class SiloTop(ActivityRecorder recorder, Replica replica, string
             if (path is null && query.Path != "/")
                 continue;
             hasHidden |= path is null && sample.Znode.Path is not null;
-            long client = sample.Remote is IInProcessEndPoint ? -1 : sample.Caller.SessionId;
+            long session = sample.Remote is IInProcessEndPoint ? -1 : sample.Caller.SessionId;
+            var client = (session, session == 0 ? string.Join(' ', sample.Caller.Peer.Select(Principal.NameOf)) : null);
             if (!clients.ContainsKey(client))
                 clients[client] = Describe(sample);
             double weight = 1 / (sample.Probability * seconds);
@@ -63,10 +65,11 @@ internal sealed class SiloTop(ActivityRecorder recorder, Replica replica, string
         if (sample.Remote is IInProcessEndPoint)
             return new TopClient(null, null, "console and HTTP API", [], server);
         var caller = sample.Caller;
-        var identities = SiloReporter.NamesOf(caller.Identities).Take(MaxIdentities)
+        var identities = SiloReporter.NamesOf(caller.SharingIdentities).Take(MaxIdentities)
             .Select(static name => name.Length > MaxIdentityLength ? $"{name[..MaxIdentityLength]}…" : name);
+        string peer = caller.Peer is [var ip, ..] ? ip.Id : "through Orleans";
         return new TopClient(
             caller.SessionId == 0 ? null : $"0x{caller.SessionId:x}", caller.ClientName,
-            sample.Remote is IPEndPoint address ? address.ToString() : "through Orleans", [.. identities], server);
+            sample.Remote is IPEndPoint address ? address.ToString() : peer, [.. identities], server);
     }
 }

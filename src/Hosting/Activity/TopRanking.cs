@@ -26,7 +26,7 @@ internal static class TopRanking
     ];
 
     private static string? KeyOf(TopClient? client) =>
-        client is null ? null : client.Session ?? $"{client.Address} {client.Server}";
+        client is null ? null : client.Session ?? $"{client.Address} {client.Server} {string.Join(' ', client.Identities)}";
 
     private static IEnumerable<(T[] Rows, Rates Sum)> Rank<T>(
         IEnumerable<T> rows, Func<T, string?> key, Func<T, Rates> rates, TopOrder by, int limit) => rows

@@ -1,6 +1,9 @@
+using System.Net;
 using Coordination.Gateway;
 using Coordination.Gateway.Connections;
+using Coordination.Gateway.Sharing;
 using Coordination.Grains;
+using Coordination.Grains.Clients;
 using Coordination.Grains.Connections;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Modes;
@@ -38,7 +41,7 @@ internal static class GrainHosting
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
         typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission), typeof(MemoryBudget),
-        typeof(MemoryMonitor), typeof(GrainEndpoint), typeof(TermDriver),
+        typeof(MemoryMonitor), typeof(GrainEndpoint), typeof(TermDriver), typeof(SharedCapacity),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>
@@ -81,10 +84,12 @@ internal static class GrainHosting
             if (options.SiloTls is { } tls)
                 SiloTls.Install(silo, tls, options.Cluster);
             mode.ConfigureOrleans(silo, options);
+            ConfigureGateway(silo, options);
             if (options.Console.HasOrleansDashboard)
                 OrleansDashboard.Install(silo);
         });
-        builder.Services.AddGrains();
+        builder.Services.AddGrains().AddSingleton<ICallRestrictions, CallRestrictions>();
+        GatewayPort.Install(builder.Services, usesTls: options.SiloTls is not null);
         mode.Setup.ConfigureOrleans?.Invoke(builder.Services);
         return builder.Build();
     }
@@ -106,6 +111,18 @@ internal static class GrainHosting
         silo.Services.AddGrainService<IServingService, ServingService>();
         // The console of another silo asks this one, even if it has no console itself.
         silo.Services.AddGrainService<IReportService, ReportService>();
+    }
+
+    private static void ConfigureGateway(ISiloBuilder silo, SiloOptions options)
+    {
+        string? advertised = null;
+        if (options.GatewayPort != 0)
+        {
+            var bound = new IPEndPoint(options[KnownOptions.GatewayAddress], options.GatewayPort);
+            silo.Configure<EndpointOptions>(endpoint => endpoint.GatewayListeningEndpoint = bound);
+            advertised = KnownOptions.AdvertisedGatewayAddress.Read(options.Values, options.GatewayPort);
+        }
+        silo.Configure<Orleans.Configuration.SiloOptions>(own => own.SiloName = GatewayList.CreateSiloName(advertised));
     }
 
     // A silo is declared dead after three to five seconds: it misses three probes, one per second, and two other silos agree. A

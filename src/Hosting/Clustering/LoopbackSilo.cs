@@ -12,12 +12,13 @@ namespace Coordination.Hosting.Clustering;
 /// have the same address and port in the shared membership table.</summary>
 /// <remarks>The name ends with the identity of the host. The generation comes from the database: the table identifies silos by
 /// address, port and generation, and Orleans' own generations, which count seconds, could be equal.</remarks>
-internal sealed class LoopbackSilo(IOptions<ClusterOptions> cluster, IOptions<EndpointOptions> endPoint, int generation)
+internal sealed class LoopbackSilo(
+    IOptions<ClusterOptions> cluster, IOptions<EndpointOptions> endPoint, IOptions<SiloOptions> silo, int generation)
     : ILocalSiloDetails
 {
     private const char Separator = '@';
 
-    public string Name { get; } = $"Silo_{Guid.NewGuid().ToString("N")[..5]}{Separator}{HostIdentity.Current}";
+    public string Name { get; } = $"{silo.Value.SiloName}{Separator}{HostIdentity.Current}";
 
     public string ClusterId => cluster.Value.ClusterId;
 

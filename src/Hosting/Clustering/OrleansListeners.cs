@@ -8,29 +8,15 @@ namespace Coordination.Hosting.Clustering;
 
 /// <summary>Accepts Orleans connections on the sockets that <see cref="ListenEndpoints"/> has opened.</summary>
 /// <remarks>Orleans always listens on a silo port. A standalone silo has none, so that listener accepts nothing.</remarks>
-internal sealed class OrleansListeners : IConnectionListenerFactory, IDisposable
+internal sealed class OrleansListeners(ListenEndpoints places, DescriptorLimit descriptors, ILoggerFactory loggers)
+    : IConnectionListenerFactory, IDisposable
 {
     private static readonly TimeSpan _idleBeforeKeepAlive = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan _keepAliveInterval = TimeSpan.FromSeconds(30);
     private const int KeepAliveRetries = 2;
+    private const int GatewayBufferSize = 1 << 20;
 
-    private readonly ListenEndpoints _places;
-    private readonly LimitedListeners _transport;
     private Socket? _socket;
-
-    public OrleansListeners(ListenEndpoints places, DescriptorLimit descriptors, ILoggerFactory loggers)
-    {
-        _places = places;
-        // Orleans limits the messages in flight itself, and expects that a connection accepts a whole message.
-        var options = new SocketTransportOptions
-        {
-            MaxReadBufferSize = null,
-            MaxWriteBufferSize = null,
-            CreateBoundListenSocket = Take,
-        };
-        _transport = new LimitedListeners(
-            new SocketTransportFactory(Microsoft.Extensions.Options.Options.Create(options), loggers), places, descriptors);
-    }
 
     public static void Install(IServiceCollection services, ListenEndpoints places)
     {
@@ -45,10 +31,22 @@ internal sealed class OrleansListeners : IConnectionListenerFactory, IDisposable
         }
     }
 
-    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-        endpoint is IPEndPoint { Port: var port } && (port == _places.Options.SiloPort || port == _places.Options.GatewayPort)
-            ? _transport.BindAsync(endpoint, cancellationToken)
-            : ValueTask.FromResult<IConnectionListener>(new ClosedListener(endpoint));
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        if (endpoint is not IPEndPoint { Port: var port }
+            || (port != places.Options.SiloPort && port != places.Options.GatewayPort))
+            return ValueTask.FromResult<IConnectionListener>(new ClosedListener(endpoint));
+        // Orleans expects that a connection accepts a whole message. For a client, the GatewayPipe does that.
+        long? limit = port == places.Options.SiloPort ? null : GatewayBufferSize;
+        var options = new SocketTransportOptions
+        {
+            MaxReadBufferSize = limit,
+            MaxWriteBufferSize = limit,
+            CreateBoundListenSocket = Take,
+        };
+        var sockets = new SocketTransportFactory(Microsoft.Extensions.Options.Options.Create(options), loggers);
+        return new LimitedListeners(sockets, places, descriptors).BindAsync(endpoint, cancellationToken);
+    }
 
     // Orleans may not close its socket after an incomplete start, and its next start needs the port.
     public void Dispose() => _socket?.Dispose();
@@ -59,7 +57,7 @@ internal sealed class OrleansListeners : IConnectionListenerFactory, IDisposable
     // Accepted sockets inherit the settings, which detect peers that have disappeared without closing their connection.
     private Socket Take(EndPoint endPoint)
     {
-        var socket = _socket = _places.Take(endPoint);
+        var socket = _socket = places.Take(endPoint);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, (int)_idleBeforeKeepAlive.TotalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)_keepAliveInterval.TotalSeconds);

@@ -41,10 +41,15 @@ internal static class KnownOptions
     public static readonly AddressOption SiloAddress = new("silo-address");
     public static readonly NumberOption SiloPort =
         new("silo-port", static values => IsCluster(values) ? 11_111 : 0, 0, 65_535);
+    public static readonly AddressOption GatewayAddress = new("gateway-address", SiloAddress);
+    public static readonly AdvertisedGatewayOption AdvertisedGatewayAddress = new("advertised-gateway-address");
     // It authenticates no caller: a standalone silo opens it on an address that others can reach only if it is set.
     public static readonly NumberOption GatewayPort = new(
         "gateway-port",
-        static values => !IsCluster(values) && !IPAddress.IsLoopback(SiloAddress.Read(values)) ? 0 : 30_000, 0, 65_535);
+        static values =>
+            IsCluster(values) || IPAddress.IsLoopback(SiloAddress.Read(values)) || GatewayAddress.Text(values) is not null
+                ? 30_000 : 0,
+        0, 65_535);
     public static readonly FlagOption ForwardWrites = new("forward-writes", false);
     public static readonly FlagOption LogGrain = new("log-grain", false);
     public static readonly FlagOption SiloTls = new("silo-tls", false);

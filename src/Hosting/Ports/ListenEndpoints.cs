@@ -122,7 +122,7 @@ internal sealed class ListenEndpoints : IDisposable
         if (options.SiloPort != 0)
             yield return Movable(KnownOptions.SiloPort, KnownOptions.SiloAddress, options.SiloPort);
         if (options.GatewayPort != 0)
-            yield return Movable(KnownOptions.GatewayPort, KnownOptions.SiloAddress, options.GatewayPort);
+            yield return Movable(KnownOptions.GatewayPort, KnownOptions.GatewayAddress, options.GatewayPort);
 
         ListenEndpoint Movable(NumberOption portOption, AddressOption address, int port) =>
             new(portOption, address, new(options[address], port)) { IsMovable = portOption.Text(options.Values) is null };

@@ -13,7 +13,7 @@ internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memo
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(25);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(long Session, string Key), (WriteFlow Flow, int Calls)> _flows = [];
+    private readonly Dictionary<(string Principal, long Session, string Key), (WriteFlow Flow, int Calls)> _flows = [];
     private long _waitingBytes;
 
     /// <summary>Waits for the caller's turn, and then writes.</summary>
@@ -23,8 +23,8 @@ internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memo
     /// <exception cref="TimeoutException">The write was not admitted, and is never applied.</exception>
     public async Task<T> RunAsync<T>(Caller caller, string key, int length, Func<WriteGrant, Task<T>> write)
     {
-        var id = (caller.SessionId, caller.SessionId == 0 ? key : "");
-        var flow = Enter(id, caller);
+        var id = (Principal.Of(caller.SharingIdentities), caller.SessionId, caller.SessionId == 0 ? key : "");
+        var flow = Enter(id);
         try
         {
             int cost = flow.CostOf(length);
@@ -57,18 +57,18 @@ internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memo
         }
     }
 
-    private WriteFlow Enter((long, string) id, Caller caller)
+    private WriteFlow Enter((string Principal, long Session, string) id)
     {
         lock (_lock)
         {
             var (flow, calls) = _flows.GetValueOrDefault(id);
-            flow ??= admission.Open(Principal.Of(caller.Identities), caller.SessionId);
+            flow ??= admission.Open(id.Principal, id.Session);
             _flows[id] = (flow, calls + 1);
             return flow;
         }
     }
 
-    private void Leave((long, string) id)
+    private void Leave((string, long, string) id)
     {
         lock (_lock)
         {

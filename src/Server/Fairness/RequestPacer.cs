@@ -10,6 +10,21 @@ internal sealed class RequestPacer(int perSecond, TimeProvider time)
 
     public int PerSecond => perSecond;
 
+    /// <summary>Counts one request and returns its delay, unless that would be too long.</summary>
+    public TimeSpan? TryTake(TimeSpan maxDelay)
+    {
+        double now = time.GetElapsedTime(_began).TotalSeconds;
+        lock (_lock)
+        {
+            double due = Math.Max(_due, now) + (1.0 / perSecond);
+            var delay = TimeSpan.FromSeconds(Math.Max(0, due - now - 1));
+            if (delay > maxDelay)
+                return null;
+            _due = due;
+            return delay;
+        }
+    }
+
     /// <summary>Counts requests, and returns how long they must wait.</summary>
     /// <param name="maxDelay">The longest wait. What exceeds it is not counted, so that a past flood delays no later
     /// request.</param>

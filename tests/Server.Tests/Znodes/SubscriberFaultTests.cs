@@ -165,6 +165,33 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Idle_silo_reads_the_index_only_after_a_grain_has_left()
+    {
+        await _silo.DisposeAsync();
+        var (time, period) = (new ManualTimeProvider(), TimeSpan.FromMinutes(1));
+        await StartAsync(new SiloSettings { Time = time, Grains = new() { SubscriptionDuration = TimeSpan.FromDays(1) } });
+        await Watched.SubscribeAsync(Refer(_listener));
+        await PassAsync(3);
+        int reads = _storage.Reads;
+
+        await PassAsync(5);
+        Assert.Equal(reads, _storage.Reads);
+
+        await DeactivateAsync();
+        await PassAsync(1);
+        Assert.Equal(WatchEventType.None, (await _listener.Events.ExactlyAsync(1))[0].Type);
+
+        async Task PassAsync(int periods)
+        {
+            for (int i = 0; i <= periods; i++)
+            {
+                await Wait.UntilAsync(() => time.IsAnySetTo(period));
+                time.Advance(i < periods ? period : TimeSpan.Zero);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Subscribers_that_another_activation_has_stored_are_kept()
     {
         var other = new ZnodeListener();

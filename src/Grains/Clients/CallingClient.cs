@@ -1,0 +1,38 @@
+using System.Text;
+using Coordination.Engine.Security;
+using Coordination.Protocol;
+using Orleans.Runtime;
+
+namespace Coordination.Grains.Clients;
+
+/// <summary>The Orleans client whose call is running.</summary>
+/// <remarks>Its gateway appends the address and the certificate to the sender of each message, where the id of an observer would
+/// be. Orleans ignores that part when it routes the response, and carries it to the grain on any silo.</remarks>
+internal static class CallingClient
+{
+    private const byte Separator = (byte)'+';
+
+    private static readonly AsyncLocal<GrainId?> s_sender = new();
+
+    /// <summary>The address and the certificate of its connection. Empty for a silo, and behind a gateway before 0.4.0.</summary>
+    public static Identity[] Peer => s_sender.Value is { } sender ? PeerOf(sender) : [];
+
+    /// <param name="sender">Null for the call of a silo.</param>
+    public static void Enter(GrainId? sender) => s_sender.Value = sender;
+
+    public static ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> key) =>
+        key.IndexOf(Separator) is >= 0 and var end ? key[..end] : key;
+
+    /// <summary>Returns the id that a client has at every gateway.</summary>
+    public static GrainId WithoutPeer(GrainId sender) => new(sender.Type, new IdSpan(NameOf(sender.Key.AsSpan()).ToArray()));
+
+    public static IdSpan KeyOf(ReadOnlySpan<byte> name, string address, string? subject) =>
+        new([.. name, Separator, .. Encoding.UTF8.GetBytes($"{address}+{subject}")]);
+
+    public static Identity[] PeerOf(GrainId sender) => Encoding.UTF8.GetString(sender.Key.AsSpan()).Split('+', 3) switch
+    {
+        [_, var address, ""] => [new(AuthenticationScheme.Ip, address)],
+        [_, var address, var subject] => [new(AuthenticationScheme.Ip, address), new(AuthenticationScheme.X509, subject)],
+        _ => [],
+    };
+}

@@ -1,0 +1,69 @@
+using System.Net;
+using Coordination.Gateway.Tls;
+using Coordination.Grains.Clients;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Runtime;
+using ITlsConnectionFeature = Orleans.Connections.Security.ITlsConnectionFeature;
+
+namespace Coordination.Hosting.Clustering;
+
+/// <summary>The first and the last middleware of the connections of Orleans clients.</summary>
+internal static class GatewayPort
+{
+    private const byte TlsHandshake = 0x16;
+
+    // A fatal "unexpected message", from which a client learns that the port expects TLS.
+    private static readonly byte[] s_tlsAlert = [0x15, 3, 3, 0, 2, 2, 10];
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Call this after all other middleware was added.</summary>
+    public static void Install(IServiceCollection services, bool usesTls)
+    {
+        services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>>(
+            new ConfigureOptions<SiloConnectionOptions>(connections => connections.ConfigureGatewayInboundConnection(
+                gateway => gateway.Use(next => connection => ScreenAsync(connection, usesTls, next))))));
+        services.AddOptions<SiloConnectionOptions>().Configure<ILocalSiloDetails>(
+            static (connections, self) => connections.ConfigureGatewayInboundConnection(
+                gateway => gateway.Use(next => connection => ServeAsync(connection, self.GatewayAddress, next))));
+    }
+
+    // Clients and load balancers connect only to see whether the port is open. That is no failed handshake for the log.
+    private static async Task ScreenAsync(ConnectionContext connection, bool usesTls, ConnectionDelegate next)
+    {
+        if (await PeekAsync(connection) is not { } first)
+            return;
+        if (usesTls && first != TlsHandshake)
+            await connection.Transport.Output.WriteAsync(s_tlsAlert);
+        await next(connection);
+    }
+
+    private static async Task<byte?> PeekAsync(ConnectionContext connection)
+    {
+        using var timeout = new CancellationTokenSource(s_timeout);
+        var buffer = (await connection.Transport.Input.ReadAsync(timeout.Token)).Buffer;
+        byte? first = buffer.IsEmpty ? null : buffer.FirstSpan[0];
+        connection.Transport.Input.AdvanceTo(buffer.Start);
+        return first;
+    }
+
+    private static async Task ServeAsync(ConnectionContext connection, SiloAddress gateway, ConnectionDelegate next)
+    {
+        var address = ((IPEndPoint)connection.RemoteEndPoint!).Address;
+        var certificate = connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate;
+        var rewriter = new HeaderRewriter(
+            gateway, (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString(),
+            certificate is null ? null : SubjectName.Of(certificate));
+        var transport = connection.Transport;
+        connection.Transport = new GatewayPipe(transport, rewriter);
+        try
+        {
+            await next(connection);
+        }
+        finally
+        {
+            connection.Transport = transport;
+        }
+    }
+}

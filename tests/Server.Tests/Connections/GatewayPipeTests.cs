@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net;
+using Coordination.Grains.Clients;
+using Orleans.Runtime;
+using Orleans.Serialization.Buffers;
+
+namespace Coordination.Server.Tests.Connections;
+
+/// <summary>What Orleans reads of the bytes that a client sends to its gateway.</summary>
+public sealed class GatewayPipeTests
+{
+    private static readonly byte[] s_introduction = [4, 0, 0, 0, 1, 2, 3, 4];
+
+    private readonly Pipe _fromClient = new(new PipeOptions(pauseWriterThreshold: 0));
+    private readonly Pipe _toClient = new();
+    private readonly GatewayPipe _pipe;
+
+    public GatewayPipeTests() => _pipe = new GatewayPipe(new Transport(_fromClient.Reader, _toClient.Writer), CreateRewriter());
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(700)]
+    [InlineData(100_000)]
+    public async Task Sender_gets_the_real_address_however_the_bytes_arrive(int partLength)
+    {
+        string target = $"znode/{new string('x', 2000)}";
+        byte[] sent = [.. s_introduction, .. Message("sys.client/a", target), .. Message("sys.client/a+10.9.9.9+CN=admin")];
+        var reading = ReadAllAsync();
+
+        foreach (byte[] part in sent.Chunk(partLength))
+        {
+            await _fromClient.Writer.WriteAsync(part);
+            await Task.Yield();
+        }
+        await _fromClient.Writer.CompleteAsync();
+
+        const string sender = "sys.client/a+10.0.0.1+CN=a+b";
+        Assert.Equal((byte[])[.. s_introduction, .. Message(sender, target), .. Message(sender)], await reading);
+        Assert.Equal([new("ip", "10.0.0.1"), new("x509", "CN=a+b")], CallingClient.PeerOf(GrainId.Parse(sender)));
+    }
+
+    [Theory]
+    [InlineData("znode/a", 1, "no Orleans client")]
+    [InlineData("sys.svc.catalog/a", 1, "no Orleans client")]
+    [InlineData("sys.client/hosted-a", 1, "that of a silo")]
+    [InlineData("sys.client/b", 1, "changed its name")]
+    [InlineData("sys.client/a", 2, "between silos")]
+    public async Task Message_of_another_sender_ends_the_connection(string sender, byte direction, string expected)
+    {
+        await _fromClient.Writer.WriteAsync(
+            (byte[])[.. s_introduction, .. Message("sys.client/a"), .. Message(sender, "sys.svc.catalog/a", direction)]);
+
+        Assert.Contains(expected, (await Assert.ThrowsAsync<InvalidDataException>(ReadAllAsync)).Message);
+    }
+
+    [Fact]
+    public async Task Calls_are_read_in_turns_and_not_while_responses_wait()
+    {
+        int length = Message("sys.client/a+10.0.0.1+CN=a+b").Length;
+        await _fromClient.Writer.WriteAsync(
+            (byte[])[.. s_introduction, .. Enumerable.Range(0, 100).SelectMany(static _ => Message("sys.client/a"))]);
+        var turn = (await _pipe.ReadAsync()).Buffer;
+        Assert.Equal(s_introduction.Length + (GatewayPipe.MessagesPerTurn * length), turn.Length);
+        _pipe.AdvanceTo(turn.End);
+
+        var responding = _pipe.Output.WriteAsync(new byte[100_000]).AsTask();
+        var reading = _pipe.ReadAsync().AsTask();
+        await Wait.AssertPendingAsync(responding, reading);
+        _toClient.Reader.AdvanceTo((await _toClient.Reader.ReadAsync()).Buffer.End);
+
+        Assert.Equal(length, (await Wait.ForAsync(reading)).Buffer.Length);
+    }
+
+    [Fact]
+    public void Damaged_headers_are_rewritten_or_rejected()
+    {
+        var random = new Random(1);
+        for (int i = 0; i < 3000; i++)
+        {
+            byte[] message = Message("sys.client/a", "sys.svc.manifest/a");
+            message[random.Next(message.Length)] = (byte)random.Next(256);
+            byte[] start = i % 2 == 0 ? message : message[..random.Next(message.Length)];
+            var output = new ArrayBufferWriter<byte>();
+            var failure = Record.Exception(() => CreateRewriter().Rewrite(start, output));
+            Assert.True(
+                failure is null ? output.WrittenSpan.IndexOf("+10.0.0.1+"u8) > 0 : failure is InvalidDataException,
+                $"{Convert.ToHexString(start)}: {failure}");
+        }
+    }
+
+    private static HeaderRewriter CreateRewriter() => new(SiloAddress.New(IPAddress.Loopback, 30_000, 0), "10.0.0.1", "CN=a+b");
+
+    private static byte[] Message(string sender, string target = "znode/a", byte direction = 1)
+    {
+        var header = new ArrayBufferWriter<byte>();
+        var writer = Writer.Create(header, null!);
+        writer.WriteInt32(direction << 16);
+        writer.WriteInt64(7);
+        foreach (string part in (string[])[.. sender.Split('/'), .. target.Split('/')])
+            IdSpanCodec.WriteRaw(ref writer, IdSpan.Create(part));
+        writer.WriteVarUInt32(0);
+        writer.WriteVarUInt32(0);
+        writer.Commit();
+        return [.. BitConverter.GetBytes(header.WrittenCount), .. BitConverter.GetBytes(4), .. header.WrittenSpan, .. "body"u8];
+    }
+
+    private async Task<byte[]> ReadAllAsync()
+    {
+        using var all = new MemoryStream();
+        await Wait.ForAsync(_pipe.CopyToAsync(all));
+        return all.ToArray();
+    }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
