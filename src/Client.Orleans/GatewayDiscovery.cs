@@ -1,49 +1,61 @@
 using System.Net;
-using System.Net.Sockets;
-using System.Text.Json;
+using Coordination.Client.Gateways;
+using Coordination.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Messaging;
 using Orleans.Runtime;
+using Orleans.Serialization;
 
 namespace Coordination.Client;
 
-/// <summary>Reads the gateways from the membership table of an ensemble, which is a znode.</summary>
-/// <remarks>It reads through the Orleans client itself, so no other port is needed. It uses a session instead of the znode's grain,
-/// because Orleans sends all calls of a grain to one gateway, even if that is paused. A session notices the silence, and continues
-/// with a new grain.</remarks>
-internal sealed partial class GatewayDiscovery(
-    EndPoint[] seeds, Func<CoordinationClientOptions, CoordinationClientOptions> configure, IServiceProvider services)
-    : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, IDisposable
+/// <summary>Asks a silo for the gateways every second, and gives Orleans those that this client reaches.</summary>
+internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, IDisposable
 {
-    private const string Members = "/zookeeper/orleans/members";
+    public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(2);
-    // Longer than the session needs to leave a paused gateway.
-    private static readonly TimeSpan s_readTimeout = TimeSpan.FromSeconds(15);
+    private const int TicksPerRead = 2;
+    private const int TicksUntilOutdated = 7;
 
-    private readonly ILogger _logger = services.GetRequiredService<ILogger<GatewayDiscovery>>();
+    private static readonly TimeSpan s_firstCheckTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly Func<CoordinationClientOptions, CoordinationClientOptions> _configure;
+    private readonly IServiceProvider _services;
+    private readonly ILogger _logger;
+    private readonly LinkWatchdog _watchdog;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile IPEndPoint[] _discovered = [], _offered = [];
-    private volatile bool _isCurrent;
+    // Oldest first. Each ends with Orleans' timeout at the latest.
+    private readonly List<Task<ListedGateway[]>> _reads = [];
     private Task _running = Task.CompletedTask;
+    private long _ticksSinceList;
+    private string? _problem;
 
-    /// <summary>How long Orleans avoids a gateway to which it could not connect.</summary>
-    public TimeSpan MaxStaleness => TimeSpan.FromSeconds(10);
+    public GatewayDiscovery(
+        EndPoint[] seeds, Func<CoordinationClientOptions, CoordinationClientOptions> configure, IServiceProvider services)
+    {
+        _configure = configure;
+        _services = services;
+        _logger = services.GetRequiredService<ILogger<GatewayDiscovery>>();
+        Routes = new GatewayRoutes(
+            [.. seeds.Select(seed => new GatewayAddress(seed) { OnUnresolved = (host, why) => LogUnresolved(_logger, host, why) })],
+            services.GetRequiredService<Serializer>());
+        _watchdog = new LinkWatchdog(Routes);
+    }
+
+    public GatewayRoutes Routes { get; }
+
+    /// <summary>How long Orleans avoids a gateway to which it could not connect, or which has announced its stop.</summary>
+    public TimeSpan MaxStaleness => TimeSpan.FromSeconds(3);
 
     public bool IsUpdatable => true;
 
-    public Task InitializeGatewayListProvider() => Task.CompletedTask;
+    public async Task InitializeGatewayListProvider() => await Routes.CheckSeedsAsync(_stopping.Token)
+        .WaitAsync(s_firstCheckTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    // While the table cannot be read, all known silos may have been replaced. The names of the seeds then lead to the new ones.
-    public async Task<IList<Uri>> GetGateways()
-    {
-        var resolved = _isCurrent ? [] : await Task.WhenAll(seeds.Select(ResolveAsync)).ConfigureAwait(false);
-        _offered = [.. _discovered.Union(resolved.SelectMany(static addresses => addresses))];
-        return [.. _offered.Select(static gateway => gateway.ToGatewayUri())];
-    }
+    public Task<IList<Uri>> GetGateways() =>
+        Task.FromResult<IList<Uri>>([.. Routes.Choose(_stopping.Token).Select(static gateway => gateway.ToGatewayUri())]);
 
     public void Participate(IClusterClientLifecycle lifecycle) =>
         lifecycle.Subscribe(nameof(GatewayDiscovery), ServiceLifecycleStage.Active, StartAsync, StopAsync);
@@ -51,48 +63,10 @@ internal sealed partial class GatewayDiscovery(
     // For a host that is disposed without a stop. The container calls this once for each registration.
     public void Dispose() => _stopping.Cancel();
 
-    private static IPEndPoint[] Parse(string table)
-    {
-        using var document = JsonDocument.Parse(table);
-        return
-        [
-            .. document.RootElement.GetProperty("silos").EnumerateArray()
-                .Where(static silo => silo.GetProperty("status").ValueEquals(nameof(SiloStatus.Active)))
-                .Select(static silo => new IPEndPoint(
-                    SiloAddress.FromParsableString(silo.GetProperty("address").GetString()!).Endpoint.Address,
-                    silo.GetProperty("gatewayPort").GetInt32()))
-                .Where(static gateway => gateway.Port != 0).Distinct(),
-        ];
-    }
-
-    private async Task<IPEndPoint[]> ResolveAsync(EndPoint seed)
-    {
-        if (seed is not DnsEndPoint name)
-            return [(IPEndPoint)seed];
-        try
-        {
-            var addresses = await Dns.GetHostAddressesAsync(name.Host, name.AddressFamily, _stopping.Token).ConfigureAwait(false);
-            return [.. addresses.Select(address => new IPEndPoint(address, name.Port))];
-        }
-        catch (SocketException failure)
-        {
-            LogUnresolved(_logger, name.Host, failure.Message);
-            return [];
-        }
-    }
-
     // Waits for the first list, so that the client survives its only seed from the start on.
     private Task StartAsync(CancellationToken cancellationToken)
     {
-        var options = new CoordinationClientOptions
-        {
-            ConnectionString = "/",
-            SessionTimeout = TimeSpan.FromSeconds(6),
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-            CloseTimeout = TimeSpan.FromSeconds(1),
-        };
-        _running = RunAsync(new CoordinationClient(
-            (configure(options) with { ConnectionString = "/" }).UseOrleans(services.GetRequiredService<IClusterClient>())));
+        _running = RunAsync(new GatewayListReader(_services.GetRequiredService<IClusterClient>(), _configure));
         return _firstRead.Task.WaitAsync(cancellationToken);
     }
 
@@ -102,45 +76,52 @@ internal sealed partial class GatewayDiscovery(
         await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task RunAsync(CoordinationClient client)
+    private async Task RunAsync(GatewayListReader reader)
     {
-        await using var disposing = client.ConfigureAwait(false);
-        string? reported = null;
+        await using var disposing = reader.ConfigureAwait(false);
         while (!_stopping.IsCancellationRequested)
         {
-            string? problem = await TryReadAsync(client).ConfigureAwait(false);
-            _isCurrent = problem is null;
-            if (problem is not null && problem != reported && !_stopping.IsCancellationRequested)
-                LogUnread(_logger, problem);
-            reported = problem;
-            _firstRead.TrySetResult();
-            await Task.Delay(s_period, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var tick = Task.Delay(Tick, _stopping.Token);
+            // A call is also what makes Orleans dial again.
+            if (_ticksSinceList % TicksPerRead == 0 || Routes.Links.Length == 0)
+            {
+                if (_ticksSinceList > TicksPerRead && (_reads.Count > 0 || _problem is not null))
+                    reader.ChangeGateway();
+                _reads.Add(Hedging.Observe(reader.ReadAsync(_stopping.Token)));
+                await Task.WhenAny(_reads[^1], tick).ConfigureAwait(false);
+            }
+            TakeResults();
+            await tick.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _watchdog.Tick();
+            if (++_ticksSinceList == TicksUntilOutdated && !_stopping.IsCancellationRequested)
+            {
+                Routes.MarkOutdated();
+                LogUnread(_logger, _problem ?? "no silo responds");
+                _firstRead.TrySetResult();
+            }
         }
+        _firstRead.TrySetResult();
     }
 
-    // Returns why the list is unchanged, or null.
-    private async Task<string?> TryReadAsync(CoordinationClient client)
+    private void TakeResults()
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        timeout.CancelAfter(s_readTimeout);
-        try
+        while (_reads.FindIndex(static read => read.IsCompleted) is >= 0 and var index)
         {
-            var gateways = Parse((await client.GetDataAsync(Members, timeout.Token).ConfigureAwait(false)).Text ?? "");
-            // The table came through one of the offered gateways. If it has none of them, the client cannot reach the addresses
-            // that the silos advertise, or the table came with the backup of another ensemble.
-            if (!gateways.Intersect(_offered).Any())
-                return $"{Members} contains none of the gateways in use";
-            _discovered = gateways;
-            return null;
-        }
-        catch (Exception failure)
-        {
-            // Also a table that cannot be parsed. Later reads may succeed.
-            return failure is OperationCanceledException ? $"no response within {s_readTimeout.TotalSeconds} s" : failure.Message;
+            var read = _reads[index];
+            _watchdog.Note(hasFailed: !read.IsCompletedSuccessfully);
+            _problem = read.Exception?.InnerException!.Message;
+            _reads.RemoveAt(index);
+            if (!read.IsCompletedSuccessfully)
+                continue;
+            // A late response of a silo that was frozen must not replace this list.
+            _reads.RemoveRange(0, index);
+            Routes.SetList(read.Result, _stopping.Token);
+            _ticksSinceList = 0;
+            _firstRead.TrySetResult();
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot read the silos of the ensemble; using the known gateways: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot read the list of silos; using the known gateways: {Reason}")]
     private static partial void LogUnread(ILogger logger, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot resolve the gateway {Host}: {Reason}")]

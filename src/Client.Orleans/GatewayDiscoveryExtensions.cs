@@ -1,5 +1,7 @@
 using System.Net;
+using Coordination.Client.Gateways;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
@@ -7,7 +9,7 @@ using Orleans.Messaging;
 
 namespace Coordination.Client;
 
-/// <summary>Lets an Orleans client find the silos of an ensemble.</summary>
+/// <summary>Lets an Orleans client find the silos.</summary>
 public static class GatewayDiscoveryExtensions
 {
     /// <summary>Connects to the given gateways, and then to those of all silos that are alive: the client uses silos that were
@@ -15,9 +17,10 @@ public static class GatewayDiscoveryExtensions
     /// <param name="builder">The Orleans client.</param>
     /// <param name="gateways">The <c>--gateway-port</c> of at least one silo, as <see cref="IPEndPoint"/> or
     /// <see cref="DnsEndPoint"/>. One of them must respond when the client starts.</param>
-    /// <param name="configure">Changes the options of the session that reads the list of silos, such as its credentials.</param>
+    /// <param name="configure">Changes the options of the session that reads the list from silos before 0.4.0, such as its
+    /// credentials. Later silos need no session for that.</param>
     /// <exception cref="ArgumentException">There is no gateway, or one has another type.</exception>
-    /// <remarks>Silos on PostgreSQL and a standalone silo have no such list, so the client uses only the given gateways.</remarks>
+    /// <remarks>The given gateways can be proxies. They stay in use if the client cannot reach what the silos advertise.</remarks>
     public static IClientBuilder UseGatewayDiscovery(
         this IClientBuilder builder, IEnumerable<EndPoint> gateways,
         Func<CoordinationClientOptions, CoordinationClientOptions>? configure = null)
@@ -31,7 +34,18 @@ public static class GatewayDiscoveryExtensions
             .AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GatewayDiscovery>())
             .AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(
                 static provider => provider.GetRequiredService<GatewayDiscovery>());
+        // One middleware before that of TLS, and one after it.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ClientConnectionOptions>>(
+            new ConfigureOptions<ClientConnectionOptions>(static options => options.ConfigureConnection(static connections =>
+            {
+                var routes = connections.ApplicationServices.GetRequiredService<GatewayDiscovery>().Routes;
+                connections.Use(next => connection => routes.TrackAsync(connection, next));
+            }))));
+        builder.Services.PostConfigure<ClientConnectionOptions>(static options => options.ConfigureConnection(static connections =>
+            connections.Use(static next => connection => connection.Features.Get<GatewayLink>()!.ObserveAsync(next))));
+        // Behind a proxy, the next attempt can reach another silo.
+        builder.Configure<ConnectionOptions>(static options => options.ConnectionRetryDelay = GatewayDiscovery.Tick / 2);
         // Orleans' default is a minute. The list is in memory.
-        return builder.Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(1));
+        return builder.Configure<GatewayOptions>(static options => options.GatewayListRefreshPeriod = GatewayDiscovery.Tick);
     }
 }

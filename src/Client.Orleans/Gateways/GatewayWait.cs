@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Orleans;
+using Orleans.Runtime.Messaging;
+
+namespace Coordination.Client.Gateways;
+
+/// <summary>Lets the start of the Orleans client wait for a silo, and explains why none accepts it.</summary>
+internal sealed partial class GatewayWait(GatewayRoutes routes, string cluster, TimeSpan timeout, ILogger logger)
+    : IClientConnectionRetryFilter
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+
+    private long? _began;
+    private string? _reported;
+
+    public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
+    {
+        _began ??= Stopwatch.GetTimestamp();
+        // Orleans logs a stack trace for each attempt, so it only tries again when a port is open.
+        do
+        {
+            Report(exception);
+            await Task.Delay(s_pause, cancellationToken).ConfigureAwait(false);
+            await routes.CheckSeedsAsync(cancellationToken).ConfigureAwait(false);
+        }
+        while (!routes.ReadSeeds().Any(static seed => seed.Address.Reachable.Length > 0));
+        return true;
+    }
+
+    private void Report(Exception exception)
+    {
+        var seeds = routes.ReadSeeds();
+        string problems = string.Join(". ", seeds.Select(seed => $"{seed.Address}: {seed.Address.Problem ?? Explain(seed.Link)}"));
+        bool isLate = timeout != Timeout.InfiniteTimeSpan && Stopwatch.GetElapsedTime(_began!.Value) >= timeout;
+        if (isLate || seeds.All(seed => IsForeign(seed.Link)))
+            throw new ConnectionFailedException($"Cannot connect to a silo. {problems}", exception);
+        if (problems != _reported)
+            LogWaitingForSilo(logger, problems);
+        _reported = problems;
+    }
+
+    private bool IsForeign(GatewayLink? link) => link?.Cluster is { } other && other != cluster;
+
+    private string Explain(GatewayLink? link) => IsForeign(link)
+        ? $"the silo belongs to the cluster '{link!.Cluster}', not '{cluster}'; set Cluster in the connection string"
+        : link?.Problem ?? "no connection yet";
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Waiting for a silo. {Problems}")]
+    private static partial void LogWaitingForSilo(ILogger logger, string problems);
+}
