@@ -1,4 +1,5 @@
-# Three silos without a database. ZooKeeper clients reach them on the ports 2181, 2182 and 2183; nothing else is published.
+# Three silos without a database. ZooKeeper clients reach them on the ports 2181, 2182 and 2183.
+# Orleans clients of this machine use 30000, 30001 and 30002, with the certificate in the volume "client".
 # The silos reach each other on an inner network, with the certificates that the service "certificates" creates once.
 #
 #   docker compose -f docker-compose.ensemble.yml up --build
@@ -21,6 +22,7 @@ x-environment: &environment
   COORDINATION_ENSEMBLE: 1=172.29.81.11:2888,2=172.29.81.12:2888,3=172.29.81.13:2888
   # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
   COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-false}
+  COORDINATION_GATEWAY_ADDRESS: 0.0.0.0
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
   COORDINATION_TLS_CERTIFICATE: /certificates/silo.pem
@@ -31,11 +33,12 @@ services:
     # The image that builds the silos; it has openssl.
     image: mcr.microsoft.com/dotnet/sdk:10.0
     network_mode: none
-    # The last argument is the user of the silo's image.
-    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654"]
+    # 1654 is the user of the silo's image.
+    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654", "/client"]
     volumes:
       - ./docker/certificates.sh:/certificates.sh:ro
       - certificates:/certificates
+      - client:/client
 
   silo1:
     <<: *silo
@@ -44,8 +47,10 @@ services:
       <<: *environment
       COORDINATION_SERVER_ID: "1"
       COORDINATION_SILO_ADDRESS: 172.29.81.11
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo1
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2181:2181"
+      - "127.0.0.1:30000:30000"
     volumes:
       - certificates:/certificates:ro
       - data1:/data
@@ -60,8 +65,10 @@ services:
       <<: *environment
       COORDINATION_SERVER_ID: "2"
       COORDINATION_SILO_ADDRESS: 172.29.81.12
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo2
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2182:2181"
+      - "127.0.0.1:30001:30000"
     volumes:
       - certificates:/certificates:ro
       - data2:/data
@@ -76,8 +83,10 @@ services:
       <<: *environment
       COORDINATION_SERVER_ID: "3"
       COORDINATION_SILO_ADDRESS: 172.29.81.13
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo3
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2183:2181"
+      - "127.0.0.1:30002:30000"
     volumes:
       - certificates:/certificates:ro
       - data3:/data
@@ -96,6 +105,8 @@ networks:
 
 volumes:
   certificates:
+  # What an Orleans client needs, without the key of the silos.
+  client:
   data1:
   data2:
   data3:

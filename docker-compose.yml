@@ -1,6 +1,6 @@
-# PostgreSQL and three silos on it. ZooKeeper clients reach them on the ports 2181, 2182 and 2183; nothing else is published. The
-# database and the silo ports are on an inner network. The silo ports use TLS: the service "certificates" makes the
-# certificates once, in a volume that also has one for Orleans clients (client.pem, client.key).
+# PostgreSQL and three silos on it. ZooKeeper clients reach them on the ports 2181, 2182 and 2183. Orleans clients of this machine
+# use 30000, 30001 and 30002, with the certificate in the volume "client". The database and the silo ports are on an inner network.
+# The service "certificates" makes the certificates once. `--profile sample` adds two schedulers.
 #
 #   COORDINATION_PASSWORD='...' docker compose up --build
 #
@@ -27,6 +27,7 @@ x-environment: &environment
   # Not in the connection string, where semicolons, quotes and spaces have a meaning.
   PGPASSWORD: ${COORDINATION_PASSWORD:?the password of the database}
   COORDINATION_FORWARD_WRITES: "true"
+  COORDINATION_GATEWAY_ADDRESS: 0.0.0.0
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
   COORDINATION_TLS_CERTIFICATE: /certificates/silo.pem
@@ -37,11 +38,12 @@ services:
     # The image that builds the silos; it has openssl.
     image: mcr.microsoft.com/dotnet/sdk:10.0
     network_mode: none
-    # The last argument is the user of the silo's image.
-    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654"]
+    # 1654 is the user of the silo's image.
+    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654", "/client"]
     volumes:
       - ./docker/certificates.sh:/certificates.sh:ro
       - certificates:/certificates
+      - client:/client
 
   database:
     image: postgres:17-alpine
@@ -69,8 +71,10 @@ services:
     environment:
       <<: *environment
       COORDINATION_SILO_ADDRESS: 172.29.80.11
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo1
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2181:2181"
+      - "127.0.0.1:30000:30000"
     networks:
       clients:
       inner:
@@ -81,8 +85,10 @@ services:
     environment:
       <<: *environment
       COORDINATION_SILO_ADDRESS: 172.29.80.12
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo2
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2182:2181"
+      - "127.0.0.1:30001:30000"
     networks:
       clients:
       inner:
@@ -93,12 +99,35 @@ services:
     environment:
       <<: *environment
       COORDINATION_SILO_ADDRESS: 172.29.80.13
+      COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo3
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2183:2181"
+      - "127.0.0.1:30002:30000"
     networks:
       clients:
       inner:
         ipv4_address: 172.29.80.13
+
+  scheduler:
+    profiles: [sample]
+    build:
+      context: .
+      dockerfile: samples/Scheduler/Dockerfile
+    deploy:
+      replicas: 2
+    restart: unless-stopped
+    depends_on:
+      certificates:
+        condition: service_completed_successfully
+    environment:
+      Coordination__Gateways: >-
+        silo1:30000,silo2:30000,silo3:30000;Certificate=/client/client.pem;Key=/client/client.key;Trust=/client/authority.pem
+      Coordination__SessionTimeoutSeconds: "10"
+    volumes:
+      - client:/client:ro
+      - results:/results
+    networks:
+      - clients
 
 networks:
   clients:
@@ -110,4 +139,7 @@ networks:
 
 volumes:
   certificates:
+  # What an Orleans client needs, without the key of the silos.
+  client:
   database:
+  results:

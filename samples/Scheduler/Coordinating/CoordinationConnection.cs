@@ -1,5 +1,7 @@
 using Coordination.Client;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Scheduler.Coordinating;
@@ -8,12 +10,12 @@ namespace Coordination.Scheduler.Coordinating;
 /// that chooses between ZooKeeper's protocol and Orleans.</summary>
 internal sealed class CoordinationConnection : IAsyncDisposable
 {
-    private readonly OrleansGrains? _grains;
+    private readonly IHost? _orleans;
 
-    private CoordinationConnection(CoordinationClientOptions options, OrleansGrains? grains = null)
+    private CoordinationConnection(ICoordinationClient client, IHost? orleans = null)
     {
-        Client = new CoordinationClient(grains is null ? options : grains.Carry(options));
-        _grains = grains;
+        Client = client;
+        _orleans = orleans;
     }
 
     /// <summary>The client, which connects by itself.</summary>
@@ -35,8 +37,8 @@ internal sealed class CoordinationConnection : IAsyncDisposable
         };
         return section["Transport"] switch
         {
-            "zookeeper" => new CoordinationConnection(options),
-            "orleans" => new CoordinationConnection(options, await OrleansGrains.ConnectAsync(section, cancellationToken)),
+            "zookeeper" => new CoordinationConnection(new CoordinationClient(options)),
+            "orleans" => await ConnectThroughOrleansAsync(section, options, cancellationToken),
             var other => throw new InvalidOperationException(
                 $"Coordination:Transport is '{other}', and can be zookeeper or orleans"),
         };
@@ -50,7 +52,38 @@ internal sealed class CoordinationConnection : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
-        if (_grains is not null)
-            await _grains.DisposeAsync();
+        if (_orleans is null)
+            return;
+        await _orleans.StopAsync();
+        _orleans.Dispose();
+    }
+
+    // A host of its own, because the node reads its configuration from znodes before its host exists.
+    private static async Task<CoordinationConnection> ConnectThroughOrleansAsync(
+        IConfigurationSection section, CoordinationClientOptions options, CancellationToken cancellationToken)
+    {
+        string cluster = section["Cluster"] is { } name ? $";Cluster={name}" : "";
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<IHostLifetime, LifetimeWithoutSignals>().AddSingleton(options.LoggerFactory!);
+        builder.AddCoordinationOrleansClient((section["Gateways"] ?? "127.0.0.1:30000") + cluster, _ => options);
+        var host = builder.Build();
+        try
+        {
+            await host.StartAsync(cancellationToken);
+            return new CoordinationConnection(host.Services.GetRequiredService<ICoordinationClient>(), host);
+        }
+        catch
+        {
+            host.Dispose();
+            throw;
+        }
+    }
+
+    // The default lifetime handles SIGTERM for this host alone. A signal before the start of the program's own host would be lost.
+    private sealed class LifetimeWithoutSignals : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

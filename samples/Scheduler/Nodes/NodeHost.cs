@@ -20,7 +20,7 @@ internal static class NodeHost
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddSettings(arguments);
-        using var loggers = LoggerFactory.Create(AddConsole);
+        using var loggers = LoggerFactory.Create(static logging => AddConsole(logging.AddFilter("Orleans", LogLevel.None)));
         AddConsole(builder.Logging);
 
         await using var connection = await CoordinationConnection.OpenAsync(builder.Configuration, loggers);

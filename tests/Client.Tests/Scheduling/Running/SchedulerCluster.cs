@@ -130,8 +130,6 @@ internal sealed class SchedulerCluster : IAsyncDisposable
             ["Transport"] = "orleans",
             ["Cluster"] = _service.Options.Name,
             ["Gateways"] = string.Join(',', _service.Gateways),
-            // With a database, the nodes find the gateways there.
-            ["Database"] = (_service as PostgresCluster)?.Database.ConnectionString,
             ["ConnectionString"] = string.Join(',', _service.EndPoints),
             ["SessionTimeoutSeconds"] = settings.SessionTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture),
         },
