@@ -21,9 +21,8 @@ public sealed class GrainHistoryTests(ITestOutputHelper output)
             output.WriteLine($"COORDINATION_CLUSTER_SEED={seed}");
             await using var cluster = await TestCluster.StartAsync(
                 mode, new() { TickTime = TimeSpan.FromSeconds(2), Lease = TimeSpan.FromSeconds(10) });
-            await using var orleans = await (mode == ClusterMode.Ensemble
-                ? OrleansClient.ConnectAsync(cluster.Options.Name, one => one.UseGatewayDiscovery(cluster.Gateways))
-                : OrleansClient.ConnectAsync(cluster, OrleansClient.RefreshGatewaysOften));
+            await using var orleans = await OrleansClient.ConnectAsync(
+                cluster.Options.Name, one => one.UseGatewayDiscovery(cluster.Gateways));
             await using var load = await WriteLoad.StartAsync(
                 cluster,
                 new() { ClientsPerSilo = 1, SessionTimeout = TimeSpan.FromSeconds(40), Grains = orleans.Grains, Seed = seed });
