@@ -16,7 +16,7 @@ public static class CoordinationServiceCollectionExtensions
     /// <param name="connectionString">The servers, <c>host:port,host:port/chroot</c>, or <c>Name=Coordination</c> for
     /// <c>ConnectionStrings:Coordination</c> in the configuration.</param>
     /// <param name="configure">Changes the options of the client; null for no changes. By default, the client uses the
-    /// application's logging and <see cref="TimeProvider"/>.</param>
+    /// application's logging.</param>
     /// <remarks>The client connects when it is first requested from the services, and is disposed with the application. If the
     /// application already has a client, this call has no effect, and a warning is logged if it is for other servers. Use
     /// <see cref="AddKeyedCoordination(IServiceCollection, object, string, Func{IServiceProvider, CoordinationClientOptions, CoordinationClientOptions}?)"/>
@@ -31,8 +31,7 @@ public static class CoordinationServiceCollectionExtensions
     /// <param name="services">The services.</param>
     /// <param name="connectionString">The servers, <c>host:port,host:port/chroot</c>, or <c>Name=Coordination</c> for
     /// <c>ConnectionStrings:Coordination</c> in the configuration.</param>
-    /// <param name="configure">Changes the options of the client. By default, the client uses the application's logging and
-    /// <see cref="TimeProvider"/>.</param>
+    /// <param name="configure">Changes the options of the client. By default, the client uses the application's logging.</param>
     /// <remarks>The client connects when it is first requested from the services, and is disposed with the application. If it
     /// connects through the application's Orleans client, it is disposed before that stops.</remarks>
     public static IServiceCollection AddCoordination(
@@ -119,7 +118,6 @@ public static class CoordinationServiceCollectionExtensions
         {
             ConnectionString = NamedConnectionString.Resolve(connectionString, provider.GetService<IConfiguration>()),
             LoggerFactory = provider.GetService<ILoggerFactory>(),
-            TimeProvider = provider.GetService<TimeProvider>() ?? TimeProvider.System,
         };
         options = configure(provider, options);
         var client = new CoordinationClient(options);

@@ -4,43 +4,60 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Client.Hosting;
 
 /// <summary>Runs recipes until the application stops, or one of them fails.</summary>
-internal abstract class LoopService(IServiceScopeFactory scopes, IHostApplicationLifetime? lifetime) : BackgroundService
+internal abstract class LoopService(IServiceProvider services) : BackgroundService, IHostedLifecycleService
 {
-    protected abstract IEnumerable<Func<CancellationToken, Task>> Loops { get; }
+    private readonly ApplicationStop _stop = services.GetRequiredService<ApplicationStop>();
+
+    protected IServiceProvider Services => services;
+
+    /// <summary>Each takes no new work after its first token, and cancels running work with its second.</summary>
+    protected abstract IEnumerable<Func<CancellationToken, CancellationToken, Task>> Loops { get; }
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // The host calls this before it stops any service, so the work still has its session and the services that it uses.
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        _stop.Begin();
+        if (ExecuteTask is { } running)
+            await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // Services that the work uses can stop before this one. The exceptions that this causes are not failures of the work.
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(
-            stoppingToken, lifetime?.ApplicationStopping ?? CancellationToken.None);
-        await Task.WhenAll(Loops.Select(loop => RunAsync(loop, stopping))).ConfigureAwait(false);
+        using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _stop.Cancelled);
+        await Task.WhenAll(Loops.Select(loop => RunAsync(loop, cancelled))).ConfigureAwait(false);
     }
 
     protected async Task InScopeAsync(Func<IServiceProvider, Task> work)
     {
-        var scope = scopes.CreateAsyncScope();
+        var scope = services.CreateAsyncScope();
         await using var disposal = scope.ConfigureAwait(false);
         await work(scope.ServiceProvider).ConfigureAwait(false);
     }
 
-    private static async Task RunAsync(Func<CancellationToken, Task> loop, CancellationTokenSource stopping)
+    private async Task RunAsync(Func<CancellationToken, CancellationToken, Task> loop, CancellationTokenSource cancelled)
     {
         try
         {
-            await loop(stopping.Token).ConfigureAwait(false);
+            await loop(_stop.Stopping, cancelled.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stop.Stopping.IsCancellationRequested || cancelled.IsCancellationRequested)
         {
             // The application stops.
         }
         catch (ObjectDisposedException disposed) when (disposed.ObjectName == nameof(CoordinationClient))
         {
-            // The application stops, and has stopped its Orleans client before this service.
+            // The application has disposed its client before this service.
         }
         catch
         {
             // The host sees the error, such as a missing permission, only when the other loops have ended.
-            await stopping.CancelAsync().ConfigureAwait(false);
+            await cancelled.CancelAsync().ConfigureAwait(false);
             throw;
         }
     }

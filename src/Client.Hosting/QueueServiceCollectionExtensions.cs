@@ -54,18 +54,19 @@ public static class QueueServiceCollectionExtensions
         ArgumentOutOfRangeException.ThrowIfLessThan(concurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(concurrency, MaxConcurrency);
         services.AddQueue(name, options).TryAddScoped<TWorker>();
+        services.TryAddSingleton<ApplicationStop>();
         return services.AddSingleton<IHostedService>(provider => new QueueWorkerService<TWorker>(
             provider.GetRequiredKeyedService<DistributedQueue>(name), concurrency,
-            provider.GetRequiredService<IServiceScopeFactory>(), provider.GetService<IHostApplicationLifetime>()));
+            provider));
     }
 
     private sealed class QueueWorkerService<TWorker>(
-        DistributedQueue queue, int concurrency, IServiceScopeFactory scopes, IHostApplicationLifetime? lifetime)
-        : LoopService(scopes, lifetime)
+        DistributedQueue queue, int concurrency, IServiceProvider provider)
+        : LoopService(provider)
         where TWorker : class, IQueueWorker
     {
-        protected override IEnumerable<Func<CancellationToken, Task>> Loops => Enumerable.Repeat(
-            (CancellationToken stopping) => queue.RunAsync(
+        protected override IEnumerable<Func<CancellationToken, CancellationToken, Task>> Loops => Enumerable.Repeat(
+            (CancellationToken stopping, CancellationToken _) => queue.RunAsync(
                 (item, token) => InScopeAsync(services => services.GetRequiredService<TWorker>().ProcessAsync(item, token)),
                 stopping),
             concurrency);

@@ -1,6 +1,5 @@
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Hosting;
@@ -9,14 +8,17 @@ internal sealed record RecurringJobRegistration(Type Type, JobSchedule Schedule,
 
 /// <summary>Runs all recurring jobs of an application.</summary>
 internal sealed class RecurringJobService(
-    ICoordinationClient client, Dictionary<string, RecurringJobRegistration> jobs, IServiceScopeFactory scopes,
-    ILogger<DistributedJob>? logger = null, IHostApplicationLifetime? lifetime = null) : LoopService(scopes, lifetime)
+    ICoordinationClient client, Dictionary<string, RecurringJobRegistration> jobs, IServiceProvider provider,
+    ILogger<DistributedJob>? logger = null) : LoopService(provider)
 {
-    protected override IEnumerable<Func<CancellationToken, Task>> Loops =>
-        jobs.Select(job => (Func<CancellationToken, Task>)(stopping => RunAsync(job.Key, job.Value, stopping)));
+    protected override IEnumerable<Func<CancellationToken, CancellationToken, Task>> Loops =>
+        jobs.Select(job => (Func<CancellationToken, CancellationToken, Task>)((stopping, _) => RunAsync(job.Key, job.Value, stopping)));
 
     private Task RunAsync(string path, RecurringJobRegistration job, CancellationToken stopping) =>
-        new DistributedJob(client, path, job.Schedule, job.Options with { Logger = job.Options.Logger ?? logger }).RunAsync(
+        new DistributedJob(client, path, job.Schedule, Complete(job.Options)).RunAsync(
             (tick, token) => InScopeAsync(services => ((IRecurringJob)services.GetRequiredService(job.Type)).RunAsync(tick, token)),
             stopping);
+
+    private DistributedJobOptions Complete(DistributedJobOptions options) =>
+        options with { Logger = options.Logger ?? logger, TimeProvider = options.TimeProvider ?? ApplicationClock.Of(Services) };
 }

@@ -58,6 +58,7 @@ public static class RecurringJobServiceCollectionExtensions
         if (services.FirstOrDefault(service => service.ServiceType == type) is { } registered)
             return (Dictionary<string, RecurringJobRegistration>)registered.ImplementationInstance!;
         var jobs = new Dictionary<string, RecurringJobRegistration>(StringComparer.Ordinal);
+        services.TryAddSingleton<ApplicationStop>();
         services.AddSingleton(jobs).AddHostedService<RecurringJobService>();
         return jobs;
     }

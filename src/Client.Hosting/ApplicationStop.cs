@@ -1,0 +1,62 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Client.Hosting;
+
+/// <summary>The two phases of a stop. All jobs and workers share them, because the host stops one service at a time, and none may
+/// take new work meanwhile.</summary>
+internal sealed class ApplicationStop : IDisposable
+{
+    private const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
+    private const string HostOptionsService =
+        $"Microsoft.Extensions.Options.IOptions`1[[{HostOptions}]], Microsoft.Extensions.Options";
+
+    // The end of the shutdown timeout is for cancelled work to return, and for the other services to stop.
+    private static readonly TimeSpan _maxReserve = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly CancellationTokenSource _cancelled = new();
+    private readonly CancellationTokenRegistration _registration;
+    private readonly TimeSpan _drainTimeout;
+    private int _hasBegun;
+
+    public ApplicationStop(IServiceProvider services)
+    {
+        _drainTimeout = services.GetService<IOptions<CoordinationHostOptions>>()?.Value.DrainTimeout ?? DefaultTimeout(services);
+        _registration = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(Begin) ?? default;
+    }
+
+    /// <summary>No new work starts.</summary>
+    internal CancellationToken Stopping => _stopping.Token;
+
+    /// <summary>Running work must end.</summary>
+    internal CancellationToken Cancelled => _cancelled.Token;
+
+    public void Dispose() => _registration.Dispose();
+
+    internal void Begin()
+    {
+        if (Interlocked.Exchange(ref _hasBegun, 1) != 0)
+            return;
+        _stopping.Cancel();
+        _ = CancelLaterAsync();
+    }
+
+    // A reference to the package of HostOptions would force its version and its many dependencies on each application.
+    private static TimeSpan DefaultTimeout(IServiceProvider services)
+    {
+        if (Type.GetType(HostOptionsService) is not { } type || services.GetService(type) is not IOptions<object> options)
+            return Timeout.InfiniteTimeSpan;
+        if (Type.GetType(HostOptions)?.GetProperty("ShutdownTimeout")?.GetValue(options.Value) is not TimeSpan { Ticks: >= 0 } all)
+            return Timeout.InfiniteTimeSpan;
+        return all > 2 * _maxReserve ? all - _maxReserve : all / 2;
+    }
+
+    // With CancelAfter, an exception of the work's own callback would end the process.
+    private async Task CancelLaterAsync()
+    {
+        await Task.Delay(_drainTimeout).ConfigureAwait(false);
+        await _cancelled.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+}

@@ -1,0 +1,16 @@
+namespace Coordination.Client.Hosting;
+
+/// <summary>Configures all recurring jobs and queue workers of an application. Set it with <c>services.Configure</c>.</summary>
+public sealed class CoordinationHostOptions
+{
+    /// <summary>How long running work may continue after the application has begun to stop, up to 30 days. Its token is then
+    /// cancelled. With the default of null, that happens shortly before the host's <c>ShutdownTimeout</c>.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The time is negative or too long.</exception>
+    public TimeSpan? DrainTimeout
+    {
+        get;
+        set => field = value < TimeSpan.Zero || value > TimeSpan.FromDays(30)
+            ? throw new ArgumentOutOfRangeException(nameof(DrainTimeout), value, "the time must be from zero to 30 days")
+            : value;
+    }
+}
