@@ -139,6 +139,42 @@ public sealed class PartitionTests(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
+    public async Task Callback_that_hangs_delays_only_the_first_join()
+    {
+        var clock = new ManualTimeProvider();
+        await using var client = await ConnectAsync(Options(ServerKind.Silo) with { TimeProvider = clock });
+        var release = new TaskCompletionSource();
+        var starts = new ConcurrentQueue<int>();
+        await using var member = new Running(stop => new PartitionGroup(client, _path, 2).RunAsync(
+            (partition, _) =>
+            {
+                starts.Enqueue(partition.Index);
+                return partition.Index == 0 ? release.Task : Task.CompletedTask;
+            },
+            stop));
+        try
+        {
+            await Wait.UntilAsync(() => starts.Count == 2);
+            await RemoveMemberAsync();
+            await Wait.UntilAsync(() =>
+            {
+                clock.Advance(TimeSpan.FromMilliseconds(100));
+                return starts.Count == 3;
+            });
+            // The clock stands still from here on.
+            await RemoveMemberAsync();
+            await Wait.UntilAsync(() => starts.Count == 4);
+        }
+        finally
+        {
+            release.SetResult();
+        }
+
+        async Task RemoveMemberAsync() =>
+            await client.DeleteAsync($"{_path}/members/{(await client.GetChildrenAsync($"{_path}/members")).Names.Single()}");
+    }
+
+    [Fact]
     public async Task Partition_of_a_key_never_changes()
     {
         await using var client = await ConnectAsync(ServerKind.Silo);

@@ -125,9 +125,7 @@ public sealed class PartitionGroup
         for (int failures = 0; ; failures++)
         {
             await Retry.DelayAsync(Client, failures, cancellationToken).ConfigureAwait(false);
-            await workers.Idle.WaitAsync(SchedulingRules.MaxStopTime, Client.TimeProvider, cancellationToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellationToken.ThrowIfCancellationRequested();
+            await workers.WaitForCallbacksAsync(cancellationToken).ConfigureAwait(false);
             try
             {
                 // The first member or lock would create these as containers, which disappear with their last child.

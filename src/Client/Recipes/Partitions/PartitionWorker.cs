@@ -22,10 +22,22 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
     private CancellationTokenSource _changed = new();
     private PartitionRole _role;
     private bool _isRunning;
+    private bool _wasAwaited;
     private (StandbyPartition Partition, CancellationTokenSource Stop, Task Run)? _standby;
 
     /// <summary>Completes when the role is <see cref="PartitionRole.None"/> and all callbacks have returned.</summary>
     internal Task Idle { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Returns <see cref="Idle"/>, or a completed task if the same callbacks were running at the previous call.</summary>
+    internal Task WaitOnceAsync()
+    {
+        lock (_gate)
+        {
+            var waiting = _wasAwaited ? Task.CompletedTask : Idle;
+            _wasAwaited = true;
+            return waiting;
+        }
+    }
 
     internal void Assign(PartitionRole role)
     {
@@ -37,9 +49,11 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
             // The callbacks of the token are user code, so they run in the background.
             _ = _changed.CancelAsync();
             _changed = new CancellationTokenSource();
-            if (!_isRunning)
-                Idle = Task.Run(RunAsync);
+            if (_isRunning)
+                return;
+            Idle = Task.Run(RunAsync);
             _isRunning = true;
+            _wasAwaited = false;
         }
     }
 
@@ -55,6 +69,8 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
                 _isRunning = role != PartitionRole.None || _standby is not null;
                 if (!_isRunning)
                     return;
+                if (role != PartitionRole.None)
+                    _wasAwaited = false;
             }
             if (role == PartitionRole.None)
             {

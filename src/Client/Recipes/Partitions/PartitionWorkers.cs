@@ -11,6 +11,15 @@ internal sealed class PartitionWorkers(PartitionGroup group, PartitionWork work)
     /// <summary>Completes when no partition has a role, and all callbacks have returned.</summary>
     internal Task Idle => Task.WhenAll(_workers.OfType<PartitionWorker>().Select(static worker => worker.Idle));
 
+    /// <summary>Gives the callbacks of a lost membership time to return. Each gets that time only once.</summary>
+    internal async Task WaitForCallbacksAsync(CancellationToken cancellationToken)
+    {
+        await Task.WhenAll(_workers.OfType<PartitionWorker>().Select(static worker => worker.WaitOnceAsync()))
+            .WaitAsync(SchedulingRules.MaxStopTime, group.Client.TimeProvider, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
     /// <summary>Gives each partition the role that an assignment has for a member.</summary>
     internal void Apply(PartitionAssignment assignment, string member)
     {
