@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -29,9 +30,13 @@ public static class CoordinationQuartzExtensions
         ArgumentNullException.ThrowIfNull(quartz);
         var known = Check(path, options);
         FiringListener? shared = null;
-        FiringListener Listener(IServiceProvider services) => shared ??= new FiringListener(new Firings(new TriggerJobs(
+        FiringListener Listener(IServiceProvider services) => shared ??= FiringListener.For(services, new Firings(new TriggerJobs(
             services.GetRequiredService<ICoordinationClient>(), path, recovery,
-            known with { Logger = known.Logger ?? services.GetService<ILogger<DistributedJob>>() })));
+            known with
+            {
+                Logger = known.Logger ?? services.GetService<ILogger<DistributedJob>>(),
+                TimeProvider = known.TimeProvider ?? ApplicationClock.Of(services),
+            })));
         quartz.AddSchedulerListener(Listener);
         quartz.AddJobListener(Listener);
         quartz.AddTriggerListener(Listener);
@@ -55,7 +60,7 @@ public static class CoordinationQuartzExtensions
     {
         ArgumentNullException.ThrowIfNull(scheduler);
         ArgumentNullException.ThrowIfNull(client);
-        var listener = new FiringListener(new Firings(new TriggerJobs(client, path, recovery, Check(path, options))));
+        var listener = FiringListener.For(scheduler, new Firings(new TriggerJobs(client, path, recovery, Check(path, options))));
         scheduler.ListenerManager.AddSchedulerListener(listener);
         scheduler.ListenerManager.AddJobListener(listener);
         scheduler.ListenerManager.AddTriggerListener(listener);

@@ -21,6 +21,17 @@ internal sealed class Firings(TriggerJobs jobs)
 
     internal static JobTick? TickOf(IJobExecutionContext context) => _ticks.TryGetValue(context, out var tick) ? tick : null;
 
+    internal EarlierFirings CreateEarlier() => new(jobs, this, _shutdown.Token);
+
+    /// <summary>Waits for a firing of another scheduler, and runs it if its owner is lost.</summary>
+    internal Task RecoverAsync(OriginalFiring original)
+    {
+        var firing = new Firing(CancellationTokenSource.CreateLinkedTokenSource(_shutdown.Token));
+        firing.IsInTime.SetResult(false);
+        firing.Run = RunAsync(original, firing, (work, stop) => jobs.RecoverAsync(original, work, stop));
+        return firing.Run;
+    }
+
     /// <returns>Whether the job must not run.</returns>
     internal async Task<bool> VetoAsync(IJobExecutionContext context)
     {
@@ -30,7 +41,8 @@ internal sealed class Firings(TriggerJobs jobs)
         if (StandIn.Is(context.Trigger.Key))
             return !(_byStandIn.TryRemove(context.Trigger.Key, out var waiting) && Start(waiting, context));
         var firing = new Firing(CancellationTokenSource.CreateLinkedTokenSource(_shutdown.Token));
-        firing.Run = RunAsync(context, firing);
+        firing.Run = RunAsync(OriginalFiring.Of(context), firing, (work, stop) =>
+            jobs.RunAsync(context, work, () => firing.IsInTime.TrySetResult(false), stop));
         await Task.WhenAny(firing.IsInTime.Task, firing.Run).ConfigureAwait(false);
         if (firing.IsInTime.Task.IsCompleted)
             return !(await firing.IsInTime.Task.ConfigureAwait(false) && Start(firing, context));
@@ -57,26 +69,24 @@ internal sealed class Firings(TriggerJobs jobs)
 
     internal Task ShutDownAsync() => _shutdown.CancelAsync();
 
-    private async Task RunAsync(IJobExecutionContext context, Firing firing)
+    private async Task RunAsync(OriginalFiring original, Firing firing, Func<Func<JobTick, Task>, CancellationToken, Task> compete)
     {
         using var stop = firing.Stop;
         try
         {
-            await jobs.RunAsync(
-                context, tick => HoldAsync(context, tick, firing), () => firing.IsInTime.TrySetResult(false), stop.Token)
-                .ConfigureAwait(false);
+            await compete(tick => HoldAsync(original, tick, firing), stop.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is OperationCanceledException || firing.IsInTime.Task.IsCompleted)
         {
             // The job has reported its own exception, and a cancellation is a shutdown or a lost claim. Other errors reach
             // Quartz.NET only as long as its thread waits.
             if (exception is not OperationCanceledException && firing.Tick is null)
-                jobs.ReportFailure(context.Trigger.Key, exception);
+                jobs.ReportFailure(original.Trigger.Key, exception);
         }
     }
 
     /// <summary>The work of the tick: it lets Quartz.NET run the job, and waits for its end.</summary>
-    private async Task HoldAsync(IJobExecutionContext original, JobTick tick, Firing firing)
+    private async Task HoldAsync(OriginalFiring original, JobTick tick, Firing firing)
     {
         firing.Tick = tick;
         if (!firing.IsInTime.TrySetResult(true))
@@ -94,7 +104,7 @@ internal sealed class Firings(TriggerJobs jobs)
             throw new JobExecutionException(failure.Message, failure);
     }
 
-    private async Task StartStandInAsync(IJobExecutionContext original, JobTick tick, Firing firing)
+    private async Task StartStandInAsync(OriginalFiring original, JobTick tick, Firing firing)
     {
         var trigger = StandIn.For(original, isRecovery: tick.Attempt > 1);
         _byStandIn[trigger.Key] = firing;

@@ -17,9 +17,9 @@ internal static class StandIn
     internal static bool Is(TriggerKey key) => key.Group is DeferredGroup or SchedulerConstants.DefaultRecoveryGroup
         && key.Name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    internal static ITrigger For(IJobExecutionContext original, bool isRecovery)
+    internal static ITrigger For(OriginalFiring original, bool isRecovery)
     {
-        var (trigger, scheduled) = (original.Trigger, original.ScheduledFireTimeUtc ?? original.FireTimeUtc);
+        var (trigger, scheduled) = (original.Trigger, original.Scheduled);
         var standIn = TriggerBuilder.Create()
             .WithIdentity($"{Prefix}{Guid.NewGuid():n}", isRecovery ? SchedulerConstants.DefaultRecoveryGroup : DeferredGroup)
             .ForJob(trigger.JobKey).WithDescription(trigger.Description).WithPriority(trigger.Priority).StartAt(scheduled)
@@ -32,17 +32,17 @@ internal static class StandIn
 
     /// <summary>Whether the application has paused or removed the trigger since it fired. One that is missing may also have ended
     /// by itself, unless it has times left.</summary>
-    internal static async Task<bool> IsWithdrawnAsync(IJobExecutionContext original, CancellationToken cancellationToken)
+    internal static async Task<bool> IsWithdrawnAsync(OriginalFiring original, CancellationToken cancellationToken)
     {
         var state = await original.Scheduler.GetTriggerState(original.Trigger.Key, cancellationToken).ConfigureAwait(false);
         // Quartz.NET can fire a little early.
-        return state == TriggerState.Paused || (state == TriggerState.None && original.NextFireTimeUtc is not null
+        return state == TriggerState.Paused || (state == TriggerState.None && original.HasNext
             && original.Trigger.GetFireTimeAfter(DateTimeOffset.UtcNow.AddSeconds(1)) is not null);
     }
 
     /// <summary>Schedules it. Quartz.NET deletes a job that is not durable with its last trigger, which can happen at any
     /// time.</summary>
-    internal static async Task ScheduleAsync(IJobExecutionContext original, ITrigger standIn, CancellationToken cancellationToken)
+    internal static async Task ScheduleAsync(OriginalFiring original, ITrigger standIn, CancellationToken cancellationToken)
     {
         var (scheduler, job) = (original.Scheduler, original.JobDetail);
         for (int tries = 1; ; tries++)
@@ -66,7 +66,7 @@ internal static class StandIn
     internal static void MarkRecovering(IJobExecutionContext context, ILogger? logger)
     {
         if (!Is(context.Trigger.Key))
-            Describe(context.MergedJobDataMap, context);
+            Describe(context.MergedJobDataMap, OriginalFiring.Of(context));
         try
         {
             if (context is JobExecutionContextImpl own)
@@ -79,11 +79,11 @@ internal static class StandIn
     }
 
     // RecoveringTriggerKey reads these entries.
-    private static void Describe(JobDataMap data, IJobExecutionContext original)
+    private static void Describe(JobDataMap data, OriginalFiring original)
     {
         data[SchedulerConstants.FailedJobOriginalTriggerName] = original.Trigger.Key.Name;
         data[SchedulerConstants.FailedJobOriginalTriggerGroup] = original.Trigger.Key.Group;
-        data[QuartzVersion.OriginalFireTime] = original.FireTimeUtc.ToString(CultureInfo.InvariantCulture);
+        data[QuartzVersion.OriginalFireTime] = original.Fired.ToString(CultureInfo.InvariantCulture);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "<Recovering>k__BackingField")]

@@ -18,9 +18,9 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
     private static readonly TimeSpan _onceLifetime = TimeSpan.FromDays(1);
     private static readonly TimeSpan _sweepInterval = TimeSpan.FromHours(1);
 
-    private readonly TwinTriggers _twins = new(client.TimeProvider);
-    private readonly RepeatedTicks _repeats = new(client.TimeProvider);
-    private readonly ExclusiveFirings _exclusive = new(client.TimeProvider, options.MissedAfter);
+    private readonly TwinTriggers _twins = new(options.TimeProvider ?? client.TimeProvider);
+    private readonly RepeatedTicks _repeats = new(options.TimeProvider ?? client.TimeProvider);
+    private readonly ExclusiveFirings _exclusive = new(options.TimeProvider ?? client.TimeProvider, options.MissedAfter);
     private long _nextSweep;
 
     private string OncePath => $"{root}/once";
@@ -35,41 +35,74 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
     internal async Task RunAsync(IJobExecutionContext context, Func<JobTick, Task> work, Action waiting, CancellationToken stopping)
     {
         var (path, schedule, request) = Identify(context);
-        bool isExclusive = context.JobDetail.ConcurrentExecutionDisallowed;
-        var job = new DistributedJob(
-            client, path, schedule,
-            options with { Overlap = isExclusive ? Recipes.OverlapPolicy.Wait : Recipes.OverlapPolicy.Allow })
-        {
-            // Applications name triggers without limit, and a metric must not.
-            TriggerName = $"{root}/{NameOf(context.JobDetail)}",
-        };
         request = request with
         {
             MayTakeOver = recovery == QuartzRecovery.Always || context.JobDetail.RequestsRecovery,
             Waiting = waiting,
         };
-        await (isExclusive
-            ? _exclusive.RunAsync(
-                path, QuartzVersion.IgnoresMisfires(context.Trigger), waiting,
-                () => job.RunRequestAsync(request, LockAsync, stopping))
-            : job.RunRequestAsync(request, (tick, _) => work(tick), stopping)).ConfigureAwait(false);
+        await (context.JobDetail.ConcurrentExecutionDisallowed
+            ? _exclusive.RunAsync(path, QuartzVersion.IgnoresMisfires(context.Trigger), waiting, CompeteAsync)
+            : CompeteAsync()).ConfigureAwait(false);
         if (request.FillsGapsSince is null)
             await SweepAsync(stopping).ConfigureAwait(false);
+
+        Task CompeteAsync() => RunTickAsync(context.JobDetail, path, schedule, request, work, stopping);
+    }
+
+    /// <summary>Reads the firings of a repeating trigger that have started, and have no result.</summary>
+    internal async Task<IReadOnlyList<RunningTick>> ReadRunningAsync(IJobDetail job, ITrigger trigger, CancellationToken stopping)
+    {
+        string path = PathOf(job, trigger);
+        var znode = await Attempts.PersistAsync(client, () => OptionalRead.DataAsync(client, path, stopping).AsTask(), stopping)
+            .ConfigureAwait(false);
+        return znode is { } found && JobState.TryParse(found.Data.Span) is { } state ? state.Running : [];
+    }
+
+    /// <summary>Runs the work if the owner of such a firing is lost. It does not wait behind this scheduler's later firings, which
+    /// would abandon it.</summary>
+    internal Task RecoverAsync(OriginalFiring original, Func<JobTick, Task> work, CancellationToken stopping) => RunTickAsync(
+        original.JobDetail, PathOf(original.JobDetail, original.Trigger), TriggerSchedules.Of(original.Trigger, original.Scheduled),
+        new TickRequest(original.Scheduled), work, stopping);
+
+    internal void ReportFailure(TriggerKey trigger, Exception exception) =>
+        Logger?.LogError(exception, "This instance cannot run or take over a firing of the trigger {Trigger}", trigger);
+
+    internal void ReportUnknownScheduler() =>
+        Logger?.LogWarning("The scheduler is not in Quartz.NET's repository, so it recovers no firing from before its start");
+
+    private Task<bool> RunTickAsync(
+        IJobDetail detail, string path, JobSchedule schedule, TickRequest request, Func<JobTick, Task> work,
+        CancellationToken stopping)
+    {
+        bool isExclusive = detail.ConcurrentExecutionDisallowed;
+        var job = new DistributedJob(
+            client, path, schedule,
+            options with { Overlap = isExclusive ? Recipes.OverlapPolicy.Wait : Recipes.OverlapPolicy.Allow })
+        {
+            // Applications name triggers without limit, and a metric must not.
+            TriggerName = $"{root}/{NameOf(detail)}",
+        };
+        return job.RunRequestAsync(request, isExclusive ? LockAsync : (tick, _) => work(tick), stopping);
 
         // Another instance can own a tick of another trigger of the job.
         async Task LockAsync(JobTick tick, CancellationToken cancellationToken)
         {
-            var mutex = new DistributedLock(client, $"{root}/locks/{NameOf(context.JobDetail)}", options.InstanceName);
+            var mutex = new DistributedLock(client, $"{root}/locks/{NameOf(detail)}", options.InstanceName);
             var held = await mutex.TryAcquireAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
             if (held is null)
-                waiting();
+                request.Waiting?.Invoke();
             await using ((held ?? await mutex.AcquireAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
                 await work(tick).ConfigureAwait(false);
         }
     }
 
-    internal void ReportFailure(TriggerKey trigger, Exception exception) =>
-        Logger?.LogError(exception, "This instance cannot run or take over a firing of the trigger {Trigger}", trigger);
+    private string PathOf(IJobDetail job, ITrigger trigger)
+    {
+        var merged = new JobDataMap();
+        foreach (var (name, value) in job.JobDataMap.Concat(trigger.JobDataMap))
+            merged[name] = value;
+        return $"{root}/triggers/{NameOf(job, trigger, merged, TriggerSchedules.Of(trigger, trigger.StartTimeUtc))}";
+    }
 
     private (string Path, JobSchedule Schedule, TickRequest Request) Identify(IJobExecutionContext context)
     {
@@ -77,7 +110,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
         var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
         var schedule = TriggerSchedules.Of(trigger, fired);
         bool firesOnce = TriggerSchedules.FiresOnce(trigger);
-        string name = NameOf(context, schedule);
+        string name = NameOf(context.JobDetail, trigger, context.MergedJobDataMap, schedule);
         // Only the instance in which a job has failed has its retry.
         if (QuartzVersion.RetryAttemptOf(context) > 0)
             return Once(fired, $"{name}-retry-{Guid.NewGuid():n}");
@@ -104,18 +137,16 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
     // group than the default one, the application has chosen the GUID.
     private static bool IsGenerated<T>(Key<T> key) => key.Group == Key<T>.DefaultGroup && Guid.TryParseExact(key.Name, "D", out _);
 
-    private static string NameOf(IJobExecutionContext context, JobSchedule schedule)
+    private static string NameOf(IJobDetail job, ITrigger trigger, JobDataMap merged, JobSchedule schedule)
     {
-        var trigger = context.Trigger;
         if (!IsGenerated(trigger.Key))
             return Uri.EscapeDataString(trigger.Key.ToString());
         // A job with a generated name differs from others of its type only by its data.
-        var data = IsGenerated(context.JobDetail.Key) && !context.JobDetail.PersistJobDataAfterExecution
-            ? context.MergedJobDataMap : trigger.JobDataMap;
+        var data = IsGenerated(job.Key) && !job.PersistJobDataAfterExecution ? merged : trigger.JobDataMap;
         var entries = data.Select(static entry => Invariant($"{entry.Key}={entry.Value}"));
         byte[] hash = SHA256.HashData(
             Encoding.UTF8.GetBytes($"{schedule}\n{string.Join('\n', entries.Order(StringComparer.Ordinal))}"));
-        return $"{NameOf(context.JobDetail)}-{Convert.ToHexStringLower(hash, 0, HashLength)}";
+        return $"{NameOf(job)}-{Convert.ToHexStringLower(hash, 0, HashLength)}";
     }
 
     private static string NameOf(IJobDetail job) =>
@@ -125,7 +156,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
 
     private async Task SweepAsync(CancellationToken cancellationToken)
     {
-        var now = client.TimeProvider.GetUtcNow();
+        var now = (options.TimeProvider ?? client.TimeProvider).GetUtcNow();
         long due = Volatile.Read(ref _nextSweep);
         if (now.UtcTicks < due || Interlocked.CompareExchange(ref _nextSweep, (now + _sweepInterval).UtcTicks, due) != due)
             return;

@@ -5,7 +5,21 @@ namespace Coordination.Client;
 /// <summary>Passes the events of Quartz.NET 4 to <see cref="Firings"/>.</summary>
 internal sealed class FiringListener(Firings firings) : ISchedulerListener, ITriggerListener, IJobListener
 {
+    private readonly EarlierFirings _earlier = firings.CreateEarlier();
+
     public string Name => "Coordination";
+
+    // Only version 3 needs the scheduler or the services: here, the events name their scheduler.
+    internal static FiringListener For(object _, Firings firings) => new(firings);
+
+    public ValueTask SchedulerStarted(IScheduler scheduler, CancellationToken cancellationToken) =>
+        new(_earlier.StartedAsync(scheduler));
+
+    public ValueTask JobScheduled(IScheduler scheduler, ITrigger trigger, CancellationToken cancellationToken)
+    {
+        _earlier.Scheduled(trigger.Key);
+        return default;
+    }
 
     public ValueTask<bool> VetoJobExecution(ITrigger trigger, IJobExecutionContext context, CancellationToken cancellationToken) =>
         new(firings.VetoAsync(context));

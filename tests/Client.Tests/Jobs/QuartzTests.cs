@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Quartz;
 using Quartz.Listener;
 
@@ -114,6 +116,40 @@ public sealed class QuartzTests(Servers servers) : ClientTest(servers), IAsyncLi
         await Wait.ForAsync(interrupted.Task);
         var result = await ResultAsync(_instances[1].Client, _runs.First().Tick.JobPath);
         Assert.Equal((JobOutcome.Succeeded, 2), (result.Outcome, result.Attempts));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Host_recovers_a_job_without_an_identity_at_its_start(bool isNamed)
+    {
+        var owner = await StartAsync<Work>(ServerKind.Silo, static _ => Task.CompletedTask);
+        var trigger = TriggerBuilder.Create().WithSimpleSchedule(Daily).Build();
+        await owner.ScheduleJob(JobBuilder.Create<Recoverable>().UsingJobData("tenant", 7).Build(), trigger);
+        await Wait.UntilAsync(async () => (await owner.GetCurrentlyExecutingJobs()).Count == 1);
+        string path = (await owner.GetCurrentlyExecutingJobs()).Single().GetJobTick().JobPath;
+        await _instances[0].Client.DisposeAsync();
+
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddCoordination(HostAndPort(ServerKind.Silo));
+        (isNamed ? builder.Services.AddQuartz("named", Configure) : builder.Services.AddQuartz(Configure)).AddQuartzHostedService();
+        using var host = builder.Build();
+        await host.StartAsync();
+        var result = await ResultAsync(host.Services.GetRequiredService<ICoordinationClient>(), path);
+        await host.StopAsync();
+        // Quartz.NET logs through a static provider, which is that of this host now.
+        Quartz.Logging.LogContext.SetCurrentLogProvider(Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance);
+        Assert.Equal((JobOutcome.Succeeded, 2), (result.Outcome, result.Attempts));
+
+        static void Daily(SimpleScheduleBuilder schedule) => Late(schedule.WithIntervalInHours(24).RepeatForever());
+
+        void Configure(IServiceCollectionQuartzConfigurator quartz)
+        {
+            quartz.UseCoordination(_path);
+            quartz.ScheduleJob<Recoverable>(
+                static later => later.StartAt(DateTimeOffset.UtcNow.AddDays(1)).WithSimpleSchedule(Daily),
+                static job => job.UsingJobData("tenant", 7).RequestRecovery());
+        }
     }
 
     [Fact]
@@ -232,6 +268,12 @@ public sealed class QuartzTests(Servers servers) : ClientTest(servers), IAsyncLi
 
     [DisallowConcurrentExecution]
     public sealed class ExclusiveWork : Work;
+
+    public sealed class Recoverable : IJob
+    {
+        public Task Execute(IJobExecutionContext context) =>
+            Task.Delay(context.Recovering ? 0 : Timeout.Infinite, context.CancellationToken);
+    }
 
     private sealed class LaterClock : TimeProvider
     {

@@ -173,6 +173,34 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
         Assert.Equal(isDeleted, await instances[1].Scheduler.GetJobDetail(key) is null);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Later_instances_recover_a_job_once(bool isLostBefore, bool isExclusive)
+    {
+        var job = Job("a", isExclusive, requestsRecovery: true);
+        var hourly = SimpleScheduleBuilder.Create().WithInterval(TimeSpan.FromHours(1)).RepeatForever();
+        var owner = (await StartAsync(1))[0];
+        owner.Work = static context => Task.Delay(Timeout.Infinite, context.CancellationToken);
+        await owner.Scheduler.ScheduleJob(job, Trigger("a", _past, hourly));
+        await Wait.UntilAsync(() => Runs.Count == 1);
+        if (isLostBefore)
+            await owner.Client.DisposeAsync();
+        foreach (var later in (await StartAsync(2, recovery: QuartzRecovery.IfRequested))[1..])
+            await later.Scheduler.ScheduleJob(job, Trigger("a", _past.AddHours(1), hourly));
+        await Task.Delay(Wait.Short);
+        Assert.True(isLostBefore || Runs.Count == 1);
+        await owner.Client.DisposeAsync();
+        var controller = new DistributedJobController(_instances[1].Client, Runs[0].GetJobTick().JobPath);
+        await Wait.UntilAsync(async () => await controller.GetResultsAsync() is [{ Outcome: JobOutcome.Succeeded, Attempts: 2 }]);
+        Assert.Equal(_past.AddHours(1), (await controller.GetStatusAsync()).Next);
+        await DisposeAsync();
+        Assert.Equal([false, true], Runs.Select(static run => run.Recovering));
+        Assert.Equal(new TriggerKey("a"), Runs[1].RecoveringTriggerKey);
+    }
+
     [Fact]
     public async Task Operator_interrupts_a_job()
     {

@@ -1,0 +1,12 @@
+using Quartz;
+
+namespace Coordination.Client;
+
+/// <summary>A firing of the application's own trigger, in this scheduler or in one that has run before it.</summary>
+internal sealed record OriginalFiring(
+    IScheduler Scheduler, IJobDetail JobDetail, ITrigger Trigger, DateTimeOffset Scheduled, DateTimeOffset Fired, bool HasNext)
+{
+    internal static OriginalFiring Of(IJobExecutionContext context) => new(
+        context.Scheduler, context.JobDetail, context.Trigger, context.ScheduledFireTimeUtc ?? context.FireTimeUtc,
+        context.FireTimeUtc, context.NextFireTimeUtc is not null);
+}
