@@ -21,6 +21,8 @@ internal abstract class LoopService(IServiceProvider services) : BackgroundServi
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         _stop.Begin();
+        // A signal has done this already, but IHost.StopAsync would do it only after the wait. Work may observe that token.
+        services.GetService<IHostApplicationLifetime>()?.StopApplication();
         if (ExecuteTask is { } running)
             await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

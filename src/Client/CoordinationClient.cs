@@ -315,7 +315,7 @@ public sealed class CoordinationClient : ICoordinationClient
     /// <inheritdoc/>
     public IAsyncEnumerable<ZnodeChild> EnumerateChildrenAsync(
         string path, int pageSize = 1000, CancellationToken cancellationToken = default) =>
-        _children.ReadAsync(path, pageSize, cancellationToken);
+        _children.ReadAsync(path, string.Empty, pageSize, cancellationToken);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
@@ -337,6 +337,10 @@ public sealed class CoordinationClient : ICoordinationClient
         ArgumentNullException.ThrowIfNull(destination);
         return BackupDownload.RunAsync(_sessions, _requests, destination, cancellationToken);
     }
+
+    internal IAsyncEnumerable<ZnodeChild> EnumerateChildrenAfterAsync(
+        string path, string after, int pageSize, CancellationToken cancellationToken) =>
+        _children.ReadAsync(path, after, pageSize, cancellationToken);
 
     /// <summary>Sends a request that another assembly defines.</summary>
     internal ValueTask<TResult> SendAsync<TResult>(PendingRequest<TResult> request, CancellationToken cancellationToken) =>

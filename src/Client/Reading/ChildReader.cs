@@ -12,16 +12,15 @@ internal sealed class ChildReader(CoordinationClient client, SessionManager sess
     private const int MaxConcurrentReads = 64;
 
     internal async IAsyncEnumerable<ZnodeChild> ReadAsync(
-        string path, int pageSize, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string path, string after, int pageSize, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(pageSize, 1);
         if (!await sessions.HasAsync(Extension.ChildrenPages, cancellationToken).ConfigureAwait(false))
         {
-            await foreach (var child in ReadOneByOneAsync(path, pageSize, cancellationToken).ConfigureAwait(false))
+            await foreach (var child in ReadOneByOneAsync(path, after, pageSize, cancellationToken).ConfigureAwait(false))
                 yield return child;
             yield break;
         }
-        string after = string.Empty;
         long zxid = ChildrenPageRequest.Now;
         ChildrenPage page;
         do
@@ -53,11 +52,12 @@ internal sealed class ChildReader(CoordinationClient client, SessionManager sess
     }
 
     private async IAsyncEnumerable<ZnodeChild> ReadOneByOneAsync(
-        string path, int pageSize, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string path, string after, int pageSize, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var children = await client.GetChildrenAsync(path, cancellationToken).ConfigureAwait(false);
         string prefix = path == "/" ? path : path + "/";
-        foreach (string[] names in children.Names.Order(StringComparer.Ordinal).Chunk(Math.Min(pageSize, MaxConcurrentReads)))
+        var later = children.Names.Where(name => string.CompareOrdinal(name, after) > 0);
+        foreach (string[] names in later.Order(StringComparer.Ordinal).Chunk(Math.Min(pageSize, MaxConcurrentReads)))
         {
             var reads = names.Select(name => ReadChildAsync(prefix, name, cancellationToken).AsTask()).ToArray();
             foreach (var child in await Task.WhenAll(reads).ConfigureAwait(false))

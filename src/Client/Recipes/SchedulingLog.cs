@@ -67,8 +67,11 @@ internal sealed partial class SchedulingLog(ILogger? logger)
     [LoggerMessage(15, LogLevel.Warning, "Job {Path}: tick {Tick:u} will not notice a cancellation. {Reason}")]
     internal partial void NotCancellable(string path, DateTimeOffset tick, string reason);
 
-    [LoggerMessage(16, LogLevel.Error, "Queue {Path}: attempt {Attempt} at an element failed")]
-    internal partial void ElementFailed(string path, int attempt, Exception exception);
+    [LoggerMessage(16, LogLevel.Error, "Queue {Path}: attempt {Attempt} at element {Id} failed")]
+    internal partial void ElementFailed(string path, int attempt, Guid id, Exception exception);
+
+    [LoggerMessage(40, LogLevel.Warning, "Queue {Path}: the worker of element {Id} still runs after {Seconds} s; it may hang")]
+    internal partial void ElementHangs(string path, Guid id, double seconds);
 
     [LoggerMessage(17, LogLevel.Error, "Queue {Path}: moved an element to {DeadLetter}: {Reason}")]
     internal partial void ElementIsDead(string path, string deadLetter, string reason);

@@ -152,10 +152,16 @@ public sealed class CuratorCompatibilityTests(Servers servers) : ClientTest(serv
         await delayed.PutDelayedAsync("first"u8.ToArray(), DateTimeOffset.UtcNow - TimeSpan.FromMinutes(1));
         Assert.Equal(["first", "sooner", "later"], [await TakeAsync(delayed), await TakeAsync(delayed), await TakeAsync(delayed)]);
 
-        var toThem = new DistributedQueue(client, path + "/to", path + "/to-claims");
+        var toThem = new DistributedQueue(client, path + "/to", path + "/to-claims", new() { MaxAttempts = 1 });
+        await toThem.PutAsync("put back"u8.ToArray());
+        await toThem.PutAsync("retried"u8.ToArray());
         await toThem.PutAsync("ours"u8.ToArray());
+        await (await toThem.TakeAsync()).FailAsync("down");
+        await (await toThem.TakeAsync()).ReleaseAsync();
+        await toThem.DeadLetters.PutBackAllAsync();
         Assert.Equal("done", await curator.ExecuteAsync($"consume {path}/to {path}/to-claims"));
-        Assert.Equal("ours", await curator.ExecuteAsync($"consumed {path}/to"));
+        foreach (string text in (string[])["ours", "put back", "retried"])
+            Assert.Equal(text, await curator.ExecuteAsync($"consumed {path}/to"));
         await Wait.UntilAsync(async () => (await client.GetChildrenAsync(path + "/to")).Names.Count == 0, "the element is removed");
     }
 

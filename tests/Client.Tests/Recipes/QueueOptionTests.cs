@@ -146,6 +146,8 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         var blocked = new TaskCompletionSource();
         builder.Services.AddSingleton(blocked).AddCoordination(HostAndPort(ServerKind.Silo));
         builder.Services.AddQueue(_path).AddQueueWorker<Worker>(_path, concurrency: 2, _twice).AddQueue(_path);
+        builder.Services.Configure<CoordinationHostOptions>(static options => options.DrainTimeout = TimeSpan.Zero);
+        builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         using var host = builder.Build();
         await host.StartAsync();
         var queue = host.Services.GetRequiredKeyedService<DistributedQueue>(_path);
@@ -155,7 +157,7 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         await Wait.UntilAsync(async () => blocked.Task.IsCompleted
             && await client.ExistsAsync($"{_path}/queue") is { NumChildren: 1 });
         Assert.Equal("down", (await queue.DeadLetters.ReadAsync().SingleAsync()).Reason);
-        await host.StopAsync();
+        await Wait.ForAsync(host.StopAsync());
         await TakeAsync(Queue(client, _twice), "b", 1);
     }
 

@@ -7,6 +7,7 @@ namespace Coordination.Deployment.Tests.Packages;
 public sealed class NativeAotTests(PackedLibraries packages)
 {
     private const string Program = """
+        using System.Text.Json.Serialization;
         using Coordination.Client;
         using Coordination.Client.Hosting;
         using Coordination.Client.Recipes;
@@ -16,17 +17,22 @@ public sealed class NativeAotTests(PackedLibraries packages)
         var builder = Host.CreateApplicationBuilder(args);
         builder.AddCoordinationClient("Coordination");
         builder.Services.AddRecurringJob<Producer>("producer", "CRON_TZ=Europe/Berlin * * * * * *");
-        builder.Services.AddQueueWorker<Consumer>("work");
+        builder.Services.AddQueueWorker<Consumer, Work>("work", WorkJson.Default.Work);
         await builder.Build().RunAsync();
 
-        sealed class Producer([FromKeyedServices("work")] DistributedQueue queue) : IRecurringJob
+        sealed record Work(DateTimeOffset Tick);
+
+        [JsonSerializable(typeof(Work))]
+        sealed partial class WorkJson : JsonSerializerContext;
+
+        sealed class Producer([FromKeyedServices("work")] DistributedQueue<Work> queue) : IRecurringJob
         {
-            public async Task RunAsync(JobTick tick, CancellationToken token) => await queue.PutAsync("tick"u8.ToArray(), token);
+            public async Task RunAsync(JobTick tick, CancellationToken token) => await queue.PutAsync(new(tick.Time), token);
         }
 
-        sealed class Consumer(ICoordinationClient client, IHostApplicationLifetime lifetime) : IQueueWorker
+        sealed class Consumer(ICoordinationClient client, IHostApplicationLifetime lifetime) : IQueueWorker<Work>
         {
-            public async Task ProcessAsync(QueueItem item, CancellationToken token)
+            public async Task ProcessAsync(Work work, QueueItem item, CancellationToken token)
             {
                 await using var held = await new DistributedLock(client, "/lock").AcquireAsync(token);
                 var session = await client.ConnectedAsync(token);

@@ -47,6 +47,8 @@ public sealed class DistributedQueue
 
     internal SchedulingLog Log { get; }
 
+    internal TimeProvider Time => Options.TimeProvider ?? Client.TimeProvider;
+
     /// <summary>Adds an element at the end.</summary>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
@@ -103,7 +105,7 @@ public sealed class DistributedQueue
     /// <summary>Takes and processes one element after the other until it is cancelled. Call it several times to process several at
     /// once.</summary>
     /// <param name="work">Processes an element. If it returns, the element is completed. If it throws, the element has failed,
-    /// unless the consumer stops. The token is cancelled when the claim is lost, and by
+    /// unless the consumer stops. The token is cancelled when the claim is lost, by the time limit, and by
     /// <paramref name="cancellationToken"/>.</param>
     /// <param name="cancellationToken">Stops the consumer. The call waits for the running work, and up to 5 seconds for the
     /// servers.</param>
@@ -111,26 +113,19 @@ public sealed class DistributedQueue
     /// element that always fails would block it.</exception>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the queue.</exception>
-    public async Task RunAsync(Func<QueueItem, CancellationToken, Task> work, CancellationToken cancellationToken)
+    public Task RunAsync(Func<QueueItem, CancellationToken, Task> work, CancellationToken cancellationToken) =>
+        RunAsync(work, CancellationToken.None, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync(Func{QueueItem, CancellationToken, Task}, CancellationToken)"/>
+    /// <param name="work">Processes an element, as in the other overload.</param>
+    /// <param name="stoppingToken">Stops the consumer, but lets the running work finish.</param>
+    /// <param name="cancellationToken">Stops the consumer, and cancels the running work.</param>
+    public async Task RunAsync(
+        Func<QueueItem, CancellationToken, Task> work, CancellationToken stoppingToken, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (Options.MaxAttempts is null)
-            throw new InvalidOperationException($"a worker needs the option MaxAttempts for the queue {Path}");
-        while (true)
-        {
-            QueueItem item;
-            try
-            {
-                item = await TakeAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
-            {
-                Log.Retrying(Path, exception);
-                await Retry.DelayAsync(Client, Retry.MaxFailures, cancellationToken).ConfigureAwait(false);
-                continue;
-            }
-            await ProcessAsync(item, work, cancellationToken).ConfigureAwait(false);
-        }
+        var worker = new QueueWorker(this, item => new ElementWork(token => work(item, token)), stoppingToken, cancellationToken);
+        await worker.RunAsync().ConfigureAwait(false);
     }
 
     /// <exception cref="ArgumentException">The queue counts attempts, and the element is too large for that.</exception>
@@ -145,47 +140,6 @@ public sealed class DistributedQueue
     {
         await Client.EnsurePathAsync(Path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
         await Client.EnsurePathAsync(ClaimPath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
-    }
-
-    private async Task ProcessAsync(QueueItem item, Func<QueueItem, CancellationToken, Task> work, CancellationToken stopping)
-    {
-        Exception? failure = null;
-        try
-        {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, item.LostToken);
-            await Task.Run(() => work(item, either.Token), either.Token).ConfigureAwait(false);
-        }
-        catch (Exception exception)
-        {
-            failure = exception;
-        }
-        var finishing = FinishAsync();
-        await finishing.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // If no server responds, the end of the session returns the element.
-        await finishing.WaitAsync(SchedulingRules.MaxStopTime, Client.TimeProvider, CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        stopping.ThrowIfCancellationRequested();
-
-        async Task FinishAsync()
-        {
-            if (failure is not null && stopping.IsCancellationRequested)
-            {
-                await item.ReleaseAsync().ConfigureAwait(false);
-                return;
-            }
-            try
-            {
-                if (failure is null && await item.CompleteAsync(CancellationToken.None).ConfigureAwait(false))
-                    return;
-            }
-            catch (CoordinationException exception)
-            {
-                failure = exception;
-            }
-            if (failure is not null)
-                Log.ElementFailed(Path, item.Attempt, failure);
-            await item.FailAsync(failure?.Message ?? "").ConfigureAwait(false);
-        }
     }
 
     private async ValueTask PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)

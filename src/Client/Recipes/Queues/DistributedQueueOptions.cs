@@ -29,6 +29,19 @@ public sealed record DistributedQueueOptions
     /// <see cref="QueueFullException"/>; null for no limit. Puts of other processes at the same time can exceed it.</summary>
     public int? MaxBacklog { get; init => field = CheckPositive(value, nameof(MaxBacklog)); }
 
+    /// <summary>How long a worker may process one element, from a millisecond to 30 days; null for no limit. Its token is then
+    /// cancelled, and the attempt has failed if it throws. The element stays claimed until the worker returns.</summary>
+    public TimeSpan? TimeLimit
+    {
+        get;
+        init => field = value is { } limit
+            ? SchedulingRules.CheckRange(limit, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), nameof(TimeLimit))
+            : null;
+    }
+
+    /// <summary>The clock of delays, retries and the time limit; null for that of the client, or of the host.</summary>
+    public TimeProvider? TimeProvider { get; init; }
+
     /// <summary>Receives failed and dead elements; null for the log of the client.</summary>
     public ILogger? Logger { get; init; }
 

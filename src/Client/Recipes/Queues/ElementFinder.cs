@@ -18,7 +18,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
     private long _lastWithoutRetry;
     private volatile bool _isListing;
 
-    private long Now => _client.TimeProvider.GetUtcNow().ToUnixTimeMilliseconds();
+    private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Makes one attempt.</summary>
     /// <param name="wait">Receives the watches and the time for which the caller waits next; null if it does not wait.</param>
@@ -55,7 +55,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
     private async Task<QueueClaim?> ClaimOnSiloAsync(QueueWait? wait, CancellationToken cancellationToken)
     {
         var time = _client.TimeProvider;
-        string due = ElementName.Delayed(time.GetUtcNow()) + '~';
+        string due = ElementName.Delayed(queue.Time.GetUtcNow()) + '~';
         if (queue.Options.MaxAttempts is not null && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
         {
             if (await ClaimBetweenAsync(ElementName.FirstDelayed, due, cancellationToken).ConfigureAwait(false) is { } retry)

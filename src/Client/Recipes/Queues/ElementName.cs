@@ -4,8 +4,9 @@ using static System.FormattableString;
 namespace Coordination.Client.Recipes;
 
 /// <summary>The names of elements, which are Curator's. Their byte order is the order of the queue.</summary>
-/// <remarks>An element that waits for a retry has the name of a delayed one, with its attempts and its priority before the
-/// counter: <c>queue-|TIME|ATTEMPTS~PRIORITY~COUNTER</c>.</remarks>
+/// <remarks>An element that waits for a retry has the name of a delayed one: <c>queue-|TIME|ATTEMPTS~PRIORITY~ID_SINCE_COUNTER</c>.
+/// One that was put back begins like a new one: <c>queue-PRIORITYPOSITION~PRIORITY~ID__COUNTER</c>. Version 0.3.0 ignores the
+/// part after the second tilde, and writes only the counter there.</remarks>
 internal static class ElementName
 {
     internal const string Prefix = "queue-";
@@ -28,8 +29,33 @@ internal static class ElementName
     internal static string Delayed(DateTimeOffset time) =>
         Invariant($"{FirstDelayed}{Math.Clamp(time.ToUnixTimeMilliseconds(), 0, MaxTime):X11}|");
 
-    internal static string Retry(string name, DateTimeOffset time, int attempts) =>
-        Invariant($"{Delayed(time)}{attempts}~{PriorityOf(name)}~");
+    internal static string Retry(string name, long ctime, DateTimeOffset time, int attempts, Guid id) =>
+        Invariant($"{Delayed(time)}{attempts}~{PriorityOf(name)}~{id:n}_{DueSince(name, ctime):X}_");
+
+    /// <summary>The server can only append its counter, but the id must not decide the order. So the expected counter comes
+    /// first.</summary>
+    internal static string PutBack(string priority, long position, Guid id) =>
+        Invariant($"{Prefix}{priority}{position:D10}~{priority}~{id:n}__");
+
+    internal static bool IsName(ReadOnlySpan<char> name) => name.Length >= Prefix.Length + CounterLength
+        && name.StartsWith(Prefix, StringComparison.Ordinal) && !name[^CounterLength..].ContainsAnyExceptInRange('0', '9');
+
+    internal static bool IsPriority(string text) => text.Length <= PriorityLength && text.All(char.IsAsciiHexDigit);
+
+    /// <returns>Null if this is the first znode of the element.</returns>
+    internal static Guid? IdOf(string name) =>
+        KeptParts(name) is [var text, _, _] && Guid.TryParseExact(text, "N", out var id) ? id : null;
+
+    /// <summary>When the first attempt was due, in milliseconds since 1970.</summary>
+    internal static long DueSince(string name, long ctime)
+    {
+        if (KeptParts(name) is [_, var digits, _]
+            && long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long since))
+        {
+            return Math.Max(0, Math.Min(since, ctime));
+        }
+        return AttemptsOf(name) > 0 ? ctime : Math.Max(ctime, TimeOf(name));
+    }
 
     /// <summary>The result of <see cref="Priority"/> in a name; empty if it has none.</summary>
     internal static string PriorityOf(string name) => name.Split('~') is [_, var kept, _] ? kept
@@ -44,4 +70,6 @@ internal static class ElementName
     /// <summary>When the element can be taken, in milliseconds since 1970.</summary>
     internal static long TimeOf(string name) => name.Split('|') is [_, var digits, _]
         && long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long time) ? time : 0;
+
+    private static string[] KeptParts(string name) => name.Split('~') is [_, _, var rest] ? rest.Split('_') : [];
 }

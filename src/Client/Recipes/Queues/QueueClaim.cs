@@ -1,4 +1,3 @@
-using System.Text;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
@@ -34,7 +33,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
     /// <returns>Null if another caller has one.</returns>
     internal static Task<QueueClaim?> TryCreateAsync(DistributedQueue queue, string name)
     {
-        byte[] id = NewId();
+        byte[] id = ClaimData.Create(queue.Options.TimeLimit);
         string path = $"{queue.ClaimPath}/{name}";
         return TryCreateAsync(
             queue, id, queue.Client.CreateAsync(path, id, CreateOptions.Ephemeral),
@@ -46,7 +45,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
     internal static Task<QueueClaim?> TryCreateFirstAsync(DistributedQueue queue, string after, string before)
     {
         // The path of the queue is relative to that of the claims, so it needs no root of the connection string.
-        byte[] id = NewId();
+        byte[] id = ClaimData.Create(queue.Options.TimeLimit);
         string[] from = queue.ClaimPath.Split('/'), to = queue.Path.Split('/');
         int common = from.AsSpan().CommonPrefixLength(to);
         using var record = new JuteBuffer();
@@ -128,8 +127,6 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
 
     internal async Task<bool> HasElementAsync(CancellationToken cancellationToken) =>
         (await _client.ExistsAsync(ElementPath, cancellationToken).ConfigureAwait(false))?.Czxid == ElementCzxid;
-
-    private static byte[] NewId() => Encoding.ASCII.GetBytes(Guid.NewGuid().ToString("d"));
 
     private static async Task<QueueClaim?> TryCreateAsync(
         DistributedQueue queue, byte[] id, ValueTask<CreatedZnode> creating, Func<ValueTask<IReadOnlyList<string>>> listCandidates)

@@ -86,7 +86,7 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             // Without dead letters, an element in another format keeps its claim. Otherwise each later call would fail on it.
             keepsClaim = queue.Options.MaxAttempts is null;
             if (keepsClaim)
-                return new QueueItem(queue, claim, znode.Data, QueueElement.Decode(znode.Data), attempt: 1);
+                return new ClaimedElement(queue, claim, znode, attempt: 1).ToItem();
             if (znode.Stat.NumChildren > 0 || QueueElement.DecodeIfFramed(znode.Data).Length > QueueElement.MaxMovable)
             {
                 // No transaction can move it, so the claim keeps it out of the way.
@@ -100,12 +100,12 @@ internal sealed class QueueConsumer(DistributedQueue queue)
                 : null;
             if (problem is not null)
             {
-                await new QueueItem(queue, claim, znode.Data, default, before).BuryAsync(problem).ConfigureAwait(false);
+                await new ClaimedElement(queue, claim, znode, before).BuryAsync(problem).ConfigureAwait(false);
                 keepsClaim = true;
                 return null;
             }
             keepsClaim = await claim.TryCountAttemptAsync(znode).ConfigureAwait(false);
-            return keepsClaim ? new QueueItem(queue, claim, znode.Data, QueueElement.Decode(znode.Data), before + 1) : null;
+            return keepsClaim ? new ClaimedElement(queue, claim, znode, before + 1).ToItem() : null;
         }
         finally
         {

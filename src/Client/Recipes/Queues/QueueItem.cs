@@ -6,12 +6,6 @@ namespace Coordination.Client.Recipes;
 /// <see cref="DistributedQueueOptions.MaxAttempts"/>.</remarks>
 public sealed class QueueItem : IAsyncDisposable
 {
-    // The check and the deletion of the claim, and of the element.
-    private const int OwnOperations = 4;
-
-    private readonly DistributedQueue _queue;
-    private readonly QueueClaim _claim;
-    private readonly ReadOnlyMemory<byte> _encoded;
     private readonly List<(string Path, byte[] Data)> _successors = [];
 
     // Two deletions at the same time could both find the claim, and the second would delete that of the next consumer.
@@ -19,29 +13,32 @@ public sealed class QueueItem : IAsyncDisposable
     private bool _isCompleted;
     private bool _isFinished;
 
-    internal QueueItem(
-        DistributedQueue queue, QueueClaim claim, ReadOnlyMemory<byte> encoded, ReadOnlyMemory<byte> data, int attempt)
-    {
-        (_queue, _claim, _encoded) = (queue, claim, encoded);
-        (Data, Attempt) = (data, attempt);
-    }
+    /// <summary>Creates an item that belongs to no queue, for a test of a worker. Its methods send no requests.</summary>
+    /// <param name="data">The data of the element.</param>
+    public QueueItem(ReadOnlyMemory<byte> data = default) => Data = data;
+
+    /// <summary>Identifies the element in all its attempts, as a dead letter, and after it was put back. Store it with the result
+    /// to detect repeated work. A consumer or tool of version 0.3.0 changes it when it moves the element.</summary>
+    public Guid Id { get; init; } = Guid.CreateVersion7();
 
     /// <summary>The data of the element.</summary>
     public ReadOnlyMemory<byte> Data { get; }
 
     /// <summary>The number of this attempt, starting at 1. It is always 1 without
     /// <see cref="DistributedQueueOptions.MaxAttempts"/>.</summary>
-    public int Attempt { get; }
+    public int Attempt { get; init; } = 1;
 
-    /// <summary>A number that grows with each claim. Store it with the results, and reject writes with a lower one.</summary>
-    public long FencingToken => _claim.FencingToken;
+    /// <summary>A number that grows with each claim. For one <see cref="Id"/>, a lower one belongs to an earlier
+    /// attempt.</summary>
+    public long FencingToken { get; init; } = 1;
 
     /// <summary>Cancelled when the claim is lost with the session. Another consumer may then process the element.</summary>
-    public CancellationToken LostToken => _claim.Session.Ended;
+    public CancellationToken LostToken { get; init; }
 
-    internal ClientSession Session => _claim.Session;
+    /// <summary>Null for the item of a test.</summary>
+    internal ClaimedElement? Element { get; init; }
 
-    private ICoordinationClient Client => _queue.Client;
+    internal ClientSession Session => Element!.Session;
 
     /// <summary>Adds an element at the end of a queue if this one is completed, in the same transaction. The limit of that queue's
     /// backlog does not apply, so that a full queue cannot stop its own consumers.</summary>
@@ -52,12 +49,19 @@ public sealed class QueueItem : IAsyncDisposable
     public void AddSuccessor(DistributedQueue queue, ReadOnlyMemory<byte> element)
     {
         ArgumentNullException.ThrowIfNull(queue);
-        if (queue.Client != Client)
-            throw new ArgumentException($"the queue {queue.Path} has another client than {_queue.Path}", nameof(queue));
+        if (Element is not null && queue.Client != Element.Queue.Client)
+            throw new ArgumentException($"the queue {queue.Path} has another client than {Element.Queue.Path}", nameof(queue));
         if (Volatile.Read(ref _isFinished))
             throw new InvalidOperationException("the item was completed or returned already");
         lock (_successors)
             _successors.Add(($"{queue.Path}/{ElementName.Prefix}", queue.Encode(element)));
+    }
+
+    /// <inheritdoc cref="AddSuccessor(DistributedQueue, ReadOnlyMemory{byte})"/>
+    public void AddSuccessor<T>(DistributedQueue<T> queue, T element)
+    {
+        ArgumentNullException.ThrowIfNull(queue);
+        AddSuccessor(queue.Untyped, queue.Encode(element));
     }
 
     /// <summary>Removes the element from the queue, and adds its successors. If a response is lost, the request is repeated until
@@ -70,8 +74,9 @@ public sealed class QueueItem : IAsyncDisposable
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            if (!_isFinished)
-                _isCompleted = await ReplaceAsync(AddSuccessors, cancellationToken).ConfigureAwait(false);
+            if (_isFinished)
+                return _isCompleted;
+            _isCompleted = Element is null || await Element.CompleteAsync(AddSuccessors, cancellationToken).ConfigureAwait(false);
             _isFinished = true;
             return _isCompleted;
         }
@@ -87,59 +92,26 @@ public sealed class QueueItem : IAsyncDisposable
     public ValueTask FailAsync(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        var options = _queue.Options;
-        return ReturnAsync(() => Attempt >= options.MaxAttempts
-            ? BuryAsync(reason)
-            : RetryAsync(SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, Attempt), Attempt));
+        return ReturnAsync(element => element.FailAsync(reason));
     }
 
     /// <summary>Returns the element to the queue without counting the attempt, as when the consumer stops.</summary>
-    public ValueTask ReleaseAsync() => ReturnAsync(() => RetryAsync(TimeSpan.Zero, Attempt - 1));
+    public ValueTask ReleaseAsync() => ReturnAsync(static element => element.ReleaseAsync());
 
     /// <summary>Returns the element to the queue as <see cref="FailAsync"/> does, unless it was completed.</summary>
     public ValueTask DisposeAsync() => FailAsync("its consumer has not completed it");
 
-    /// <summary>Moves the element to the dead letters.</summary>
-    internal async Task BuryAsync(string reason)
-    {
-        var cause = new DeadLetterCause(ElementName.PriorityOf(_claim.Name), Attempt, SchedulingRules.Shorten(reason));
-        string path = _queue.DeadLetters.PathOf(FencingToken);
-        if (await ReplaceAsync(transaction => DeadLetters.Add(transaction, path, _encoded, cause), default).ConfigureAwait(false))
-            _queue.Log.ElementIsDead(_queue.Path, path, cause.Reason);
-    }
+    /// <summary>Makes the element a dead letter, whatever its attempt.</summary>
+    internal ValueTask RejectAsync(string reason) => ReturnAsync(element => element.RejectAsync(reason));
 
-    private Task<bool> RetryAsync(TimeSpan delay, int attempts)
-    {
-        string path = $"{_queue.Path}/{ElementName.Retry(_claim.Name, Client.TimeProvider.GetUtcNow() + delay, attempts)}";
-        return ReplaceAsync(transaction => transaction.Create(path, _encoded, CreateOptions.PersistentSequential), default);
-    }
-
-    private async ValueTask ReturnAsync(Func<Task> move)
+    private async ValueTask ReturnAsync(Func<ClaimedElement, Task> move)
     {
         await _turn.WaitAsync().ConfigureAwait(false);
         bool wasFinished = _isFinished;
         _isFinished = true;
         _turn.Release();
-        if (wasFinished)
-            return;
-        if (_queue.Options.MaxAttempts is not null)
-        {
-            try
-            {
-                await move().ConfigureAwait(false);
-                return;
-            }
-            catch (CoordinationException exception)
-            {
-                // The element stays in its place, and its attempt is counted.
-                _queue.Log.ElementNotMoved(_queue.Path, exception.Message);
-            }
-            catch (ObjectDisposedException)
-            {
-                // The session has ended with the client.
-            }
-        }
-        await _claim.ReleaseAsync().ConfigureAwait(false);
+        if (!wasFinished && Element is not null)
+            await move(Element).ConfigureAwait(false);
     }
 
     private void AddSuccessors(Transaction transaction)
@@ -148,48 +120,6 @@ public sealed class QueueItem : IAsyncDisposable
         {
             foreach (var (path, data) in _successors)
                 transaction.Create(path, data, CreateOptions.PersistentSequential);
-        }
-    }
-
-    private async Task<bool> ReplaceAsync(Action<Transaction> along, CancellationToken cancellationToken)
-    {
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, LostToken);
-        try
-        {
-            return await Attempts.RunAsync(Client, () => AttemptAsync(along, linked.Token), linked.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return false;
-        }
-        catch (LockLostException)
-        {
-            // Another client has deleted the element without a claim.
-            await _claim.ReleaseAsync().ConfigureAwait(false);
-            return false;
-        }
-    }
-
-    private async Task<bool> AttemptAsync(Action<Transaction> along, CancellationToken cancellationToken)
-    {
-        // The server deletes an empty container at any time, so each parent can be missing more than once.
-        for (var missing = new List<string>(); ;)
-        {
-            try
-            {
-                // If the claim has disappeared with the element while the session lives, an earlier attempt has succeeded.
-                return await _claim.TryDeleteAsync(along, cancellationToken).ConfigureAwait(false) || (_claim.MayBeDeleted
-                    && !await _claim.HasElementAsync(cancellationToken).ConfigureAwait(false)
-                    && _claim.Session.End == SessionEnd.None);
-            }
-            catch (TransactionFailedException failure) when (
-                failure is { Reason: NoNodeException, Index: >= OwnOperations, Path: { } path }
-                && missing.Count(other => other == path) < Retry.MaxMissing)
-            {
-                missing.Add(path);
-                await Client.EnsurePathAsync(path[..path.LastIndexOf('/')], CreateOptions.Container, cancellationToken)
-                    .ConfigureAwait(false);
-            }
         }
     }
 }

@@ -14,6 +14,8 @@ internal sealed class QueueWait(DistributedQueue queue) : IAsyncDisposable
     /// <summary>When the next delayed element is due, in milliseconds since 1970; null if there is none.</summary>
     internal long? Until { get; set; }
 
+    private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>Watches the children without listing them, which only a persistent watch can do.</summary>
     internal async Task WatchAsync(CancellationToken cancellationToken)
     {
@@ -27,11 +29,14 @@ internal sealed class QueueWait(DistributedQueue queue) : IAsyncDisposable
 
     internal async Task WaitAsync(CancellationToken cancellationToken)
     {
-        var time = queue.Client.TimeProvider;
         var timeout = Until is { } until
-            ? TimeSpan.FromMilliseconds(Math.Clamp(until - time.GetUtcNow().ToUnixTimeMilliseconds(), 1, int.MaxValue))
+            ? TimeSpan.FromMilliseconds(Math.Clamp(until - Now, 1, int.MaxValue))
             : Timeout.InfiniteTimeSpan;
-        await _signal.Changed.WaitAsync(timeout, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var due = new CancellationTokenSource(timeout, queue.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(due.Token, cancellationToken);
+        // The clock of a test may have passed the time before the timer existed, and may never move again.
+        if (Until is null || Until > Now)
+            await _signal.Changed.WaitAsync(either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 

@@ -89,6 +89,24 @@ internal static class DataRows
             Check = static async trial =>
                 Assert.Equal(1, await CountAsync(trial, "/queue0") + await CountAsync(trial, "/queue0-dead")),
         },
+        new("many dead letters", "DeadLetters.ReadPageAsync DeadLetters.PutBackManyAsync DeadLetters.PutBackAllAsync "
+            + "DeadLetters.DeleteManyAsync DeadLetters.DeleteAllAsync", static async (trial, _) =>
+        {
+            var letters = Retrying(trial, trial.Client, 0).DeadLetters;
+            await letters.ReadPageAsync(null, 1);
+            await letters.PutBackAllAsync();
+            await Retrying(trial, trial.Client, 1).DeadLetters.DeleteAllAsync();
+        })
+        {
+            Prepare = static async trial =>
+            {
+                foreach (var (index, queue) in "001".Index())
+                    await trial.Observer.EnsurePathAsync($"{trial.Path}/queue{queue}-dead/dead-{index:x16}/cause");
+            },
+            MayReport = RecipeRow.Always,
+            Check = static async trial =>
+                Assert.Equal(2, await CountAsync(trial, "/queue0") + await CountAsync(trial, "/queue0-dead")),
+        },
         new("protected create", "ProtectedCreate.CreateProtectedAsync", static async (trial, _) =>
         {
             await trial.Client.CreateProtectedAsync(trial.Path, "name-", _data, CreateOptions.PersistentSequential);

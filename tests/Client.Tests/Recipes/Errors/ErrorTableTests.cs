@@ -27,7 +27,7 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
     [
         typeof(CoordinationServiceCollectionExtensions), typeof(CoordinationHostApplicationBuilderExtensions),
         typeof(CoordinationHealthChecksBuilderExtensions), typeof(IRecurringJob), typeof(PartitionedService), typeof(IQueueWorker),
-        typeof(QueueServiceCollectionExtensions),
+        typeof(QueueServiceCollectionExtensions), typeof(IQueueWorker<>),
     ];
 
     public static TheoryData<string> Rows => [.. _rows.Keys];
