@@ -403,6 +403,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoordinationNoServers"}', value: 1}
 
+  - name: Queues have dead letters, hang and are overdue
+    interval: 1m
+    input_series:
+      - *running
+      - *serving
+      - series: queues_dead_letters{job="coordination", instance="a"}
+        values: 0 2x9 0x5
+      - series: queues_hanging_claims{job="coordination", instance="a"}
+        values: 0 1x9 0x5
+      - series: queues_overdue_elements{job="coordination", instance="a"}
+        values: 0 1x9 0x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="CoordinationDeadLetters"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="CoordinationDeadLetters"}', value: 1}
+          - {labels: '{alertname="CoordinationQueueHanging"}', value: 1}
+          - {labels: '{alertname="CoordinationQueueOverdue"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: []
+
   - name: A disk fills, and is enlarged
     interval: 1m
     input_series:

@@ -254,6 +254,32 @@ groups:
           summary: "The tree of {{ $labels.instance }} differs from that of another server"
           description: "Clients may read wrong data. Stop the server that differs from all others; its log names them."
 
+      - alert: CoordinationDeadLetters
+        expr: max by (job) (queues_dead_letters{job=~"coordination.*"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} elements in the queues of {{ $labels.job }} are dead letters"
+          description: "`coordination queues --check` names the queues. Fix the cause, and use `coordination dead-letters`."
+
+      - alert: CoordinationQueueOverdue
+        expr: max by (job) (queues_overdue_elements{job=~"coordination.*"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} elements in the queues of {{ $labels.job }} have waited for 15 minutes"
+          description: "`coordination queues --check` names the queues. Check that their workers run, succeed and keep up."
+
+      - alert: CoordinationQueueHanging
+        expr: max by (job) (queues_hanging_claims{job=~"coordination.*"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} workers on the queues of {{ $labels.job }} may hang"
+          description: "`coordination queues --check` names the queues. Restart the workers, or give them a time limit."
+
       # A repair during the start is complete before the first scrape, so the counter need not be seen to increase.
       - alert: CoordinationRepaired
         expr: >-

@@ -15,6 +15,8 @@ internal static class DiagnosisServices
         services.AddSingleton(mode.Samples).AddSingleton<Sampler>().AddSingleton<SlowLinks>().AddSingleton<SamplingTask>();
         services.AddChecks<ServingChecks>().AddChecks<SpeedChecks>().AddChecks<MembershipChecks>().AddChecks<TaskChecks>();
         services.AddChecks<CertificateChecks>().AddChecks<DiskChecks>().AddChecks<SharingChecks>();
+        services.AddChecks<QueueMonitor>()
+            .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<QueueMonitor>());
         services.AddSingleton<SiloDiagnosis>().AddSingleton<SiloHealth>();
         services.AddSingleton<IMetricSource, SiloMetrics>().AddSingleton<IMetricSource, DiagnosisMetrics>();
         services.AddSingleton<IMetricSource, CommitHistograms>();

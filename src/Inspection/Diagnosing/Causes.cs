@@ -13,6 +13,9 @@ internal static class Causes
     public const string SessionExpiries = "session-expiries";
     public const string OverdueBackup = "overdue-backup";
     public const string ExpiringCertificate = "expiring-certificate";
+    public const string DeadLetters = "dead-letters";
+    public const string HangingClaim = "hanging-claim";
+    public const string OverdueQueue = "overdue-queue";
     public const string NotServing = "not-serving";
     public const string LogUnavailable = "log-unavailable";
     public const string LogNotWritable = "log-not-writable";
@@ -36,6 +39,7 @@ internal static class Causes
     /// <summary>The causes that a silo finds by itself.</summary>
     public static IReadOnlyList<string> OfSilo { get; } =
     [
+        DeadLetters, HangingClaim, OverdueQueue,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns,

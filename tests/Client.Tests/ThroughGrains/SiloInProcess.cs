@@ -34,6 +34,8 @@ internal sealed class SiloInProcess : IGrainSilo
     public IClusterClient Grains =>
         (_silo ?? throw new InvalidOperationException("the silo does not run")).Orleans.GetRequiredService<IClusterClient>();
 
+    public IServiceProvider Services => (_silo ?? throw new InvalidOperationException("the silo does not run")).Services;
+
     public static async Task<SiloInProcess> StartAsync(int clientPort, params string[] arguments)
     {
         var silo = new SiloInProcess(clientPort, arguments);

@@ -1,0 +1,128 @@
+using Coordination.Client.Recipes;
+using Coordination.Inspection.Trees;
+using Coordination.Protocol;
+
+namespace Coordination.Inspection.Scheduling;
+
+/// <summary>Computes the states of the queues that a walk of the tree meets, for a silo's monitor and for the console.</summary>
+/// <remarks>Any client can write these znodes, so their number and the length of their paths are limited here.</remarks>
+/// <param name="now">The present.</param>
+/// <param name="readStat">Returns null for a znode that cannot be read.</param>
+/// <param name="readData">Returns no bytes for such a znode.</param>
+internal sealed class QueueSurvey(
+    DateTimeOffset now, Func<string, Task<Stat?>> readStat, Func<string, Task<ReadOnlyMemory<byte>>> readData)
+{
+    public const int MaxPathLength = 1024;
+    public const int MaxQueues = 10_000;
+    public const int MaxClaims = 20_000;
+
+    private const int Neighbours = 4;
+    private const string HostedClaims = "/claims";
+    private const string HostedQueue = "/queue";
+
+    private readonly long _now = now.ToUnixTimeMilliseconds();
+    private readonly Dictionary<string, QueueState> _queues = [];
+    private readonly List<Claim> _claims = [];
+
+    public static TimeSpan OverdueAfter { get; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>Whether there were too many queues or claims.</summary>
+    public bool IsTruncated { get; private set; }
+
+    /// <summary>Whether <see cref="Visit"/> can have a use for a znode with this name.</summary>
+    public static bool MayConcern(ReadOnlySpan<byte> name) => name.StartsWith("queue-"u8) || name.StartsWith("dead-"u8);
+
+    public void Visit(string parent, string name, Stat stat)
+    {
+        if (parent.Length + 1 + name.Length > MaxPathLength)
+            return;
+        if (parent.EndsWith(DeadLetters.Suffix, StringComparison.Ordinal) && DeadLetters.IsName(name))
+            Find(parent[..^DeadLetters.Suffix.Length])?.DeadLetters += 1;
+        if (!ElementName.IsName(name))
+            return;
+        if (stat.EphemeralOwner == 0)
+            AddElement(parent, name, stat);
+        else if (_claims.Count < MaxClaims)
+            _claims.Add(new Claim(parent, name, stat));
+        else
+            IsTruncated = true;
+    }
+
+    /// <summary>Attributes the claims to their queues, and returns these in the order of their paths.</summary>
+    public async Task<List<QueueState>> FinishAsync()
+    {
+        string[] paths = [.. _queues.Keys.Order(StringComparer.Ordinal)];
+        await foreach (var (_, result) in ReadAhead.SelectAsync(_claims, claim => ExamineAsync(claim, paths)))
+        {
+            if (result is not var (queue, age, hangs))
+                continue;
+            queue.Claimed++;
+            if (hangs)
+                queue.Hanging++;
+            if (age >= OverdueAfter && queue.Overdue > 0)
+                queue.Overdue--;
+        }
+        return [.. paths.Select(path => _queues[path])];
+    }
+
+    private void AddElement(string parent, string name, Stat stat)
+    {
+        if (Find(parent) is not { } queue)
+            return;
+        var age = Since(ElementName.DueSince(name, stat.Ctime));
+        queue.Length++;
+        if (ElementName.AttemptsOf(name) > 0)
+            queue.Retrying++;
+        if (age >= OverdueAfter)
+            queue.Overdue++;
+        if (age > queue.OldestAge)
+            queue.OldestAge = age;
+    }
+
+    private QueueState? Find(string path)
+    {
+        if (path.EndsWith('/'))
+            return null;
+        if (_queues.TryGetValue(path, out var queue))
+            return queue;
+        if (_queues.Count == MaxQueues)
+        {
+            IsTruncated = true;
+            return null;
+        }
+        queue = new QueueState(path);
+        _queues.Add(path, queue);
+        return queue;
+    }
+
+    private TimeSpan Since(long time) => TimeSpan.FromMilliseconds(_now - Math.Clamp(time, 0, _now));
+
+    private async Task<(QueueState Queue, TimeSpan ElementAge, bool Hangs)?> ExamineAsync(Claim claim, string[] paths)
+    {
+        foreach (string path in CandidatesFor(claim.Parent, paths))
+        {
+            if (await readStat(Paths.Child(path, claim.Name)) is not { } element || element.Czxid > claim.Stat.Czxid)
+                continue;
+            var age = Since(claim.Stat.Ctime);
+            bool hangs = age >= ClaimData.HangsAfter
+                && age > ClaimData.TimeLimitOf((await readData(Paths.Child(claim.Parent, claim.Name))).Span);
+            return (_queues[path], Since(ElementName.DueSince(claim.Name, element.Ctime)), hangs);
+        }
+        return null;
+    }
+
+    // A claim has the name of its element, but nothing names its queue. The most similar paths are neighbours in their order.
+    private IEnumerable<string> CandidatesFor(string claims, string[] paths)
+    {
+        string? sibling = claims.EndsWith(HostedClaims, StringComparison.Ordinal)
+            ? claims[..^HostedClaims.Length] + HostedQueue
+            : null;
+        if (sibling is not null && _queues.ContainsKey(sibling))
+            return [sibling];
+        int index = Array.BinarySearch(paths, claims, StringComparer.Ordinal);
+        return paths.Skip((index < 0 ? ~index : index) - Neighbours).Take(2 * Neighbours)
+            .OrderByDescending(path => path.AsSpan().CommonPrefixLength(claims));
+    }
+
+    private sealed record Claim(string Parent, string Name, Stat Stat);
+}
