@@ -110,7 +110,7 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
     {
         await using var client = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
         var queue = new DistributedQueue(client, "/mail/queue", "/mail/claims", new() { MaxAttempts = 1 });
-        foreach (byte[] data in (byte[][])[[.. "to\e[2J"u8], [0xff]])
+        foreach (byte[] data in (byte[][])[[.. "to\e[2J"u8], [0xff], [7]])
         {
             await queue.PutAsync(data);
             await (await queue.TakeAsync()).FailAsync("no\nserver");
@@ -120,9 +120,17 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             coordination dead-letters /mail/queue -o json | grep -c '"base64": "/w=="'
             coordination dead-letters /mail; echo $?
             coordination dead-letters /mail/queue --put-back other; echo $?
+            coordination queues /mail --check -o json | grep -c '"deadLetters": 3'
+            coordination queues /mail --check >/dev/null; echo $?
+            second=$(coordination dead-letters /mail/queue --limit 2 | tail -n 1 | cut -d' ' -f1)
+            third=$(coordination dead-letters /mail/queue --after $second | grep -o '^dead-[0-9a-f]*')
+            coordination dead-letters /mail/queue --delete all --yes --limit 1; echo $?
+            coordination dead-letters /mail/queue --delete all </dev/null; echo $?
+            coordination dead-letters /mail/queue --delete $third | wc -l
             coordination dead-letters /mail/queue --put-back all | wc -l
+            coordination queues /mail | grep -c '^/mail/queue  *2 '
             """);
-        Assert.Equal("1\n1\n3\n3\n2\n", run.Text);
+        Assert.Equal("1\n1\n3\n3\n1\n4\n2\n2\n1\n2\n1\n", run.Text);
         Assert.Contains("try /mail/queue", run.Error, StringComparison.Ordinal);
         Assert.Equal(2, (await client.GetChildrenAsync("/mail/queue")).Names.Count);
     }

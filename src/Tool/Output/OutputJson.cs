@@ -24,4 +24,5 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
 [JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson))]
 [JsonSerializable(typeof(DeadLetterJson)), JsonSerializable(typeof(PutBackJson))]
+[JsonSerializable(typeof(DeletedLettersJson)), JsonSerializable(typeof(QueueJson))]
 internal sealed partial class OutputJson : JsonSerializerContext;

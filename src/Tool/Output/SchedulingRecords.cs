@@ -19,6 +19,12 @@ internal sealed record PartitionJson(
     string Path, int Partition, string? Owner, string? Token, string? Assigned, IEnumerable<string> Standbys) : JsonRecord;
 
 // dead-letters
-internal sealed record DeadLetterJson(string Name, string Time, int Attempts, string Reason, string? Text, string? Base64)
-    : JsonRecord;
+internal sealed record DeadLetterJson(
+    string Name, string Time, int Attempts, string Reason, string? Text, string? Base64, Guid Id) : JsonRecord;
 internal sealed record PutBackJson(IEnumerable<string> PutBack) : JsonRecord;
+internal sealed record DeletedLettersJson(IEnumerable<string> Deleted) : JsonRecord;
+
+// queues
+internal sealed record QueueJson(
+    string Path, int Elements, int Claimed, int Retrying, long OldestSeconds, int Overdue, int Hanging, int DeadLetters)
+    : JsonRecord;

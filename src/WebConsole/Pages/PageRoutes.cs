@@ -20,6 +20,7 @@ internal static class PageRoutes
         new("POST", "/job/{path}", RouteAccess.Change, OperateJobAsync),
         Page<DeadLettersPage, DeadLettersModel>("/dead-letters/{path}", DeadLettersModel.ReadAsync),
         new("POST", "/dead-letters/{path}", RouteAccess.Change, DeadLettersModel.SubmitAsync),
+        Page<QueuesPage, QueuesModel>("/queues/{path}", QueuesModel.ReadAsync),
         Page<SessionsPage, SessionsModel>("/sessions", SessionsModel.ReadAsync),
         Page<SessionPage, SessionModel>("/session", SessionModel.ReadAsync),
         new("GET", "/session/end", RouteAccess.Change, SessionEndModel.ReviewAsync),

@@ -66,7 +66,7 @@ public sealed class HistoryTests(SharedServers servers)
     {
         await using var tab = await servers.OpenAsync(await servers.GetAsync(ServerKind.ZooKeeper));
         await tab.GoAsync("/");
-        await Expect(tab["header nav a"]).ToHaveTextAsync(["Tree", "Locks", "Jobs", "Sessions", "Cluster", "Size"]);
+        await Expect(tab["header nav a"]).ToHaveTextAsync(["Tree", "Locks", "Jobs", "Queues", "Sessions", "Cluster", "Size"]);
         await Expect(tab["a[href^='/history']"]).ToHaveCountAsync(0);
         Assert.Equal(404, await tab.GoAsync("/history"));
     }

@@ -18,7 +18,7 @@ public sealed class ExposureTests(SharedServers servers)
     private static readonly string[] s_readUrls =
     [
         "/", "/tree/zookeeper", "/locks", "/sessions", "/cluster", "/size", "/download/zookeeper", "znodes", "children", "acl",
-        "events", "locks", "size", "sessions", "cluster", "figures", "/jobs", "jobs",
+        "events", "locks", "size", "sessions", "cluster", "figures", "/queues", "/jobs", "jobs",
     ];
 
     [Fact]

@@ -13,6 +13,7 @@ internal static class CoordinatingCommands
         JobCommands.Create(),
         SchedulingCommands.CreatePartitions(),
         DeadLettersCommand.Create(),
+        QueuesCommand.Create(),
         TopCommand.Create(),
         SessionsCommand.Create(),
         EndSessionCommand.Create(),
