@@ -15,8 +15,18 @@ internal static class AuditLine
 {
     private const int MaxDigestChars = 512;
 
-    public static string OfRejectedMulti(Caller caller) =>
-        new Builder(caller).Add("operation", "multiOperation").End(isSuccess: false);
+    /// <summary>The command of a job names itself by a znode that its multi creates. The line then has that znode.</summary>
+    public static string OfRejectedMulti(Caller caller, MultiOperation multi)
+    {
+        var line = new Builder(caller).Add("operation", "multiOperation");
+        foreach (var part in multi.Operations)
+        {
+            ReadOnlySpan<byte> path = part is CreateOperation create ? create.Path : default;
+            if (path[(path.LastIndexOf((byte)'/') + 1)..].StartsWith("command-"u8))
+                return line.Add("znode", path).End(isSuccess: false);
+        }
+        return line.End(isSuccess: false);
+    }
 
     public static string OfCommand(Caller caller, string operation, int sessions, bool isSuccess) => new Builder(caller)
         .Add("operation", operation).Add("sessions", sessions > 0 ? sessions.ToString(CultureInfo.InvariantCulture) : null)

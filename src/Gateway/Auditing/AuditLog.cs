@@ -55,7 +55,7 @@ internal sealed class AuditLog : IWriteAudit, IAsyncDisposable
         }
         else if (!isSuccess)
         {
-            Enqueue(AuditLine.OfRejectedMulti(caller));
+            Enqueue(AuditLine.OfRejectedMulti(caller, multi));
         }
         else
         {

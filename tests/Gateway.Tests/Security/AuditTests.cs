@@ -29,6 +29,7 @@ public sealed class AuditTests
             MultiOperation.Create("/m", null), MultiOperation.Check("/m", 0), MultiOperation.SetData("/m", [1]),
             MultiOperation.Delete("/m"));
         await client.MultiAsync(MultiOperation.Create("/m", null), MultiOperation.Delete("/none"));
+        await client.MultiAsync(MultiOperation.SetData("/job", [1]), MultiOperation.Create("/job/command-pause", null));
         await client.CreateAsync("/x\ny", null);
         string session = string.Create(CultureInfo.InvariantCulture, $"session=0x{client.SessionId:x}");
         Assert.Equal(0, await silo.TerminateAsync(TimeSpan.FromSeconds(60)));
@@ -51,6 +52,7 @@ public sealed class AuditTests
                 $"{who}operation=setData\tznode=/m\tresult=success",
                 $"{who}operation=delete\tznode=/m\tresult=success",
                 $"{who}operation=multiOperation\tresult=failure",
+                $"{who}operation=multiOperation\tznode=/job/command-pause\tresult=failure",
                 $"{who}operation=create\tznode=/x\\u000ay\tznode_type=persistent\tresult=failure",
                 $"user={Environment.UserName}\toperation=serverStop\tresult=invoked",
             ],
