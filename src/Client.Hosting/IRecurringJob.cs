@@ -8,7 +8,7 @@ public interface IRecurringJob
     /// <summary>Runs one tick. If the method returns, the tick has succeeded. If it throws, the attempt has failed, unless the
     /// claim was lost or the application stops: then the tick runs again.</summary>
     /// <param name="tick">The tick. Store its time or its fencing token with everything that the job writes.</param>
-    /// <param name="cancellationToken">Cancelled when the claim of the tick is lost, when the application stops, at the time limit,
-    /// and by an operator.</param>
+    /// <param name="cancellationToken">Cancelled when the claim of the tick is lost, at the time limit, by an operator, and
+    /// shortly before the shutdown timeout of a stopping application.</param>
     Task RunAsync(JobTick tick, CancellationToken cancellationToken);
 }

@@ -12,12 +12,12 @@ internal sealed class RecurringJobService(
     ILogger<DistributedJob>? logger = null) : LoopService(provider)
 {
     protected override IEnumerable<Func<CancellationToken, CancellationToken, Task>> Loops =>
-        jobs.Select(job => (Func<CancellationToken, CancellationToken, Task>)((stopping, _) => RunAsync(job.Key, job.Value, stopping)));
+        jobs.Select(job => LoopOf(job.Key, job.Value));
 
-    private Task RunAsync(string path, RecurringJobRegistration job, CancellationToken stopping) =>
+    private Func<CancellationToken, CancellationToken, Task> LoopOf(string path, RecurringJobRegistration job) => (stop, cancel) =>
         new DistributedJob(client, path, job.Schedule, Complete(job.Options)).RunAsync(
             (tick, token) => InScopeAsync(services => ((IRecurringJob)services.GetRequiredService(job.Type)).RunAsync(tick, token)),
-            stopping);
+            stop, cancel);
 
     private DistributedJobOptions Complete(DistributedJobOptions options) =>
         options with { Logger = options.Logger ?? logger, TimeProvider = options.TimeProvider ?? ApplicationClock.Of(Services) };

@@ -73,6 +73,45 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
         Assert.Contains("lost the claim", run.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Days_are_marked_filled_forced_and_run_with_dependents()
+    {
+        var run = await CoordinatingShell.RunAsync(servers[ServerKind.Silo], """
+            start() {
+              coordination cron /days/$1 "0 $2 * * *" --time-zone Asia/Shanghai --end 2025-01-01 "${@:3}" -- sh -c '
+                echo "$0 $COORDINATION_TICK" >>log' $1 2>/dev/null &
+              until coordination job periods /days/$1 >/dev/null 2>&1; do sleep 0.1; done
+            }
+            lines() { until [ "$(wc -l <log)" -ge $1 ]; do sleep 0.1; done; }
+            touch log; start a 1; start b 2 --depends-on a
+            coordination job mark /days/a 2024-03-02 2024-03-02
+            coordination job periods /days/a | tail -n 1 | tr -s ' '
+            coordination job fill /days/b 2024-03-01 2024-03-02; lines 1
+            coordination job force /days/b 2024-02-29T18:00:00Z >/dev/null; lines 2
+            coordination job rerun /days/a 2024-03-01T17:00:00Z --dependents --below /days; lines 4
+            kill $(jobs -p); wait; cut -c1-15 log
+            coordination job fill /days/a 2023-01-01 2023-12-31 >/dev/null
+            """);
+        Assert.Equal(
+            """
+            2024-03-01T16:00:00.000Z 2024-03-02T16:00:00.000Z succeeded
+            requested 2024-02-29T16:00:00.000Z to 2024-03-02T15:59:59.999Z
+            requested 2024-03-01T17:00:00.000Z of /days/a
+            requested 2024-03-01T18:00:00.000Z of /days/b
+            b 2024-03-01T18
+            b 2024-02-29T18
+            a 2024-03-01T17
+            b 2024-03-01T18
+
+            """,
+            run.Text);
+        Assert.Contains("the range has 365 ticks", run.Error, StringComparison.Ordinal);
+        await TerminalShell.RunAsync(servers[ServerKind.Silo], """
+            terminal new-session -d -x 100 -y 40 'coordination job fill /days/a 2022-01-01 2022-12-31; sleep 60'
+            expect 'Run all of them'; text n; key Enter; expect 'nothing was changed'
+            """);
+    }
+
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
@@ -99,7 +138,7 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             kill $!; wait; cut -c1-4,25- log
             """);
         Assert.Equal(
-            "requested 2019-06-01T00:00:00.000Z to 2024-01-01T00:00:00.000Z\ncheck 4\n1\n1\nempty 2\nunknown 4\nno job 4\n"
+            "requested 2019-06-01T00:00:00.000Z to 2024-01-01T23:59:59.999Z\ncheck 4\n1\n1\nempty 2\nunknown 4\nno job 4\n"
             + "2020 1 1\n2020 1 2\n2021 2 1\n2021 2 2\n2020 3 1\n",
             run.Text);
         Assert.Contains("/ops is not a job", run.Error, StringComparison.Ordinal);

@@ -12,6 +12,7 @@ namespace Coordination.Client.Recipes;
 [JsonSerializable(typeof(JobState))]
 [JsonSerializable(typeof(JobControl))]
 [JsonSerializable(typeof(JobResult))]
+[JsonSerializable(typeof(TickRecord))]
 [JsonSerializable(typeof(DeadLetterCause))]
 [JsonSerializable(typeof(PartitionAssignment))]
 [JsonSerializable(typeof(MemberData))]

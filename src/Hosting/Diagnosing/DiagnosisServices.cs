@@ -18,7 +18,7 @@ internal static class DiagnosisServices
         services.AddSingleton<SiloDiagnosis>().AddSingleton<SiloHealth>();
         services.AddSingleton<IMetricSource, SiloMetrics>().AddSingleton<IMetricSource, DiagnosisMetrics>();
         services.AddSingleton<IMetricSource, CommitHistograms>();
-        services.AddSingleton<JobMonitor>()
+        services.AddChecks<JobMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<JobMonitor>());
         return services.AddSingleton<IDiagnosisReport>(static provider => provider.GetRequiredService<SiloDiagnosis>());
     }

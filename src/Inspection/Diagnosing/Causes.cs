@@ -25,6 +25,7 @@ internal static class Causes
     public const string DifferentTree = "different-tree";
     public const string SlowedClient = "slowed-client";
     public const string TakingTurns = "taking-turns";
+    public const string Jobs = "jobs";
 
     // Only a reader of several servers finds these.
     public const string NoResponse = "no-response";
@@ -38,6 +39,6 @@ internal static class Causes
     [
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns,
+        Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns, Jobs,
     ];
 }

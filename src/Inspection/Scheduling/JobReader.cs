@@ -4,7 +4,7 @@ using Coordination.Inspection.Trees;
 
 namespace Coordination.Inspection.Scheduling;
 
-/// <summary>Finds jobs by the data of their znodes.</summary>
+/// <summary>Finds jobs by the data of their znodes. Their periods lack what released instances have added.</summary>
 internal static class JobReader
 {
     /// <param name="client">Reads the claims and the controls.</param>
@@ -26,11 +26,18 @@ internal static class JobReader
     private static async Task<DistributedJobStatus> ReadStatusAsync(
         ICoordinationClient client, TreeZnode job, JobState state, CancellationToken cancellationToken)
     {
-        var control = await PermittedReads.DataAsync(client, Paths.Child(job.Path, JobZnodes.ControlName), cancellationToken);
+        var children = await Task.WhenAll(ReadChildAsync(JobZnodes.ControlName), ReadChildAsync(JobZnodes.RecordName));
         var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, job, cancellationToken);
-        return new DistributedJobStatus(
-            job.Path, state, JobControl.TryParse(control.GetValueOrDefault().Data.Span) ?? JobControl.None,
-            claim => claims?.Contains(claim) != false, DateTimeOffset.UtcNow);
+        var snapshot = new JobSnapshot(
+            state, new Znode(job.Data, job.Stat.GetValueOrDefault()), JobControl.TryParse(children[0].Span),
+            claims ?? [.. state.Running.Select(static entry => entry.Claim).OfType<string>()])
+        {
+            Record = TickRecord.TryParse(children[1].Span) ?? TickRecord.Empty,
+        };
+        return new DistributedJobStatus(job.Path, snapshot, DateTimeOffset.UtcNow);
+
+        async Task<ReadOnlyMemory<byte>> ReadChildAsync(string name) =>
+            (await PermittedReads.DataAsync(client, Paths.Child(job.Path, name), cancellationToken)).GetValueOrDefault().Data;
     }
 
     // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.

@@ -21,7 +21,8 @@ internal static class SchedulingZnodes
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
             if (znode.Stat is not { EphemeralOwner: 0, DataLength: >= MinDataLength } stat
-                || ResultName.TryParse(znode.Name) is not null)
+                || ResultName.TryParse(znode.Name) is not null
+                || (stat is { Version: 0, NumChildren: 0 } && znode.Name is JobZnodes.RecordName or JobZnodes.ControlName))
             {
                 continue;
             }

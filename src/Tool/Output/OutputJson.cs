@@ -22,6 +22,6 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
 [JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson))]
 [JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
-[JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson))]
+[JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson)), JsonSerializable(typeof(JobPeriodJson))]
 [JsonSerializable(typeof(DeadLetterJson)), JsonSerializable(typeof(PutBackJson))]
 internal sealed partial class OutputJson : JsonSerializerContext;

@@ -6,12 +6,16 @@ internal sealed record NextTickJson(string Tick, string Local) : JsonRecord;
 // jobs, job, partitions
 internal sealed record JobJson(
     string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last, bool IsPaused,
-    bool IsOverdue, bool IsHanging, IEnumerable<WaitingTickJson> Waiting, IEnumerable<RequestedJson> Requested) : JsonRecord;
+    bool IsOverdue, bool IsHanging, IEnumerable<WaitingTickJson> Waiting, IEnumerable<RequestedJson> Requested,
+    bool HasDroppedTick) : JsonRecord;
 internal sealed record RunningTickJson(
     string Tick, string? Owner, int Attempt, string Started, string? RetryAt, string? Message, bool IsCancelled);
 internal sealed record WaitingTickJson(string Tick, string Reason);
 internal sealed record RequestedJson(string First, string Last);
-internal sealed record JobCommandJson(string Path, string Action, RequestedJson? Requested) : JsonRecord;
+internal sealed record JobCommandJson(string Path, string Action, RequestedJson? Requested, IEnumerable<DependentJson> Dependents)
+    : JsonRecord;
+internal sealed record DependentJson(string Path, RequestedJson Requested);
+internal sealed record JobPeriodJson(string From, string? Until, string State) : JsonRecord;
 internal sealed record JobResultJson(
     string Tick, string Outcome, string? Owner, int Attempts, string? Started, string Finished, string? Message, string FirstTick,
     long Run) : JsonRecord;

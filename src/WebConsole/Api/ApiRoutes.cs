@@ -111,9 +111,10 @@ internal static class ApiRoutes
             HasBody = false,
             Parameters =
             [
-                new("action", "string", "pause, resume, run, rerun, fill or cancel; required."),
-                new("tick", "string", "The tick to run again, or the only one to cancel."),
-                new("from", "string", "The earliest time to fill."), new("to", "string", "The latest time to fill."),
+                new("action", "string", "pause, resume, run, rerun, rerun-dependents, force, mark, fill or cancel; required."),
+                new("tick", "string", "The tick to run again, force or mark, or the only one to cancel."),
+                new("from", "string", "The earliest time or date to fill or mark."),
+                new("to", "string", "The latest time. A date includes that day, in the job's time zone."),
             ],
         },
         Report("getSize", "Measure a subtree and its largest children.", "/size/{path}", Json.SizeReport, SizeReport.ReadAsync),

@@ -8,8 +8,15 @@ namespace Coordination.WebConsole.Changing;
 /// <summary>Reads and operates the job of a request, with the permissions of its user.</summary>
 internal static class JobOperations
 {
-    public static Task<JobDetails> ReadAsync(ConsoleRequest request) => UseAsync(request, async job => new JobDetails(
-        Job.Of(await job.GetStatusAsync(request.Token)), [.. (await job.GetResultsAsync(request.Token)).Select(JobEnd.Of)]));
+    public static async Task<JobDetails> ReadAsync(ConsoleRequest request)
+    {
+        var (status, results) = await ReadStatusAsync(request);
+        return new JobDetails(
+            Job.Of(status), [.. results.Select(JobEnd.Of)], [.. status.Periods.Select(TickPeriod.Of)], status.ForgottenPeriods);
+    }
+
+    public static Task<(DistributedJobStatus Status, IReadOnlyList<JobResult> Results)> ReadStatusAsync(ConsoleRequest request) =>
+        UseAsync(request, async job => (await job.GetStatusAsync(request.Token), await job.GetResultsAsync(request.Token)));
 
     /// <param name="request">The request.</param>
     /// <param name="field">Returns a parameter of the URL or a field of the form; null if it is missing.</param>
@@ -21,9 +28,10 @@ internal static class JobOperations
             if (field("tick") == "")
                 throw new FormatException("the tick is empty");
             var command = new JobCommand(field("action") ?? "", field("tick") ?? "", field("from") ?? "", field("to") ?? "");
-            var call = command.Parse();
+            command.Check();
+            string operation = command.Action == "rerun-dependents" ? "rerunJobWithDependents" : $"{command.Action}Job";
             await request.Services.Audit.RecordAsync(
-                request, [($"{command.Action}Job", request.Path)], () => UseAsync(request, job => call(job, request.Token)));
+                request, [(operation, request.Path)], () => UseAsync(request, job => command.SendAsync(job, request.Token)));
         }
         catch (FormatException exception)
         {

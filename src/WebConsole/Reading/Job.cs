@@ -5,7 +5,7 @@ namespace Coordination.WebConsole.Reading;
 /// <summary>A recurring job; see <see cref="DistributedJobStatus"/>.</summary>
 public sealed record Job(
     string Path, string Schedule, DateTimeOffset? Next, bool IsOverdue, IReadOnlyList<JobRun> Running, JobEnd? Last, bool IsPaused,
-    bool IsHanging, IReadOnlyList<JobWait> Waiting, IReadOnlyList<JobRange> Requested)
+    bool IsHanging, IReadOnlyList<JobWait> Waiting, IReadOnlyList<JobRange> Requested, bool HasDroppedTick)
 {
     internal bool NeedsAttention =>
         IsOverdue || IsHanging || Last is { HasSucceeded: false } || Running.Any(static tick => tick.Owner is null);
@@ -18,7 +18,7 @@ public sealed record Job(
         ],
         job.Last is { } last ? JobEnd.Of(last) : null, job.IsPaused, job.IsHanging,
         [.. job.Waiting.Select(static wait => new JobWait(wait.Tick, wait.Reason))],
-        [.. job.Requested.Select(static range => new JobRange(range.First, range.Last))]);
+        [.. job.Requested.Select(static range => new JobRange(range.First, range.Last))], job.HasDroppedTick);
 }
 
 /// <summary>A tick without a result. Its owner is null while it waits for a takeover or a retry.</summary>
@@ -45,4 +45,11 @@ public sealed record JobEnd(
 }
 
 /// <summary>A job with its kept results, oldest tick first.</summary>
-public sealed record JobDetails(Job Job, IReadOnlyList<JobEnd> Results);
+public sealed record JobDetails(Job Job, IReadOnlyList<JobEnd> Results, IReadOnlyList<TickPeriod> Periods, long ForgottenPeriods);
+
+/// <summary>A <see cref="JobPeriod"/>. Its state is started, succeeded, failed, skipped or dropped.</summary>
+public sealed record TickPeriod(DateTimeOffset From, DateTimeOffset? Until, string State)
+{
+    internal static TickPeriod Of(JobPeriod period) =>
+        new(period.From, period.Until == DateTimeOffset.MaxValue ? null : period.Until, period.State.ToString().ToLowerInvariant());
+}

@@ -23,6 +23,15 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
     /// <summary>Reads those below the request's znode whose paths contain a text.</summary>
     internal static async Task<JobReport> ReadAsync(ConsoleRequest request, string search)
     {
+        var (report, jobs) = await ReadAllAsync(request, search);
+        string[] more = jobs.Count > MaxJobs
+            ? [$"Only {MaxJobs} of {jobs.Count:N0} jobs are shown. Choose a path to see others."] : [];
+        return report with { Jobs = [.. jobs.Take(MaxJobs).Select(Job.Of)], Notes = [.. report.Notes, .. more] };
+    }
+
+    /// <returns>A report without jobs, and all jobs in their order.</returns>
+    internal static async Task<(JobReport, List<DistributedJobStatus>)> ReadAllAsync(ConsoleRequest request, string search)
+    {
         var client = await request.GetClientAsync();
         var scan = new TreeScan(request);
         var tree = scan.ReadAsync(request.Path).Where(znode => znode.Path.Contains(search, StringComparison.OrdinalIgnoreCase));
@@ -32,17 +41,11 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
             client, SchedulingZnodes.FindAsync(client, tree, request.Token).Select(CollectGroup), request.Token);
         var partitions = await PartitionReader.ReadAsync(client, groups.ToAsyncEnumerable(), request.Token);
         var notes = scan.Notes;
-        if (jobs.Count > MaxJobs)
-            notes.Add($"Only {MaxJobs} of {jobs.Count:N0} jobs are shown. Choose a path to see others.");
         if (foundGroups > groups.Count)
             notes.Add($"Only {groups.Count} of {foundGroups:N0} groups of partitions are shown. Choose a path to see others.");
-        return new JobReport(
-            [.. jobs.Select(Job.Of).OrderByDescending(static job => job.NeedsAttention).Take(MaxJobs)],
-            [
-                .. partitions.GroupBy(static partition => partition.Group)
-                    .Select(static group => new PartitionList(group.Key, [.. group.Select(Describe)])),
-            ],
-            notes);
+        var lists = partitions.GroupBy(static partition => partition.Group)
+            .Select(static group => new PartitionList(group.Key, [.. group.Select(Describe)]));
+        return (new JobReport([], [.. lists], notes), [.. jobs.OrderByDescending(static job => Job.Of(job).NeedsAttention)]);
 
         TreeZnode CollectGroup(TreeZnode znode)
         {

@@ -41,7 +41,7 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         Clock.Set("02:00");
         await WaitsAsync(client, "02:00:00Z of", "which has failed");
         Clock.Set("03:00");
-        Assert.StartsWith("it waited for tick", (await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped"))[1].Message);
+        Assert.StartsWith("it waited for the tick", (await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped"))[1].Message);
         await WaitsAsync(client, "03:00:00Z of", "which has failed");
         var job = new DistributedJobController(client, JobPath);
         await job.PauseAsync();
@@ -163,26 +163,5 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
             await Task.Delay(Wait.Short);
             Assert.Equal(count, Started.Count);
         }
-    }
-
-    private string Sibling(string name) => JobPath[..^"job".Length] + name;
-
-    private async Task WaitsAsync(ICoordinationClient client, params string[] parts)
-    {
-        string reasons = "";
-        await Wait.UntilAsync(
-            async () => parts.All((reasons = string.Concat(
-                (await new DistributedJobController(client, JobPath).GetStatusAsync()).Waiting.Select(static wait => wait.Reason)))
-                    .Contains),
-            () => $"the job waits for '{reasons}'");
-    }
-
-    private async Task<Running> StartOtherAsync(
-        ICoordinationClient client, string name, DistributedJobOptions options, Func<JobTick, CancellationToken, Task>? work = null)
-    {
-        var job = new DistributedJob(client, Sibling(name), Hourly, options);
-        var running = new Running(stop => job.RunAsync(work ?? (static (_, _) => Task.CompletedTask), stop));
-        await Wait.UntilAsync(async () => await client.ExistsAsync(job.Path) is { DataLength: > 0 });
-        return running;
     }
 }

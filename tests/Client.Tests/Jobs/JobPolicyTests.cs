@@ -182,7 +182,7 @@ public sealed class JobPolicyTests(Servers servers) : JobTest(servers)
         }
         var results = await ExpectAsync(client, "03:00 Failed", "04:00 Failed");
         Assert.StartsWith(message[..499], results[1].Message, StringComparison.Ordinal);
-        Assert.Equal((4, 4, 2), (Started.Count, log.Warnings.Count, (await client.GetChildrenAsync(JobPath)).Names.Count));
+        Assert.Equal((4, 4, 3), (Started.Count, log.Warnings.Count, (await client.GetChildrenAsync(JobPath)).Names.Count));
     }
 
     [Fact]

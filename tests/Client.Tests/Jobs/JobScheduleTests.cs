@@ -56,6 +56,8 @@ public sealed class JobScheduleTests
     [InlineData("crontab: 0 5-2 * * *", "ends before it begins")]
     [InlineData("crontab: */0 * * * *", "step of the minute")]
     [InlineData("spring: 0 0 * * *", "6 fields")]
+    [InlineData("eventbridge: 0 9 * * ?", "the year last")]
+    [InlineData("quartz: 0 0 9 ? * MONDAY-FRIDAY", "'MONDAY'")]
     [InlineData("taier: 0 0 0 * * ?", "quartz (also for Taier")]
     [InlineData("CRON_TZ=Mars/Base @daily", "no time zone 'Mars/Base'")]
     [InlineData("@every 5", "such as 90s")]
@@ -76,7 +78,7 @@ public sealed class JobScheduleTests
         for (int i = 0; i < 1000; i++)
         {
             string cron = string.Join(' ', random.GetItems(fields.AsSpan(0, random.Next(4, fields.Length + 1)), random.Next(5, 7)));
-            foreach (string dialect in (string[])["", "crontab: ", "quartz: ", "spring: "])
+            foreach (string dialect in (string[])["", "crontab: ", "quartz: ", "spring: ", "eventbridge: "])
             {
                 var failure = Record.Exception(
                     () => Assert.True(CronSchedule.Parse(dialect + cron, s_berlin).Next(At("00:00")) > At("00:00")));
@@ -96,39 +98,57 @@ public sealed class JobScheduleTests
         var control = new JobControl(
             false, 1, [new(At("00:00"), At("01:00"), true)], [new(At("01:00"), 1, 1, At("02:00"), "x", false)],
             [new(At("02:00"), "x", "/a", true, ["/b"], At("03:00"), false)], [new(At("00:00"), At("01:00"))]);
+        var record = new TickRecord(
+            At("00:00"), At("01:00"), 1, job.Policy,
+            [
+                new(At("00:00"), At("00:10"), TickState.Skipped, null, new(At("00:10"), At("00:20"))),
+                new(At("00:10"), At("00:20"), TickState.Started, new(At("00:10"), 1)),
+            ],
+            [new(control.Runs[0], At("01:00"), 1, 0)], [At("01:00")], 0, false);
+        var idle = JobState.StartingAfter(At("00:00")) with { Schedule = job.Schedule.ToString(), Next = At("01:00") };
         AssignedMember[] members = [new("a", "a", 1), new("b", "b", 2)];
         string[] texts =
         [
             JsonSerializer.Serialize(state, SchedulingJson.Default.JobState),
             JsonSerializer.Serialize(control, SchedulingJson.Default.JobControl),
+            JsonSerializer.Serialize(record, SchedulingJson.Default.TickRecord),
             JsonSerializer.Serialize(
                 PartitionPlanner.Plan(PartitionAssignment.Empty, members, 6, 1), SchedulingJson.Default.PartitionAssignment),
         ];
         string[] pieces = ["null", "null,", "[]", "{}", "-1", "0", "1", "9", "\"a\"", "a", ""];
         var random = new Random(1);
         int accepted = 0;
-        for (int i = 0; i < 2400; i++)
+        for (int i = 0; i < 3200; i++)
         {
             string text = texts[i % texts.Length];
             int at = random.Next(text.Length - 3);
             byte[] data = Encoding.UTF8.GetBytes(text.Remove(at, random.Next(4)).Insert(at, pieces[random.Next(pieces.Length)]));
             if (JobState.TryParse(data) is { } parsed)
             {
-                new SingleTickPlanner(job, new TickRequest(At("01:00"))).Plan(new(parsed, default, null, []));
+                Use(new SingleTickPlanner(job, new TickRequest(At("01:00"))), new(parsed, default, null, []));
                 accepted++;
             }
             if (JobControl.TryParse(data) is { } read)
             {
-                var idle = JobState.StartingAfter(At("00:00")) with { Schedule = job.Schedule.ToString(), Next = At("01:00") };
-                Assert.NotNull(new SchedulePlanner(job).Plan(new(idle, default, read, [])));
-                Assert.Single(new DistributedJobStatus("/job", state, read, static _ => true, At("02:00")).Running);
+                Use(new SchedulePlanner(job), new(idle, default, read, []) { Record = record });
+                Assert.Single(new DistributedJobStatus("/job", new(state, default, read, []), At("02:00")).Running);
             }
+            if (TickRecord.TryParse(data) is { } ticks)
+                Use(new SchedulePlanner(job), new(idle, default, null, []) { Record = ticks });
             if (PartitionAssignment.TryParse(data) is not { } assignment)
                 continue;
             var next = PartitionPlanner.Plan(assignment, members, 6, 1);
             Assert.All(next.Partitions, static both => Assert.Equal([0, 1], both.Order()));
         }
         Assert.InRange(accepted, 1, 1000);
+
+        void Use(JobPlanner planner, JobSnapshot snapshot)
+        {
+            snapshot = snapshot with { Record = RecordCatchUp.Apply(snapshot, []) };
+            Assert.Equal("/job", new DistributedJobStatus("/job", snapshot, At("03:00")).Path);
+            if (new JobEvaluator(job, planner).Evaluate(new JobInputs(snapshot), At("03:00")) is JobStep.Write write)
+                Assert.NotNull(TickRecord.TryParse(TickRecorder.Apply(job, snapshot, write, At("03:00")).Record.ToBytes()));
+        }
     }
 
     internal static IEnumerable<DateTimeOffset> Ticks(JobSchedule schedule, DateTimeOffset after)

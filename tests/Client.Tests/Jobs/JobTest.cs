@@ -58,6 +58,28 @@ public abstract class JobTest(Servers servers) : ClientTest(servers)
         return results;
     }
 
+    private protected string Sibling(string name) => JobPath[..^"job".Length] + name;
+
+    private protected async Task WaitsAsync(ICoordinationClient client, params string[] parts)
+    {
+        string reasons = "";
+        await Wait.UntilAsync(
+            async () => parts.All((reasons = string.Concat(
+                (await new DistributedJobController(client, JobPath).GetStatusAsync()).Waiting.Select(static wait => wait.Reason)))
+                    .Contains),
+            () => $"the job waits for '{reasons}'");
+    }
+
+    private protected async Task<Running> StartOtherAsync(
+        ICoordinationClient client, string name, DistributedJobOptions options, Func<JobTick, CancellationToken, Task>? work = null,
+        JobSchedule? schedule = null)
+    {
+        var job = new DistributedJob(client, Sibling(name), schedule ?? Hourly, options);
+        var running = new Running(stop => job.RunAsync(work ?? (static (_, _) => Task.CompletedTask), stop));
+        await Wait.UntilAsync(async () => await client.ExistsAsync(job.Path) is { DataLength: > 0 });
+        return running;
+    }
+
     private static string Describe(JobResult result) => string.Create(
         CultureInfo.InvariantCulture,
         $"{(result.FirstTick == result.Tick ? "" : $"{result.FirstTick:HH:mm}-")}{result.Tick:HH:mm} {result.Outcome}");

@@ -91,6 +91,62 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
     }
 
     [Theory]
+    [InlineData(OverlapPolicy.Wait)]
+    [InlineData(OverlapPolicy.Allow)]
+    public async Task Stop_lets_the_running_tick_finish_and_starts_no_other(OverlapPolicy overlap)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var (path, clock, end) = (NewPath(), new ShiftedClock("00:30"), new TaskCompletionSource());
+        var builder = CreateBuilder(HostAndPort(ServerKind.Silo));
+        builder.Services.AddSingleton(end).AddSingleton<TimeProvider>(clock)
+            .AddRecurringJob<Dependent>(path, CronSchedule.Parse("@hourly"), new() { Overlap = overlap });
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(async () => await client.ExistsAsync(path) is { DataLength: > 0 });
+        clock.Set("01:00");
+        await Wait.UntilAsync(() => !_ticks.IsEmpty);
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        var stopping = host.StopAsync();
+        clock.Set("02:00");
+        await Wait.AssertPendingAsync(stopping);
+        end.SetResult();
+        await Wait.ForAsync(stopping);
+        var status = await new DistributedJobController(client, path).GetStatusAsync();
+        Assert.Equal((Assert.Single(_ticks).Time, JobOutcome.Succeeded), (status.Last!.Tick, status.Last.Outcome));
+    }
+
+    [Fact]
+    public async Task Failure_has_an_activity_and_keeps_its_cause()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == CoordinationClient.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+        };
+        ActivitySource.AddActivityListener(listener);
+        var job = new DistributedJob(client, NewPath(), CronSchedule.Parse("@daily"));
+        Activity? activity = null;
+        await Assert.ThrowsAsync<IOException>(() => job.RunNowAsync((_, _) =>
+        {
+            activity = Activity.Current;
+            throw new IOException("not saved", new FormatException("bad key"));
+        }));
+        Assert.Equal(($"job {job.Path}", ActivityStatusCode.Error), (activity!.DisplayName, activity.Status));
+        Assert.Equal("not saved ---> bad key", Assert.Single(await job.GetResultsAsync()).Message);
+    }
+
+    [Fact]
+    public void Constructed_tick_is_held_until_its_token_is_cancelled()
+    {
+        using var lost = new CancellationTokenSource();
+        var tick = new JobTick("/job", DateTimeOffset.UnixEpoch, attempt: 2, fencingToken: 7, lostToken: lost.Token);
+        Assert.Equal((2, 7, true), (tick.Attempt, tick.FencingToken, tick.IsHeld));
+        lost.Cancel();
+        Assert.False(tick.IsHeld);
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("/")]
     [InlineData("a//b")]
@@ -113,7 +169,7 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         public Task RunAsync(JobTick tick, CancellationToken cancellationToken)
         {
             ticks.Enqueue(tick);
-            return dependency.Task;
+            return dependency.Task.WaitAsync(cancellationToken);
         }
     }
 

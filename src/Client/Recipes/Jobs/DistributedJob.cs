@@ -11,7 +11,6 @@ public sealed class DistributedJob
 {
     private const string SlotsRoot = "/job-slots";
 
-    private readonly JobSchedule _unbounded;
     private int _hasWarned;
 
     /// <summary>Creates the object without sending a request.</summary>
@@ -29,12 +28,13 @@ public sealed class DistributedJob
         Options = options ?? new DistributedJobOptions();
         if (Options.StartAt > Options.EndAt)
             throw new ArgumentException($"the job {Path} ends before it starts", nameof(options));
-        _unbounded = schedule;
+        Unbounded = schedule;
         Schedule = schedule.Between(Options.StartAt, Options.EndAt);
         DependencyPaths = [.. Options.DependsOn.Select(name => PathOf(Path[..Path.LastIndexOf('/')], name)).Distinct()];
         if (DependencyPaths.Contains(Path))
             throw new ArgumentException($"the job {Path} depends on itself", nameof(options));
         SlotsPath = Options.Slots is { } slots ? PathOf(SlotsRoot, slots) : null;
+        Policy = JobPolicy.Of(this);
         Log = new SchedulingLog(Options.Logger);
         Znodes = new JobZnodes(client, Path);
         Store = new JobStore(this);
@@ -46,6 +46,11 @@ public sealed class DistributedJob
     internal ICoordinationClient Client { get; }
 
     internal JobSchedule Schedule { get; }
+
+    /// <summary>The schedule without the start and end dates.</summary>
+    internal JobSchedule Unbounded { get; }
+
+    internal JobPolicy Policy { get; }
 
     internal DistributedJobOptions Options { get; }
 
@@ -78,7 +83,19 @@ public sealed class DistributedJob
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
     /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
     /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
-    public async Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
+    public Task RunAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken) =>
+        RunAsync(work, CancellationToken.None, cancellationToken);
+
+    /// <summary>Competes for all ticks until it is stopped, and lets running work finish.</summary>
+    /// <param name="work">The work of one tick. If it throws after the stop, the tick runs again.</param>
+    /// <param name="stoppingToken">Prevents further starts. The call ends when the running work has returned.</param>
+    /// <param name="cancellationToken">Prevents further starts, and cancels the running work.</param>
+    /// <exception cref="OperationCanceledException">The call was stopped or cancelled.</exception>
+    /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>
+    /// <exception cref="InvalidDataException">The znode has data that is not the state of a job.</exception>
+    /// <exception cref="ObjectDisposedException">The client was disposed.</exception>
+    public async Task RunAsync(
+        Func<JobTick, CancellationToken, Task> work, CancellationToken stoppingToken, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
         WarnIfAmbiguous();
@@ -86,16 +103,27 @@ public sealed class DistributedJob
             Log.ScheduleHasEnded(Path);
         using var claimer = new TickClaimer(this, request: null);
         using var aborted = new CancellationTokenSource();
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, cancellationToken);
         var runs = new List<Task>();
         try
         {
-            while (await claimer.ClaimAsync(cancellationToken).ConfigureAwait(false) is { } tick)
+            while (await claimer.ClaimAsync(either.Token).ConfigureAwait(false) is { } tick)
             {
                 runs.RemoveAll(static run => run.IsCompletedSuccessfully);
-                runs.Add(new TickRun(this, tick).RunAsync(work, cancellationToken, aborted.Token));
+                runs.Add(new TickRun(this, tick).RunAsync(work, cancellationToken, aborted.Token, stoppingToken));
                 if (Options.Overlap != OverlapPolicy.Allow)
                     await runs[^1].ConfigureAwait(false);
+                // The work may have observed one of the tokens before the linked one is cancelled.
+                cancellationToken.ThrowIfCancellationRequested();
+                stoppingToken.ThrowIfCancellationRequested();
             }
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAll(runs).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+            stoppingToken.ThrowIfCancellationRequested();
+            throw;
         }
         finally
         {
@@ -110,7 +138,7 @@ public sealed class DistributedJob
     /// while the job is paused, or if a later tick has started first. Ticks that it passes over are recorded as skipped. If an
     /// owner is lost while no call waits for its tick, the next tick records it as abandoned.</remarks>
     /// <param name="time">Selects the last tick of the schedule up to this time, so a late call still finds its tick.</param>
-    /// <param name="work">The work, as for <see cref="RunAsync"/>. The call throws its exceptions.</param>
+    /// <param name="work">The work, as for <c>RunAsync</c>. The call throws its exceptions.</param>
     /// <param name="cancellationToken">Cancels the wait and the work.</param>
     /// <returns>Whether this call has run the work.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The schedule has no tick up to the time.</exception>
@@ -122,7 +150,7 @@ public sealed class DistributedJob
     {
         ArgumentNullException.ThrowIfNull(work);
         WarnIfAmbiguous();
-        var tick = _unbounded.Latest(time)
+        var tick = Unbounded.Latest(time)
             ?? throw new ArgumentOutOfRangeException(nameof(time), time, $"the schedule '{Schedule}' has no tick up to this time");
         return !(tick < Options.StartAt || tick > Options.EndAt)
             && await RunRequestAsync(new TickRequest(tick), work, cancellationToken).ConfigureAwait(false);
@@ -130,7 +158,7 @@ public sealed class DistributedJob
 
     /// <summary>Runs the work once in addition to the ticks, for a manual start in another scheduler. The run waits for its turn by
     /// the options, and has a result.</summary>
-    /// <param name="work">The work, as for <see cref="RunAsync"/>. The call throws its exceptions.</param>
+    /// <param name="work">The work, as for <c>RunAsync</c>. The call throws its exceptions.</param>
     /// <param name="cancellationToken">Cancels the wait and the work.</param>
     /// <exception cref="OperationCanceledException">The call or the run was cancelled, or the claim was lost.</exception>
     /// <exception cref="AccessDeniedException">The client must not use the job's znode.</exception>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using static System.FormattableString;
 
@@ -14,9 +15,11 @@ public sealed class DistributedJobController
     private const int MaxConflicts = 200;
     private const int MaxDelayStep = 4;
 
+    // By default, servers close the connection after a request of 1 MB.
+    private const int MaxBytes = 900_000;
+
     private readonly ICoordinationClient _client;
     private readonly string _path;
-    private readonly JobZnodes _znodes;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -25,48 +28,88 @@ public sealed class DistributedJobController
     {
         ArgumentNullException.ThrowIfNull(client);
         (_client, _path) = (client, SchedulingRules.CheckPath(path));
-        _znodes = new JobZnodes(client, _path);
     }
+
+    /// <summary>Reads the description of a schedule. This assembly knows only intervals.</summary>
+    internal Func<string, JobSchedule?> ReadSchedule { get; init; } = JobSchedule.Every(JobSchedule.Precision).Read;
+
+    internal string Path => _path;
 
     private DateTimeOffset Now => JobSchedule.Truncate(_client.TimeProvider.GetUtcNow());
 
     /// <summary>Reads what the job is doing.</summary>
-    public Task<DistributedJobStatus> GetStatusAsync(CancellationToken cancellationToken = default) => UseAsync(
-        job =>
-            Task.FromResult(new DistributedJobStatus(_path, job.State!, job.Control, claim => job.Children!.Contains(claim), Now)),
-        cancellationToken);
+    public async Task<DistributedJobStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        new(_path, await ReadAsync(_path, cancellationToken).ConfigureAwait(false), Now);
 
     /// <summary>Reads the kept results in the order of their ticks.</summary>
-    public Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default) =>
-        UseAsync(_ => _znodes.ReadResultsAsync(cancellationToken), cancellationToken);
+    public async Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default)
+    {
+        await ReadAsync(_path, cancellationToken).ConfigureAwait(false);
+        return await new JobZnodes(_client, _path).ReadResultsAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Prevents the start of further ticks of the schedule. Started ticks and requested runs continue.</summary>
     public Task PauseAsync(CancellationToken cancellationToken = default) =>
-        ChangeAsync("pause", "", static job => job.Control with { IsPaused = true }, cancellationToken);
+        ChangeAsync("pause", "", static job => job.Pause(true), cancellationToken);
 
     /// <summary>Ends a pause. Its ticks run or are skipped like other late ones.</summary>
     public Task ResumeAsync(CancellationToken cancellationToken = default) =>
-        ChangeAsync("resume", "", static job => job.Control with { IsPaused = false }, cancellationToken);
+        ChangeAsync("resume", "", static job => job.Pause(false), cancellationToken);
 
     /// <summary>Requests a run whose tick is the current time.</summary>
     /// <returns>That tick.</returns>
     public async Task<DateTimeOffset> RunNowAsync(CancellationToken cancellationToken = default)
     {
         var now = Now;
-        await ChangeAsync("run", Invariant($"{now:O}"), job => Add(job, new RunRequest(now, now, false)), cancellationToken)
+        await ChangeAsync("run", Invariant($"{now:O}"), job => job.Request(new RunRequest(now, now, false)), cancellationToken)
             .ConfigureAwait(false);
         return now;
     }
 
-    /// <summary>Requests another run of a tick that has a result. A whole second stands for the only such tick in it.</summary>
-    public async Task RunAgainAsync(DateTimeOffset tick, CancellationToken cancellationToken = default)
+    /// <summary>Requests another run of a tick that has ended. A whole second stands for the only such tick in it.</summary>
+    public Task RunAgainAsync(DateTimeOffset tick, CancellationToken cancellationToken = default) => ChangeWithResultsAsync(
+        "rerun", Invariant($"{tick:O}"), [_path], jobs => [jobs[0].Request(jobs[0].RerunOf(tick))], cancellationToken);
+
+    /// <summary>Requests another run of a tick, and of all past ticks that depend on it, directly or not. One transaction changes
+    /// all jobs, so the client needs the permissions for each.</summary>
+    /// <param name="tick">The tick.</param>
+    /// <param name="searchRoot">The subtree to search for dependent jobs, with at most a million znodes. Jobs that the client may
+    /// not read are not found.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The requested ranges, beginning with that of this job.</returns>
+    public async Task<IReadOnlyList<(string Path, DateTimeOffset First, DateTimeOffset Last)>> RunAgainWithDependentsAsync(
+        DateTimeOffset tick, string searchRoot = "/", CancellationToken cancellationToken = default)
     {
-        var results = await GetResultsAsync(cancellationToken).ConfigureAwait(false);
-        tick = Resolve(tick, results.Select(static result => result.Tick));
-        if (!results.Any(result => result.Tick == tick || result.FirstTick == tick))
-            throw new InvalidOperationException(Invariant($"{_path} has no result for {tick:u}; fill a range to run older ticks"));
-        await ChangeAsync("rerun", Invariant($"{tick:O}"), job => Add(job, new RunRequest(tick, tick, false)), cancellationToken)
+        var paths = await DependentSearch.FindAsync(_client, _path, searchRoot, cancellationToken).ConfigureAwait(false);
+        Dictionary<string, List<RunRequest>> requests = [];
+        await ChangeWithResultsAsync("rerun-dependents", Invariant($"{_path} {tick:O}"), paths, Plan, cancellationToken)
             .ConfigureAwait(false);
+        return [.. paths.SelectMany(path => requests[path].Select(request => (path, request.First, request.Last)))];
+
+        // A job without a request changes, too. That rejects a claim for which an instance has already seen the earlier success.
+        IEnumerable<JobChange> Plan(IReadOnlyList<OperatorCommands> jobs)
+        {
+            requests = new DependentRuns(jobs, ReadSchedule).Plan(jobs[0].RerunOf(tick));
+            return jobs.Select(job => job.Request(requests[job.Path]));
+        }
+    }
+
+    /// <summary>Lets a waiting tick start without its dependencies, or requests such a run of a past tick. The overlap policy and
+    /// the slots still apply.</summary>
+    public Task RunWithoutDependenciesAsync(DateTimeOffset tick, CancellationToken cancellationToken = default) =>
+        ChangeWithResultsAsync("force", Invariant($"{tick:O}"), [_path], jobs => [jobs[0].Force(tick)], cancellationToken);
+
+    /// <summary>Records a success without running the work, so that dependent ticks start. It withdraws the requests for that time,
+    /// and is rejected while a run in that time has no result.</summary>
+    /// <param name="tick">A tick that has ended or waits.</param>
+    /// <param name="until">The first time after the marked period; null for the next tick, which needs a kept result or a
+    /// wait.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task MarkSucceededAsync(DateTimeOffset tick, DateTimeOffset? until = null, CancellationToken cancellationToken = default)
+    {
+        DateTimeOffset? end = until is { } given ? JobSchedule.Truncate(given) : null;
+        return ChangeWithResultsAsync(
+            "mark", Invariant($"{tick:O} {end:O}"), [_path], jobs => [jobs[0].Mark(tick, end, Now)], cancellationToken);
     }
 
     /// <summary>Requests a run of each tick in a past range, in order, whether it has run before or not.</summary>
@@ -78,17 +121,17 @@ public sealed class DistributedJobController
     public async Task<DateTimeOffset> FillAsync(
         DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken = default)
     {
-        if (from > to || from < DateTimeOffset.UnixEpoch)
-            throw new InvalidOperationException(from > to ? "the range ends before it begins" : "the range begins before 1970");
-        var (first, last) = (JobSchedule.Truncate(from), to);
+        if (from > to)
+            throw new InvalidOperationException("the range ends before it begins");
+        var last = to;
         await ChangeAsync("fill", Invariant($"{from:O} {to:O}"), Fill, cancellationToken).ConfigureAwait(false);
         return last;
 
-        JobControl Fill(JobSnapshot job)
+        JobChange Fill(OperatorCommands job)
         {
-            last = JobSchedule.Truncate(to < job.State!.Cursor ? to : job.State.Cursor);
-            return first <= last ? Add(job, new RunRequest(first, last, true)) : throw new InvalidOperationException(
-                Invariant($"{_path} has reached only {last:u}; later ticks start when they are due and the job is not paused"));
+            var range = job.RangeOf(from, to);
+            last = range.Last;
+            return job.Request(range);
         }
     }
 
@@ -97,74 +140,42 @@ public sealed class DistributedJobController
     /// <param name="tick">The tick; null for all runs. The other ticks of a requested range remain.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) =>
-        ChangeAsync("cancel", Invariant($"{tick:O}"), job => Cancel(job.State!, job.Control, tick), cancellationToken);
+        ChangeAsync("cancel", Invariant($"{tick:O}"), job => job.Cancel(tick), cancellationToken);
 
-    // Logs and pages show ticks without their milliseconds, which a requested run has.
-    private DateTimeOffset Resolve(DateTimeOffset given, IEnumerable<DateTimeOffset> ticks)
-    {
-        given = JobSchedule.Truncate(given);
-        var near = ticks.Where(tick => given <= tick && tick - given < TimeSpan.FromSeconds(1)).Distinct().ToList();
-        return given.Millisecond != 0 || near.Count == 0 || near.Contains(given) ? given
-            : near is [var only] ? only
-            : throw new InvalidOperationException(Invariant($"{_path} has {near.Count} ticks at {given:u}; give the milliseconds"));
-    }
+    private static InvalidOperationException KeepsChanging(string path) =>
+        new($"{path} has changed during each of {MaxConflicts} tries; try again");
 
-    private JobControl Add(JobSnapshot job, RunRequest request) =>
-        job.Control.Requests.Contains(request) ? job.Control
-        : job.Control.Requests.Count < JobControl.MaxEntries ? job.Control with { Requests = [.. job.Control.Requests, request] }
-        : throw new InvalidOperationException(
-            Invariant($"{_path} has {JobControl.MaxEntries} requests that have not started; cancel them, or start an instance"));
+    private Task ChangeAsync(
+        string command, string arguments, Func<OperatorCommands, JobChange> change, CancellationToken cancellationToken) =>
+        CommitAsync(command, arguments, [_path], jobs => [change(jobs[0])], null, cancellationToken);
 
-    private JobControl Cancel(JobState state, JobControl control, DateTimeOffset? tick)
-    {
-        control = control.For(state);
-        if (tick is { } given)
-        {
-            tick = Resolve(given, state.Running.Select(static entry => entry.Tick)
-                .Concat(control.Waits.Select(static wait => wait.Tick))
-                .Concat(control.Requests.Select(static request => request.First)));
-        }
-        var running = state.Running.Where(entry => Matches(entry.Tick)).ToList();
-        var withdrawn = control.Requests.Where(request => tick is null || request.Contains(tick.Value)).ToList();
-        var waits = control.Waits.Where(wait => Matches(wait.Tick)).ToList();
-        if (running.Count + withdrawn.Count + waits.Count == 0)
-            throw new InvalidOperationException($"{_path} has no run to cancel" + (tick is null ? "" : Invariant($" at {tick:u}")));
-        foreach (var entry in running)
-            control = control.With(control.RunOf(entry.Tick) with { IsCancelled = true });
-        foreach (var wait in waits)
-        {
-            control = withdrawn.Exists(request => request.Contains(wait.Tick))
-                ? control.WithoutWait(wait.Tick) : control.With(wait with { IsCancelled = true });
-        }
-        List<RunRequest> remaining = tick is { } only ? [.. control.Requests.SelectMany(request => request.Without(only))] : [];
-        return remaining.Count <= JobControl.MaxEntries ? control with { Requests = [.. remaining.Distinct()] }
-            : throw new InvalidOperationException(Invariant($"{_path} has too many requests to divide a range; cancel all"));
+    private Task ChangeWithResultsAsync(
+        string command, string arguments, List<string> paths, Func<IReadOnlyList<OperatorCommands>, IEnumerable<JobChange>> change,
+        CancellationToken cancellationToken) => CommitAsync(command, arguments, paths, change, [], cancellationToken);
 
-        bool Matches(DateTimeOffset time) => tick is null || time == tick;
-    }
-
-    // The znode of the command exists only inside the transaction. It names the command in the audit log and in the history.
-    private Task<IReadOnlyList<TransactionResult>> ChangeAsync(
-        string command, string arguments, Func<JobSnapshot, JobControl> change, CancellationToken cancellationToken) => UseAsync(
-        job => _znodes.BeginChange(job, job.Znode.Data, change(job).For(job.State!))
-            .Create($"{_path}/command-{command}", Encoding.UTF8.GetBytes(arguments)).Delete($"{_path}/command-{command}")
-            .CommitAsync(cancellationToken).AsTask(),
-        cancellationToken);
-
-    private async Task<T> UseAsync<T>(Func<JobSnapshot, Task<T>> use, CancellationToken cancellationToken)
+    // Results never change, so each try reads only those that are not known. Without a dictionary, it reads none.
+    private async Task CommitAsync(
+        string command, string arguments, List<string> paths, Func<IReadOnlyList<OperatorCommands>, IEnumerable<JobChange>> change,
+        ConcurrentDictionary<(string, ResultName), JobResult?>? known, CancellationToken cancellationToken)
     {
         for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
         {
             await Retry.DelayAsync(_client, Math.Min(conflicts, MaxDelayStep), cancellationToken).ConfigureAwait(false);
+            var jobs = await Task.WhenAll(paths.Select(path => ReadAsync(path, known, cancellationToken))).ConfigureAwait(false);
+            var transaction = _client.BeginTransaction();
+            foreach (var (job, changed) in jobs.Zip(change(jobs)))
+            {
+                new JobZnodes(_client, job.Path).Write(transaction, job.Job, changed);
+                // This znode exists only inside the transaction. It names the command in the audit log and in the history.
+                string marker = $"{job.Path}/command-{command}";
+                transaction.Create(marker, Encoding.UTF8.GetBytes(arguments)).Delete(marker);
+            }
+            if (transaction.Operations.Sum(static operation => operation.Data.Length + operation.Path.Length) > MaxBytes)
+                throw new InvalidOperationException(Invariant($"{jobs.Length} jobs exceed one transaction; fill each job"));
             try
             {
-                if (await _znodes.ReadAsync(null, cancellationToken).ConfigureAwait(false) is not { } job)
-                    continue;
-                return job.State is null ? throw new InvalidDataException() : await use(job).ConfigureAwait(false);
-            }
-            catch (InvalidDataException exception) when (!exception.Message.Contains(_znodes.ControlPath, StringComparison.Ordinal))
-            {
-                throw new InvalidDataException($"{_path} is not a job");
+                await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+                return;
             }
             catch (TransactionFailedException failure)
             {
@@ -172,6 +183,40 @@ public sealed class DistributedJobController
                     throw failure.Reason;
             }
         }
-        throw new InvalidOperationException($"{_path} has changed during each of {MaxConflicts} tries; try again");
+        throw KeepsChanging(_path);
+    }
+
+    private async Task<OperatorCommands> ReadAsync(
+        string path, ConcurrentDictionary<(string, ResultName), JobResult?>? known, CancellationToken cancellationToken)
+    {
+        var job = await ReadAsync(path, cancellationToken).ConfigureAwait(false);
+        if (known is null)
+            return new OperatorCommands(path, job, []);
+        var children = job.Children ?? await OptionalRead.ChildrenAsync(_client, path, cancellationToken).ConfigureAwait(false);
+        var names = ResultName.Sort(children);
+        var znodes = new JobZnodes(_client, path);
+        await Task.WhenAll(names.Where(name => !known.ContainsKey((path, name))).Select(
+            async name => known[(path, name)] = await znodes.ReadResultAsync(name, cancellationToken).ConfigureAwait(false)))
+            .ConfigureAwait(false);
+        return new OperatorCommands(
+            path, job with { Children = children }, [.. names.Select(name => known[(path, name)]).OfType<JobResult>()]);
+    }
+
+    private async Task<JobSnapshot> ReadAsync(string path, CancellationToken cancellationToken)
+    {
+        for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
+        {
+            await Retry.DelayAsync(_client, Math.Min(conflicts, MaxDelayStep), cancellationToken).ConfigureAwait(false);
+            try
+            {
+                if (await new JobZnodes(_client, path).ReadAsync(null, cancellationToken).ConfigureAwait(false) is { } job)
+                    return job.State is null ? throw new InvalidDataException() : job;
+            }
+            catch (InvalidDataException exception) when (!exception.Message.Contains($"{path}/", StringComparison.Ordinal))
+            {
+                throw new InvalidDataException($"{path} is not a job");
+            }
+        }
+        throw KeepsChanging(path);
     }
 }

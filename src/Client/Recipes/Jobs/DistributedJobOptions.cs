@@ -89,7 +89,7 @@ public sealed record DistributedJobOptions
     /// <summary>Receives failed, lost and skipped ticks; null for no log.</summary>
     public ILogger? Logger { get; init; }
 
-    /// <summary>The clock that decides when ticks are due; null for that of the client.</summary>
+    /// <summary>The clock of ticks, delays and the time limit; null for that of the client.</summary>
     public TimeProvider? TimeProvider { get; init; }
 
     internal static TimeSpan CheckDelay(TimeSpan value, string name) =>

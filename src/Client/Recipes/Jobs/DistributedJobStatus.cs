@@ -4,30 +4,43 @@ namespace Coordination.Client.Recipes;
 public sealed class DistributedJobStatus
 {
     private static readonly TimeSpan _tolerance = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _maxWaitOfLastTick = TimeSpan.FromDays(1);
 
-    internal DistributedJobStatus(string path, JobState state, JobControl control, Func<string, bool> hasClaim, DateTimeOffset now)
+    internal DistributedJobStatus(string path, JobSnapshot job, DateTimeOffset now)
     {
-        control = control.For(state);
+        var (state, record) = (job.State!, job.Record);
+        var control = job.Control.For(state, record);
         (Path, Schedule, Next, Last, IsPaused) = (path, state.Schedule, state.Next, state.Last, control.IsPaused);
         Running =
         [
-            .. state.Running.Select(entry =>
-                new RunningTickStatus(entry, control.RunOf(entry.Tick), entry.Claim is { } claim && hasClaim(claim))),
+            .. record.Retries.Select(static retry => new RunningTickStatus(retry.ToEntry(), retry.Run, isClaimed: false))
+                .Concat(state.Running.Select(one => new RunningTickStatus(one, control.RunOf(one.Tick), job.IsClaimed(one))))
+                .OrderBy(static run => run.Tick),
         ];
         // The record of a wait stays during a pause, but the next tick then waits only for its end.
-        Waiting =
-        [
-            .. control.Waits.Where(wait => !wait.IsCancelled && !(IsPaused && wait.Tick == Next))
-                .Select(static wait => (wait.Tick, wait.Reason)),
-        ];
+        var waits = control.Waits.Where(wait => !wait.IsCancelled && !(IsPaused && wait.Tick == Next)).ToList();
+        Waiting = [.. waits.Select(static wait => (wait.Tick, wait.Reason))];
         Requested = [.. control.Requests.Select(static request => (request.First, request.Last))];
+        Periods = [.. record.Ranges.Select(static range => new JobPeriod(range.From, range.Until, range.State))];
+        ForgottenPeriods = record.Forgotten;
+        TimeZoneId = record.Policy?.TimeZone;
+        HasDroppedTick = record.Ranges is [.., { State: TickState.Dropped } last] && last.Until > state.Cursor;
+
         var late = now - _tolerance;
-        IsHanging = !IsPaused && Next < late && Running.Any(tick => tick.Owner is not null && tick.Started < late);
+        IsHanging = !IsPaused && Running.Any(run => run.Owner is not null && run.Started < late
+            && (Next < late || late - run.Started > record.Policy?.TimeLimit));
+        // Requests have no time of their own, but each command and each start changes the znode.
+        var changed = DateTimeOffset.FromUnixTimeMilliseconds(job.Znode.Stat.Mtime);
+        bool isIdle = changed < late && Running.All(static run => run.Owner is null);
+        IsOverdue = !IsPaused && (HasDroppedTick || waits.Exists(static wait => wait.IsStuck)
+            || (Next < late && !IsHanging && !MayWait(Next.Value, Next.Value))
+            || Running.Any(run => run is { Owner: null, Run: 0 } && run.Tick < late && (run.RetryAt is not null || isIdle))
+            || (isIdle && Running.Any(run => !(run.RetryAt >= late) && !MayWait(run.Tick, changed)))
+            || (isIdle && Running.Count == 0 && Requested.Any(request => !MayWait(request.First, changed))));
+
         // A wait counts for one period only, because its record stays if all instances die.
-        bool isLate = Next < late && !Running.Any(tick => tick.Owner is not null || tick.RetryAt >= late)
-            && !control.Waits.Any(wait => wait.Tick == Next && !wait.IsStuck && !(wait.NextTick < late));
-        // A frequent job skips each such tick before it is late, and a requested run is never late.
-        IsOverdue = !IsPaused && (isLate || control.Waits.Any(static wait => wait is { IsStuck: true, IsCancelled: false }));
+        bool MayWait(DateTimeOffset tick, DateTimeOffset since) =>
+            waits.Exists(wait => wait.Tick == tick && late - since <= ((wait.NextTick - tick) ?? _maxWaitOfLastTick));
     }
 
     /// <summary>The znode of the job.</summary>
@@ -51,14 +64,26 @@ public sealed class DistributedJobStatus
     /// <summary>The runs and ranges that operators have requested, as far as they have not started.</summary>
     public IReadOnlyList<(DateTimeOffset First, DateTimeOffset Last)> Requested { get; }
 
+    /// <summary>The states of the past ticks, in order, independent of the kept results. Any other time is unknown.</summary>
+    public IReadOnlyList<JobPeriod> Periods { get; }
+
+    /// <summary>How many periods without a success were deleted, because the job keeps only about 300 periods.</summary>
+    public long ForgottenPeriods { get; }
+
+    /// <summary>The <see cref="JobSchedule.TimeZoneId"/>; null if no instance has recorded one.</summary>
+    public string? TimeZoneId { get; }
+
+    /// <summary>Whether a change of the schedule has dropped a due tick, and none has started since.</summary>
+    public bool HasDroppedTick { get; }
+
     /// <summary>Whether the ticks of the schedule do not start.</summary>
     public bool IsPaused { get; }
 
-    /// <summary>Whether a tick waits for an operator, or the next tick is a minute late although none runs. Then no instance runs,
-    /// or the tick has waited for a whole period.</summary>
+    /// <summary>Whether a tick was dropped, waits for an operator, or is a minute late and not running. That includes a scheduled
+    /// tick that waits for a retry. A wait for a dependency or a slot counts after one period.</summary>
     public bool IsOverdue { get; }
 
-    /// <summary>Whether the next tick is a minute late, while another one has been running for at least that time.</summary>
+    /// <summary>Whether a run of at least a minute delays the next tick, or exceeds its time limit, by a minute.</summary>
     public bool IsHanging { get; }
 
     /// <summary>Whether the latest tick that has run has not succeeded.</summary>
@@ -76,6 +101,7 @@ public sealed class RunningTickStatus
         (Tick, Attempt, Started) = (entry.Tick, entry.Attempt, entry.Started);
         (Owner, RetryAt) = isClaimed ? (entry.Owner, null) : ((string?)null, run.RetryAt);
         (Message, IsCancelled) = (run.Message, run.IsCancelled);
+        Run = run.Number;
     }
 
     /// <summary>The tick.</summary>
@@ -98,4 +124,6 @@ public sealed class RunningTickStatus
 
     /// <summary>Whether an operator has cancelled the tick.</summary>
     public bool IsCancelled { get; }
+
+    internal long Run { get; }
 }

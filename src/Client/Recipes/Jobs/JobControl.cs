@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>The data of the znode <c>control</c> of a job: what operators have asked for, and what the runs need beyond the
@@ -17,6 +19,9 @@ internal sealed record JobControl(
     /// <summary>The limit of each list.</summary>
     internal const int MaxEntries = 100;
 
+    /// <summary>A longer list is damaged. Silos compare the lists of any client with each other.</summary>
+    internal const int MaxParsedEntries = 2 * MaxEntries;
+
     internal const string CancelledMessage = "cancelled by an operator";
 
     /// <summary>That of a job without the znode.</summary>
@@ -26,6 +31,8 @@ internal sealed record JobControl(
     internal static JobControl? TryParse(ReadOnlySpan<byte> data) =>
         SchedulingJson.TryParse(data, SchedulingJson.Default.JobControl) is { } control
         && ((object?[])[.. control.Requests, .. control.Runs, .. control.Waits, .. control.Gaps]).All(static one => one is not null)
+        && control is { Requests.Count: <= MaxParsedEntries, Runs.Count: <= MaxParsedEntries, Waits.Count: <= MaxParsedEntries }
+        && control.Requests.All(static request => request.First >= DateTimeOffset.UnixEpoch)
             ? control
             : null;
 
@@ -45,15 +52,17 @@ internal sealed record JobControl(
         With(OpenRun.Scheduled(tick) with { Number = LastRun + 1 }) with { LastRun = LastRun + 1 };
 
     /// <summary>Removes what a state makes obsolete.</summary>
-    internal JobControl For(JobState state) => this with
+    internal JobControl For(JobState state, TickRecord record) => this with
     {
         Runs = [.. Runs.Where(run => run != OpenRun.Scheduled(run.Tick) && state.IsRunning(run.Tick))],
-        Waits =
-        [
-            .. Waits.Where(wait =>
-                wait.Tick > state.Cursor || state.IsRunning(wait.Tick) || Requests.Any(request => request.Contains(wait.Tick))),
-        ],
+        Waits = [.. Waits.Where(wait => IsOpen(wait.Tick, state, record))],
     };
+
+    internal bool IsOpen(DateTimeOffset tick, JobState state, TickRecord record) => tick > state.Cursor || state.IsRunning(tick)
+        || Requests.Any(request => request.Contains(tick)) || record.Retries.Any(retry => retry.Run.Tick == tick);
+
+    internal JobControl Replace(RunRequest request, IEnumerable<RunRequest> parts) =>
+        this with { Requests = [.. Requests.SelectMany(other => other == request ? parts : [other]).Distinct()] };
 }
 
 /// <summary>Runs that an operator has requested.</summary>
@@ -61,14 +70,37 @@ internal sealed record JobControl(
 /// <param name="Last">The latest time.</param>
 /// <param name="IsRange">Whether it asks for the ticks of the schedule between the two times. Otherwise both are the time of one
 /// run, which need not be a tick.</param>
-internal sealed record RunRequest(DateTimeOffset First, DateTimeOffset Last, bool IsRange)
+/// <param name="Until">The end of the time that its last run covers. An instance adds it if it is missing, also after a released
+/// one has removed it.</param>
+internal sealed record RunRequest(
+    DateTimeOffset First, DateTimeOffset Last, bool IsRange,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? Until = null)
 {
     internal bool Contains(DateTimeOffset tick) => First <= tick && tick <= Last;
 
-    /// <summary>The parts before and after a tick.</summary>
-    internal IEnumerable<RunRequest> Without(DateTimeOffset tick) => !Contains(tick) ? [this]
-        : new[] { this with { Last = tick - JobSchedule.Precision }, this with { First = tick + JobSchedule.Precision } }
-            .Where(static part => part.First <= part.Last);
+    internal bool Repeats(RunRequest other) => (First, Last, IsRange) == (other.First, other.Last, other.IsRange);
+
+    /// <summary>The parts before and after a period.</summary>
+    internal IEnumerable<RunRequest> Without(DateTimeOffset first, DateTimeOffset last)
+    {
+        if (last < First || Last < first)
+            yield return this;
+        if (First < first && first <= Last)
+            yield return this with { Last = first - JobSchedule.Precision, Until = null };
+        if (First <= last && last < Last)
+            yield return this with { First = last + JobSchedule.Precision, Until = null };
+    }
+
+    /// <summary>The same request with its end, and with ticks as the bounds of a range; null if that has no tick.</summary>
+    internal RunRequest? OnTicksOf(JobSchedule schedule)
+    {
+        if (!IsRange)
+            return this with { Until = Until ?? schedule.EndOf(Last) };
+        if (schedule.Next(First - JobSchedule.Precision) is not { } first || first > Last)
+            return null;
+        var last = schedule.Latest(first, Last);
+        return new RunRequest(first, last, true, schedule.EndOf(last));
+    }
 }
 
 /// <summary>What a <see cref="RunningTick"/> does not record.</summary>
@@ -89,7 +121,7 @@ internal sealed record OpenRun(
 /// <param name="Reason">What it waits for, in words.</param>
 /// <param name="Dependency">The job that it waits for; null for a slot.</param>
 /// <param name="IsStuck">Whether only an operator can end the wait.</param>
-/// <param name="Met">The dependencies that have succeeded. Their results can be deleted while the tick waits for others.</param>
+/// <param name="Met">Released instances require the list, and keep the dependencies that have succeeded in it.</param>
 /// <param name="NextTick">The tick after it; null if there is none.</param>
 /// <param name="IsCancelled">Whether an operator has cancelled the tick.</param>
 internal sealed record TickWait(

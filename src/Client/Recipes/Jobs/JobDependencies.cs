@@ -5,111 +5,119 @@ namespace Coordination.Client.Recipes;
 /// <summary>Why a tick cannot start.</summary>
 /// <param name="Reason">What it waits for, in words.</param>
 /// <param name="IsStuck">Whether only an operator can end the wait.</param>
-internal sealed record Obstacle(string Reason, bool IsStuck = false);
+internal sealed record Obstacle(string Reason, bool IsStuck = false)
+{
+    /// <summary>The job that the tick waits for; null for anything else.</summary>
+    internal string? Dependency { get; init; }
 
-/// <summary>Checks the rule of <see cref="DistributedJobOptions.DependsOn"/> by the znodes of the other job.</summary>
+    /// <summary>The later ticks before this time must wait, too, except perhaps the last one.</summary>
+    internal DateTimeOffset Until { get; init; } = DateTimeOffset.MaxValue;
+}
+
+/// <summary>The rule of <see cref="DistributedJobOptions.DependsOn"/>, applied to snapshots.</summary>
 /// <param name="job">The job that waits.</param>
-/// <param name="watch">Returns the watcher for a znode that is read.</param>
-internal sealed class JobDependencies(DistributedJob job, Func<string, Action<WatchEvent>> watch)
+/// <param name="inputs">The snapshots.</param>
+internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
 {
     private const int MaxCycleLength = 100;
 
-    /// <returns>Null if the latest tick of the dependency up to this one has succeeded.</returns>
-    internal async Task<Obstacle?> CheckAsync(string path, DateTimeOffset tick, CancellationToken cancellationToken)
+    /// <summary>The jobs that the inputs lack. The answers are valid only while this is empty.</summary>
+    internal HashSet<string> Unread { get; } = [];
+
+    /// <returns>Null if each dependency has a success for the time of the tick.</returns>
+    internal Obstacle? Check(DateTimeOffset tick)
     {
-        try
+        if (inputs.Job.Record.Forced.Contains(tick))
+            return null;
+        Obstacle? worst = null;
+        foreach (string path in job.DependencyPaths)
         {
-            if (await ReadAsync(path, cancellationToken).ConfigureAwait(false) is not { State: { } state } snapshot)
-                return new Obstacle($"the job {path}, which does not exist", IsStuck: true);
-            var names = ResultName.Sort(snapshot.Children!);
-            var latest = names.LastOrDefault(name => name.Tick <= tick);
-            if (Pending(snapshot, latest.Tick, tick) is not { } pending)
-                return await CheckResultsAsync(path, names, tick, cancellationToken).ConfigureAwait(false);
-            if (await FindCycleAsync(path, snapshot.Control, cancellationToken).ConfigureAwait(false) is { } cycle)
-                return new Obstacle($"itself, through a cycle of dependencies: {cycle}", IsStuck: true);
-            string paused = snapshot.Control.IsPaused && !state.IsRunning(pending) ? ", which is paused" : "";
-            return new Obstacle(Invariant($"tick {pending:u} of {path}{paused}"));
+            if (Check(path, tick) is { } obstacle && (worst is null || (obstacle.IsStuck && !worst.IsStuck)))
+                worst = obstacle with { Dependency = path };
         }
-        catch (Exception exception) when (exception is InvalidDataException or AccessDeniedException)
-        {
-            string cause = exception is InvalidDataException ? "is not a job" : "its ACL hides";
-            return new Obstacle($"{path}, which {cause}", IsStuck: true);
-        }
+        return worst;
     }
 
-    // The tick that has not ended, but will be the latest one up to the limit.
-    private static DateTimeOffset? Pending(JobSnapshot snapshot, DateTimeOffset latestResult, DateTimeOffset limit)
+    private static Obstacle? LookUp(string path, JobSnapshot other, DateTimeOffset time)
     {
-        var state = snapshot.State!;
-        if (state.Next <= limit)
-            return state.Next;
-        var requested = snapshot.Control.Requests.Where(request => request.First <= limit && request.Last >= latestResult);
-        return state.Running.Select(static entry => entry.Tick).Where(tick => latestResult <= tick && tick <= limit)
-            .Concat(requested.Select(static request => request.First)).Max(static tick => (DateTimeOffset?)tick);
-    }
-
-    private async Task<Obstacle?> CheckResultsAsync(
-        string path, List<ResultName> names, DateTimeOffset tick, CancellationToken cancellationToken)
-    {
-        var znodes = new JobZnodes(job.Client, path);
-        JobResult? result = null;
-        foreach (var name in names.Where(name => name.Tick <= tick).Reverse())
+        string paused = other.Control.IsPaused ? ", which is paused" : "";
+        if (other.State!.Next <= time)
+            return new Obstacle(Invariant($"tick {other.State.Next:u} of {path}{paused}"));
+        if (other.Control.Requests.FirstOrDefault(one => one.First <= time && time < other.EndOf(one)) is { } request)
         {
-            // A request that was dropped says nothing about its ticks.
-            result = await znodes.ReadResultAsync(name, cancellationToken).ConfigureAwait(false);
-            if (result is not { Outcome: JobOutcome.Skipped, Run: > 0 })
-                break;
+            // Otherwise a forgotten request would stop the schedules of all dependents.
+            bool isStuck = other.Control.WaitOf(request.First) is { IsStuck: true };
+            return new Obstacle($"a requested run of {path}{(isStuck ? ", which waits for an operator" : "")}", isStuck)
+            {
+                Until = other.EndOf(request),
+            };
         }
-        // The results of the schedule have no holes, except that skipped ticks share one, which is named after the last.
-        var later = names.FirstOrDefault(name => name.Run == 0 && name.Tick > tick);
-        var range = later == default ? null : await znodes.ReadResultAsync(later, cancellationToken).ConfigureAwait(false);
-        bool isCovered = result?.NextTick > tick;
-        if (!isCovered && range?.FirstTick <= tick)
-            return new Obstacle(Invariant($"{path}, which has skipped its ticks from {range.FirstTick:u}"), IsStuck: true);
-        if (result is null || !(isCovered || names.Any(name => name.Run == 0 && name.Tick <= tick)))
-            return new Obstacle(Invariant($"{path}, which has no result for its last tick up to {tick:u}"), IsStuck: true);
-        string outcome = result.Outcome == JobOutcome.Failed ? "has failed" : $"was {result.Outcome}".ToLowerInvariant();
-        return result.Outcome == JobOutcome.Succeeded
-            ? null
-            : new Obstacle(Invariant($"tick {result.Tick:u} of {path}, which {outcome}"), IsStuck: true);
+        var range = other.Record.At(time);
+        var until = range?.Until ?? other.Record.AtOrAfter(time)?.From ?? DateTimeOffset.MaxValue;
+        if ((range?.Owner ?? other.UnboundedRunAt(time)) is { } run)
+            return new Obstacle(Invariant($"tick {run.Tick:u} of {path}")) { Until = until };
+        if (range is null)
+            return Stuck(Invariant($"{path}, which has no result for its last tick up to {time:u}"));
+        string outcome = range.State switch
+        {
+            TickState.Failed => "has failed",
+            TickState.Dropped => "a change of the schedule has dropped",
+            _ => "was skipped",
+        };
+        return range.State == TickState.Succeeded ? null : Stuck(Invariant($"the tick for {time:u} of {path}, which {outcome}"));
+
+        Obstacle Stuck(string reason) => new(reason, IsStuck: true) { Until = until };
     }
 
-    // Follows what the jobs wait for now, not their options: a job may depend on the previous day's tick of its own successor.
-    private async Task<string?> FindCycleAsync(string path, JobControl control, CancellationToken cancellationToken)
+    private static bool WaitsToStart(JobSnapshot other, DateTimeOffset tick) => !other.Record.Forced.Contains(tick)
+        && (other.State?.Next == tick || other.Control.Requests.Any(request => request.First == tick));
+
+    private Obstacle? Check(string path, DateTimeOffset tick)
     {
-        List<string> chain = [job.Path, path];
-        while (chain.Count <= MaxCycleLength && control.Waits.MaxBy(static wait => wait.Tick)?.Dependency is { } next)
+        if (Find(path) is not { } other)
+            return new Obstacle(inputs.Others.GetValueOrDefault(path)?.Problem ?? path, IsStuck: true);
+        if (LookUp(path, other, tick) is not { } obstacle)
+            return null;
+        if (FindCycle(path, tick) is { } cycle)
+            return obstacle with { Reason = $"itself, through a cycle of dependencies: {cycle}", IsStuck = true };
+        // A replacement can itself have been replaced.
+        for (var time = tick; FindReplacement(other, time, tick) is { } replacement; time = replacement.Tick)
+        {
+            if (LookUp(path, other, replacement.Tick) is not { } later)
+                return null;
+            obstacle = later with { Until = obstacle.Until };
+        }
+        return obstacle;
+    }
+
+    // The extract of 02:01 can serve the daily report of 02:00, but tomorrow's daily extract cannot.
+    private Replacement? FindReplacement(JobSnapshot other, DateTimeOffset time, DateTimeOffset tick) =>
+        other.Record.At(time)?.Replacement is { } replacement && replacement.Tick > time
+        && replacement.Next <= job.Unbounded.EndOf(tick)
+        && !other.Control.Requests.Any(request => request.First <= time && time < other.EndOf(request))
+            ? replacement
+            : null;
+
+    // Follows the waits at one time, not the options: a job may depend on the previous day's tick of its own successor.
+    private string? FindCycle(string path, DateTimeOffset tick)
+    {
+        List<string> chain = [job.Path];
+        for (string? next = path; next is ['/', ..] && chain.Count <= MaxCycleLength;)
         {
             if (next == job.Path)
                 return string.Join(" -> ", chain.Append(next));
-            if (chain.Contains(next) || next is not ['/', ..])
+            if (chain.Contains(next) || Find(next) is not { } other || !WaitsToStart(other, tick))
                 break;
             chain.Add(next);
-            try
-            {
-                control = (await ReadAsync(next, cancellationToken).ConfigureAwait(false))?.Control ?? JobControl.None;
-            }
-            catch (Exception exception) when (exception is InvalidDataException or AccessDeniedException)
-            {
-                // The job that depends on it reports that.
-                break;
-            }
+            next = other.Control.WaitOf(tick)?.Dependency;
         }
         return null;
     }
 
-    /// <returns>Null if the job does not exist. The watcher is then notified of its creation.</returns>
-    private async Task<JobSnapshot?> ReadAsync(string path, CancellationToken cancellationToken)
+    private JobSnapshot? Find(string path)
     {
-        for (int failures = 0; failures < Retry.MaxContradictions; failures++)
-        {
-            await Retry.DelayAsync(job.Client, failures, cancellationToken).ConfigureAwait(false);
-            if (await job.Client.ExistsAsync(path, watch(path), cancellationToken).ConfigureAwait(false) is null)
-                return null;
-            var reading = new JobZnodes(job.Client, path).ReadAsync(null, cancellationToken, withChildren: true);
-            if (await reading.ConfigureAwait(false) is { } snapshot)
-                return snapshot;
-        }
-        throw new CoordinationException(Protocol.ErrorCode.BadVersion, "getChildren", path);
+        if (!inputs.Others.TryGetValue(path, out var other))
+            Unread.Add(path);
+        return other?.Snapshot;
     }
 }

@@ -6,6 +6,12 @@ internal abstract class JobPlanner(DistributedJob job)
     // When each attempt without an owner was first seen. Servers do not report when a session ended.
     private readonly Dictionary<RunningTick, long> _lostAt = [];
 
+    /// <summary>Whether the job has had the schedule and the policy of this instance. Only a starting instance changes the
+    /// schedule. During an upgrade, old and new ones would otherwise take turns forever.</summary>
+    internal bool HasStarted { get; set; }
+
+    protected DistributedJob Job => job;
+
     protected JobSchedule Schedule => job.Schedule;
 
     protected DistributedJobOptions Options => job.Options;
@@ -13,12 +19,10 @@ internal abstract class JobPlanner(DistributedJob job)
     /// <summary>The attempts that were seen without an owner.</summary>
     protected IEnumerable<RunningTick> Lost => [.. _lostAt.Keys];
 
-    internal JobStep Plan(JobSnapshot snapshot) => Plan(snapshot, job.Time.GetUtcNow());
-
     internal static JobResult Skipped(DateTimeOffset first, DateTimeOffset last, DateTimeOffset now, string reason) =>
         new() { Tick = last, FirstTick = first, Outcome = JobOutcome.Skipped, Finished = now, Message = reason };
 
-    protected abstract JobStep Plan(JobSnapshot snapshot, DateTimeOffset now);
+    internal abstract JobStep Plan(JobSnapshot snapshot, JobDependencies dependencies, DateTimeOffset now);
 
     /// <summary>Why this instance does not take over a tick; null if it does.</summary>
     protected virtual string? ReasonToAbandon(RunningTick entry) => null;

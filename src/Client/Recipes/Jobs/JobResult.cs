@@ -30,7 +30,8 @@ public sealed record JobResult
     [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
     public long FencingToken { get; init; }
 
-    /// <summary>The first 500 characters of the exception's message, or why the tick did not run; null after a success.</summary>
+    /// <summary>The messages of the exception and its inner ones, within 500 characters, or why the tick did not run; null after a
+    /// successful run.</summary>
     public string? Message { get; init; }
 
     /// <summary>0 for a tick that was due. Runs outside the schedule, such as those that an operator has requested, count from

@@ -19,6 +19,9 @@ public abstract class JobSchedule
     /// <summary>Why the schedule may not mean what its author meant; null if nothing suggests that. A job logs it.</summary>
     public virtual string? Warning => null;
 
+    /// <summary>The IANA name of the time zone to which the dates in an operator's commands refer; null for UTC.</summary>
+    public virtual string? TimeZoneId => null;
+
     /// <summary>Creates a schedule with a tick at each multiple of an interval since 1970 in UTC.</summary>
     /// <param name="interval">From a millisecond to 100 years.</param>
     /// <exception cref="ArgumentOutOfRangeException">The interval is too short or too long.</exception>
@@ -65,6 +68,12 @@ public abstract class JobSchedule
             throw new InvalidOperationException($"the schedule '{this}' returned {tick:O} as the tick after {after:O}");
         return Truncate(tick.AddTicks(Precision.Ticks - 1));
     }
+
+    /// <summary>The end of the time that a tick covers.</summary>
+    internal DateTimeOffset EndOf(DateTimeOffset tick) => Next(tick) ?? DateTimeOffset.MaxValue;
+
+    /// <summary>Reads the description of an interval, or of another schedule of this kind; null for any other.</summary>
+    internal JobSchedule? Read(string description) => FromDescription(description);
 
     /// <summary>The last tick up to a limit, given an earlier one. It bisects, since an outage can span millions of
     /// ticks.</summary>

@@ -18,7 +18,7 @@ internal sealed record FreeSlot(string Path, int CountVersion, int LeasesVersion
 
 /// <summary>Finds a free one among the <see cref="DistributedJobOptions.Slots"/> of a job.</summary>
 /// <remarks>The jobs of a client wait in a line, and only the first one reads the slots. Otherwise each release would wake all jobs
-/// of all instances.</remarks>
+/// of all instances. The first ones of all clients take turns.</remarks>
 internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEvent> wake, Func<string, Action<WatchEvent>> watch)
 {
     internal const string Leases = "leases";
@@ -27,6 +27,7 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
 
     private readonly Dictionary<string, Line> _lines = _linesByClient.GetOrCreateValue(job.Client);
     private LinkedListNode<Action<WatchEvent>>? _place;
+    private SlotTurn? _turn;
 
     /// <summary>Joins the line, and returns a slot or the reason why there is none.</summary>
     internal async Task<(FreeSlot? Slot, Obstacle? Obstacle)> FindAsync(CancellationToken cancellationToken)
@@ -41,11 +42,16 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
         if (!int.TryParse(number.Text.Trim('\uFEFF').Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             return (null, new Obstacle($"a slot of {path}, whose data is not a number", IsStuck: true));
         var taken = await client.GetChildrenAsync(leases, watch(leases), cancellationToken).ConfigureAwait(false);
-        return taken.Names.Count < count ? (new FreeSlot(path, number.Version, taken.Stat.Version), null) : (null, full);
+        _turn ??= new SlotTurn(client, path);
+        return await _turn.TryAsync(count - taken.Names.Count, watch(path), cancellationToken).ConfigureAwait(false)
+            ? (new FreeSlot(path, number.Version, taken.Stat.Version), null)
+            : (null, full);
     }
 
     internal void Leave()
     {
+        _turn?.Leave();
+        _turn = null;
         lock (_lines)
         {
             if (_place is not { List: { } line })

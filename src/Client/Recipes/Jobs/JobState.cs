@@ -16,11 +16,15 @@ internal sealed record JobState(
 {
     private const string TypeName = "job";
 
+    /// <summary>The end of the time that the claimed and skipped ticks cover.</summary>
+    internal DateTimeOffset Frontier => Next ?? DateTimeOffset.MaxValue;
+
     internal static JobState StartingAfter(DateTimeOffset cursor) => new(TypeName, "", cursor, null, [], null);
 
     /// <returns>Null if the data is something else.</returns>
     internal static JobState? TryParse(ReadOnlySpan<byte> data) =>
         SchedulingJson.TryParse(data, SchedulingJson.Default.JobState) is { Type: TypeName } state
+        && state.Running.Count <= JobControl.MaxParsedEntries
         && state.Running.All(static entry => entry is { TakeoverDelay.Ticks: >= 0 }
             && entry.TakeoverDelay <= LockDelayMarker.MaxDelay) ? state : null;
 
@@ -34,11 +38,9 @@ internal sealed record JobState(
 
     internal JobState With(JobResult result) => result.Outcome == JobOutcome.Skipped
         ? (result.Run == 0 ? AdvancedTo(result.Tick) : this)
-        : this with
-        {
-            Running = [.. Running.Where(entry => entry.Tick != result.Tick)],
-            Last = Last?.Tick > result.Tick ? Last : result,
-        };
+        : Without(result.Tick) with { Last = Last?.Tick > result.Tick ? Last : result };
+
+    internal JobState Without(DateTimeOffset tick) => this with { Running = [.. Running.Where(entry => entry.Tick != tick)] };
 
     internal JobState AdvancedTo(DateTimeOffset time) => time > Cursor ? this with { Cursor = time } : this;
 }

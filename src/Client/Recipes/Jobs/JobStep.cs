@@ -3,13 +3,31 @@ namespace Coordination.Client.Recipes;
 /// <summary>What an instance does next for a job.</summary>
 internal abstract record JobStep
 {
+    /// <summary>The ticks that cannot start.</summary>
+    internal IReadOnlyList<TickWait> Waits { get; init; } = [];
+
     /// <summary>Commits a state, a control and results. With a claim, the instance then runs that tick.</summary>
     internal sealed record Write(JobState State, JobControl Control, IReadOnlyList<JobResult> Results, RunningTick? Claim = null)
         : JobStep
     {
         /// <summary>The slot that the claim takes; null if the job has no slots.</summary>
         internal FreeSlot? Slot { get; init; }
+
+        /// <summary>The end of the time that a requested run covers; null for the next tick.</summary>
+        internal DateTimeOffset? Until { get; init; }
+
+        /// <summary>What runs instead of the skipped ticks; null if nothing does.</summary>
+        internal Replacement? Replacement { get; init; }
+
+        /// <summary>The new <see cref="TickRecord.Retries"/>; null if they stay.</summary>
+        internal IReadOnlyList<WaitingRetry>? Retries { get; init; }
     }
+
+    /// <summary>Adds other jobs to the inputs, and evaluates again.</summary>
+    internal sealed record ReadJobs(IReadOnlyCollection<string> Paths) : JobStep;
+
+    /// <summary>Adds the slots to the inputs, and evaluates again.</summary>
+    internal sealed record ReadSlots : JobStep;
 
     /// <summary>Claims the first candidate that may start. Otherwise waits for a change, or until a time if there is one.</summary>
     internal sealed record Choose(IReadOnlyList<Candidate> Candidates, DateTimeOffset? Until) : JobStep;

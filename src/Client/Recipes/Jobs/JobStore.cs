@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Coordination.Client.Diagnostics;
 
 namespace Coordination.Client.Recipes;
@@ -6,7 +5,7 @@ namespace Coordination.Client.Recipes;
 /// <summary>Writes the changes that an instance makes to its job.</summary>
 internal sealed class JobStore(DistributedJob job)
 {
-    // A range of a dependency can run far ahead of the same range of the job that needs its results.
+    // An operator reads the results after a fill, and so do released instances of the dependent jobs.
     private const int MinKeptRuns = 1000;
 
     // Keeps the transaction small after the number of kept results was reduced.
@@ -30,26 +29,18 @@ internal sealed class JobStore(DistributedJob job)
     /// <summary>Builds the transaction for a change. Its first operation sets the state, if that is still the snapshot's.</summary>
     internal async Task<Transaction> PrepareAsync(JobSnapshot snapshot, JobStep.Write write, CancellationToken cancellationToken)
     {
-        var results = write.Results.Select(result => Numbered(result, snapshot.Control)).ToList();
-        var state = results.Aggregate(write.State, static (before, result) => before.With(result));
-        // During an upgrade, the stored schedule can be another one. Its next tick stays as long as it is ahead.
-        if (job.TriggerName is null && (state.Schedule == job.Schedule.ToString() || !(state.Next > state.Cursor)))
-            state = state with { Next = job.Schedule.Next(state.Cursor) };
-        var transaction = job.Znodes.BeginChange(
-            snapshot, JsonSerializer.SerializeToUtf8Bytes(state, SchedulingJson.Default.JobState), write.Control.For(state));
-        if (results.Count == 0)
-            return transaction;
-        var names = ResultName.Sort(snapshot.Children
-            ?? await OptionalRead.ChildrenAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false)).ToHashSet();
-        foreach (var result in results)
+        var change = TickRecorder.Apply(job, snapshot, write, job.Time.GetUtcNow());
+        if (change.Results.Count > 0 && snapshot.Children is null)
         {
-            var name = new ResultName(result.Tick, result.Run);
-            byte[] data = JsonSerializer.SerializeToUtf8Bytes(result, SchedulingJson.Default.JobResult);
-            // The result exists only if an operator has reset the state.
-            if (!names.Add(name))
-                transaction.Delete($"{job.Path}/{name}");
-            transaction.Create($"{job.Path}/{name}", data, JobZnodes.ReadOnly);
+            var children = await OptionalRead.ChildrenAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
+            snapshot = snapshot with { Children = children };
         }
+        var transaction = job.Client.BeginTransaction();
+        job.Znodes.Write(transaction, snapshot, change);
+        if (change.Results.Count == 0)
+            return transaction;
+        var names = ResultName.Sort(snapshot.Children!)
+            .Union(change.Results.Select(static one => new ResultName(one.Tick, one.Run)));
         var surplus = names.OrderBy(static name => (name.Run, name.Tick)).GroupBy(static name => name.Run == 0)
             .SelectMany(kind => kind.SkipLast(Math.Max(job.Options.KeptResults, kind.Key ? 0 : MinKeptRuns)));
         foreach (var name in surplus.Take(MaxDeletions))
@@ -68,9 +59,4 @@ internal sealed class JobStore(DistributedJob job)
                 job.Log.TicksNotRun(job.Path, result.FirstTick, result.Tick, result.Outcome, result.Message);
         }
     }
-
-    private JobResult Numbered(JobResult result, JobControl control) =>
-        result.Outcome != JobOutcome.Skipped && control.RunOf(result.Tick).Number is > 0 and var number
-            ? result with { Run = number, NextTick = job.Schedule.Next(result.Tick) ?? DateTimeOffset.MaxValue }
-            : result;
 }

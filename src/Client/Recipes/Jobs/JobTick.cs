@@ -3,11 +3,35 @@ namespace Coordination.Client.Recipes;
 /// <summary>A tick of a <see cref="DistributedJob"/> that this instance has claimed.</summary>
 public sealed class JobTick
 {
+    private readonly LockHandle? _claim;
+
+    /// <summary>Creates a tick for a unit test of a job's work. No server knows its claim.</summary>
+    /// <param name="jobPath">The znode of the job.</param>
+    /// <param name="time">When the tick was due.</param>
+    /// <param name="attempt">The number of the attempt, from 1.</param>
+    /// <param name="run">0 for a tick that is due; otherwise the number of the requested run.</param>
+    /// <param name="fencingToken">The fencing token.</param>
+    /// <param name="lostToken">Simulates the loss of the claim.</param>
+    public JobTick(
+        string jobPath, DateTimeOffset time, int attempt = 1, long run = 0, long fencingToken = 1,
+        CancellationToken lostToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(attempt, 1);
+        ArgumentOutOfRangeException.ThrowIfNegative(run);
+        JobPath = SchedulingRules.CheckPath(jobPath);
+        Entry = new RunningTick(time.ToUniversalTime(), "claim", "", time, attempt, 0, TimeSpan.Zero);
+        Run = run;
+        FencingToken = fencingToken;
+        LostToken = lostToken;
+    }
+
     internal JobTick(string jobPath, RunningTick entry, LockHandle claim)
     {
         JobPath = jobPath;
         Entry = entry;
-        Claim = claim;
+        FencingToken = claim.FencingToken;
+        LostToken = claim.LostToken;
+        _claim = claim;
     }
 
     /// <summary>The znode of the job.</summary>
@@ -25,22 +49,25 @@ public sealed class JobTick
 
     /// <summary>A number that grows with each attempt at any tick of the job. Store it with the data that the job writes, and
     /// reject writes with a lower one.</summary>
-    public long FencingToken => Claim.FencingToken;
+    public long FencingToken { get; }
 
     /// <summary>The znode of the claim. Pass it to <see cref="Transaction.CheckHeld(string, long)"/> for writes that must fail
     /// after the claim is lost.</summary>
-    public string Path => Claim.Path;
+    public string Path => $"{JobPath}/{Entry.Claim}";
 
     /// <summary>Cancelled when the claim is lost: when the session has ended or may have ended, or when the znode was
     /// deleted.</summary>
-    public CancellationToken LostToken => Claim.LostToken;
+    public CancellationToken LostToken { get; }
 
     /// <summary>Whether the claim is guaranteed to be held now.</summary>
-    public bool IsHeld => Claim.IsHeld;
+    public bool IsHeld => _claim?.IsHeld ?? !LostToken.IsCancellationRequested;
 
     internal RunningTick Entry { get; }
 
-    internal LockHandle Claim { get; }
+    internal LockHandle Claim => _claim!;
+
+    /// <summary>False if another scheduler has asked for this one tick.</summary>
+    internal bool FollowsSchedule { get; init; }
 
     /// <summary>The path of the lease of a slot; null if the job has no slots.</summary>
     internal string? Lease { get; init; }

@@ -4,18 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>The znodes of a job. If the control is newer than the state, the version is outdated, so no write succeeds.</summary>
-/// <param name="State">Null if the job is new.</param>
-/// <param name="Znode">The job's znode.</param>
-/// <param name="StoredControl">Null if the job has no such znode.</param>
-/// <param name="Children">The names of the claims and results; null if they were not read, which needs a running tick.</param>
-internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? StoredControl, IReadOnlyList<string>? Children)
-{
-    internal JobControl Control => StoredControl ?? JobControl.None;
-
-    internal bool IsClaimed(RunningTick entry) => entry.Claim is not null && Children!.Contains(entry.Claim);
-}
-
 /// <summary>The name of a result. Names of one kind have the order in which they are deleted.</summary>
 internal readonly record struct ResultName(DateTimeOffset Tick, long Run)
 {
@@ -42,10 +30,11 @@ internal readonly record struct ResultName(DateTimeOffset Tick, long Run)
         + Tick.UtcDateTime.ToString(TickFormat, CultureInfo.InvariantCulture);
 }
 
-/// <summary>Reads the znodes of a job: its state, and below it the control, the claims and the results.</summary>
+/// <summary>Reads the znodes of a job: its state, and below it the control, the record, the claims and the results.</summary>
 internal sealed class JobZnodes(ICoordinationClient client, string path)
 {
     internal const string ControlName = "control";
+    internal const string RecordName = "tick-record";
 
     /// <summary>No client may set the control or a result, so each change deletes and creates it. The job's ACL then decides, even
     /// if it was set later.</summary>
@@ -53,50 +42,77 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
 
     internal string ControlPath { get; } = $"{path}/{ControlName}";
 
+    private string RecordPath { get; } = $"{path}/{RecordName}";
+
     /// <summary>Reads the job.</summary>
     /// <param name="watcher">Notified when the job changes, or a running tick loses its owner; null for no watch.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <param name="withChildren">Whether to read the children even if no tick is running.</param>
     /// <returns>Null if the job has changed between the reads.</returns>
     /// <exception cref="NoNodeException">The job does not exist.</exception>
     /// <exception cref="InvalidDataException">The znode contains something else.</exception>
-    internal async Task<JobSnapshot?> ReadAsync(
-        Action<WatchEvent>? watcher, CancellationToken cancellationToken, bool withChildren = false)
+    internal async Task<JobSnapshot?> ReadAsync(Action<WatchEvent>? watcher, CancellationToken cancellationToken)
     {
-        // Requests keep their order, so the control is not older than the state.
+        // Requests keep their order, so the control and the record are not older than the state.
         var reading = (watcher is null
             ? client.GetDataAsync(path, cancellationToken) : client.GetDataAsync(path, watcher, cancellationToken)).AsTask();
         var finding = client.ExistsAsync(ControlPath, cancellationToken).AsTask();
-        await Task.WhenAll(reading, finding).ConfigureAwait(false);
+        var recalling = OptionalRead.DataAsync(client, RecordPath, cancellationToken).AsTask();
+        await Task.WhenAll(reading, finding, recalling).ConfigureAwait(false);
         var znode = await reading.ConfigureAwait(false);
         var state = znode.Data.IsEmpty ? null : JobState.TryParse(znode.Data.Span)
             ?? throw new InvalidDataException($"the znode {path} has data that is not the state of a job; use another path");
         var control = await finding.ConfigureAwait(false) is null
-            ? null : await ReadControlAsync(cancellationToken).ConfigureAwait(false);
-        if (!withChildren && state is not { Running.Count: > 0 })
-            return new JobSnapshot(state, znode, control, null);
+            ? null : await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false);
+        var record = await recalling.ConfigureAwait(false);
+        var job = new JobSnapshot(state, znode, ParseControl(control), null)
+        {
+            // A record beyond the cursor is from before an operator has reset the state.
+            Record = ParseRecord(record) is { } stored && stored.Cursor <= state?.Cursor ? stored : TickRecord.Empty,
+            HasRecord = record is not null,
+        };
+        // A released instance or tool sets the state without the record.
+        bool isCurrent = record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid);
+        bool needsChildren = state?.Running.Count > 0 || job.Control.Requests.Any(static request => request.Until is null);
+        if (state is null || (isCurrent && !needsChildren))
+            return job;
         var children = await (watcher is null
             ? client.GetChildrenAsync(path, cancellationToken)
             : client.GetChildrenAsync(path, watcher, cancellationToken)).ConfigureAwait(false);
         // The claim of a tick that has just ended would look lost.
-        return children.Stat.Mzxid == znode.Stat.Mzxid ? new JobSnapshot(state, znode, control, children.Names) : null;
+        if (children.Stat.Mzxid != znode.Stat.Mzxid)
+            return null;
+        job = job with { Children = children.Names };
+        return isCurrent ? job : await CatchUpAsync(job, cancellationToken).ConfigureAwait(false);
     }
 
     internal async Task<JobControl?> ReadControlAsync(CancellationToken cancellationToken) =>
-        await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false) is not { } znode ? null
-        : JobControl.TryParse(znode.Data.Span)
-        ?? throw new InvalidDataException($"the znode {ControlPath} has data that is not the control of a job; delete it");
+        ParseControl(await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false));
 
-    /// <summary>Begins a transaction whose first operation sets the state, if that is still the snapshot's.</summary>
-    internal Transaction BeginChange(JobSnapshot snapshot, ReadOnlyMemory<byte> state, JobControl control)
+    /// <summary>Adds a change to a transaction. Its first operation sets the state, if that is still the snapshot's.</summary>
+    internal void Write(Transaction transaction, JobSnapshot snapshot, JobChange change)
     {
-        var transaction = client.BeginTransaction().SetData(path, state, snapshot.Znode.Version);
-        byte[] data = Serialize(control);
-        if (data.AsSpan().SequenceEqual(Serialize(snapshot.Control)))
-            return transaction;
-        if (snapshot.StoredControl is not null)
-            transaction.Delete(ControlPath);
-        return transaction.Create(ControlPath, data, ReadOnly);
+        // A command keeps the properties that a later version has added.
+        var state = ReferenceEquals(change.State, snapshot.State)
+            ? snapshot.Znode.Data : JsonSerializer.SerializeToUtf8Bytes(change.State, SchedulingJson.Default.JobState);
+        transaction.SetData(path, state, snapshot.Znode.Version);
+        byte[] control = Serialize(change.Control);
+        if (!control.AsSpan().SequenceEqual(Serialize(snapshot.Control)))
+            Replace(ControlName, control, snapshot.StoredControl is not null);
+        Replace(RecordName, change.Record.ToBytes(), snapshot.HasRecord);
+        foreach (var result in change.Results)
+        {
+            string name = new ResultName(result.Tick, result.Run).ToString();
+            byte[] data = JsonSerializer.SerializeToUtf8Bytes(result, SchedulingJson.Default.JobResult);
+            // The result exists only if an operator has reset the state.
+            Replace(name, data, snapshot.Children?.Contains(name) == true);
+        }
+
+        void Replace(string name, byte[] data, bool exists)
+        {
+            if (exists)
+                transaction.Delete($"{path}/{name}");
+            transaction.Create($"{path}/{name}", data, ReadOnly);
+        }
     }
 
     internal async Task<IReadOnlyList<JobResult>> ReadResultsAsync(CancellationToken cancellationToken)
@@ -110,6 +126,28 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         await OptionalRead.DataAsync(client, $"{path}/{name}", cancellationToken).ConfigureAwait(false) is { } znode
             ? SchedulingJson.TryParse(znode.Data.Span, SchedulingJson.Default.JobResult)
             : null;
+
+    private async Task<JobSnapshot?> CatchUpAsync(JobSnapshot job, CancellationToken cancellationToken)
+    {
+        var names = RecordCatchUp.Missing(job).ToList();
+        var reads = names.Select(name => OptionalRead.DataAsync(client, $"{path}/{name}", cancellationToken).AsTask());
+        var results = new List<JobResult>();
+        foreach (var (name, znode) in names.Zip(await Task.WhenAll(reads).ConfigureAwait(false)))
+        {
+            if (znode is null)
+                return null;
+            // The success before a damaged result must not cover its time.
+            results.Add(SchedulingJson.TryParse(znode.Value.Data.Span, SchedulingJson.Default.JobResult)
+                ?? new JobResult { Tick = name.Tick, FirstTick = name.Tick, Outcome = JobOutcome.Failed, Run = name.Run });
+        }
+        return job with { Record = RecordCatchUp.Apply(job, results) };
+    }
+
+    private JobControl? ParseControl(Znode? znode) => znode is null ? null : JobControl.TryParse(znode.Value.Data.Span)
+        ?? throw new InvalidDataException($"the znode {ControlPath} has data that is not the control of a job; delete it");
+
+    private TickRecord? ParseRecord(Znode? znode) => znode is null ? null : TickRecord.TryParse(znode.Value.Data.Span)
+        ?? throw new InvalidDataException($"the znode {RecordPath} has data that is not the record of a job; move or delete it");
 
     private static byte[] Serialize(JobControl control) =>
         JsonSerializer.SerializeToUtf8Bytes(control, SchedulingJson.Default.JobControl);

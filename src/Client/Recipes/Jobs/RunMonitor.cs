@@ -67,8 +67,13 @@ internal sealed class RunMonitor : IAsyncDisposable
 
     private async Task EnforceLimitAsync()
     {
-        if (_job.Options.TimeLimit is { } limit && await SleepAsync(limit).ConfigureAwait(false))
-            await InterruptAsync(new TimeoutException(Invariant($"the time limit of {limit:c} is exceeded"))).ConfigureAwait(false);
+        if (_job.Options.TimeLimit is not { } limit)
+            return;
+        long started = _job.Time.GetTimestamp();
+        // A timer can fire early.
+        for (var left = limit; left >= JobSchedule.Precision; left = limit - _job.Time.GetElapsedTime(started))
+            await Task.Delay(left, _job.Time, _ended.Token).ConfigureAwait(false);
+        await InterruptAsync(new TimeoutException(Invariant($"the time limit of {limit:c} is exceeded"))).ConfigureAwait(false);
     }
 
     private async Task ReportOverrunAsync()

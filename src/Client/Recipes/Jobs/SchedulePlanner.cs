@@ -1,54 +1,117 @@
 namespace Coordination.Client.Recipes;
 
 /// <summary>Plans for an instance that follows the schedule, and that runs what operators request.</summary>
-/// <remarks>The order is: ticks that start again, a requested run, the due tick, and the next tick of a requested range. So a long
-/// range does not stop the schedule, and a job that is always behind does not ignore an operator.</remarks>
+/// <remarks>Ticks that start again go first, then single requested runs. The due tick takes turns with the fills and the retries of
+/// requested runs. So a long range does not stop the schedule, and a job that is always behind still serves an operator.</remarks>
 internal sealed class SchedulePlanner(DistributedJob job) : JobPlanner(job)
 {
-    // Only a starting instance changes the schedule. During an upgrade, old and new ones would otherwise take turns forever.
-    private bool _hasSeenOwnSchedule;
+    // A fill leaves room in both lists for the further commands of an operator.
+    private const int MaxRetriesOfFills = 20;
+    private const int MaxRequestsOfFills = 80;
 
-    protected override JobStep Plan(JobSnapshot snapshot, DateTimeOffset now)
+    internal override JobStep Plan(JobSnapshot snapshot, JobDependencies dependencies, DateTimeOffset now)
     {
         var control = snapshot.Control;
         if (snapshot.State is not { } state)
             return new JobStep.Write(WithOwnSchedule(JobState.StartingAfter(now)), control, []);
-        // Other start and end dates change only the next tick.
-        bool isOwn = state.Schedule == Schedule.ToString();
-        _hasSeenOwnSchedule |= isOwn && state.Next == Schedule.Next(state.Cursor);
-        if (!_hasSeenOwnSchedule)
-        {
-            // The past ticks of a new schedule were never due, unless the old one had them, too.
-            bool isSame = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
-            return new JobStep.Write(WithOwnSchedule(isSame ? state : state.AdvancedTo(now)), control, []);
-        }
+        if ((PlanStart(snapshot, now) ?? PlanUpkeep(snapshot, now)) is { } upkeep)
+            return upkeep;
         var step = PlanTakeovers(snapshot, state.Running, now);
-        if (step is not JobStep.Choose choice || !HasRoom(state))
+        if (step is not JobStep.Choose takeovers || !HasRoom(state))
             return step;
-        JobStep?[] steps =
-            [PlanRequest(snapshot, isRange: false, now), PlanDue(state, control, now), PlanRequest(snapshot, isRange: true, now)];
-        if (steps.OfType<JobStep.Write>().FirstOrDefault() is { } write)
-            return write;
-        var choices = steps.OfType<JobStep.Choose>().Prepend(choice).ToList();
+        step = PlanDue(state, control, now) ?? new JobStep.Choose([], null);
+        if (step is not JobStep.Choose due)
+            return step;
+        var singles = control.Requests.Where(request => !request.IsRange && !snapshot.HasStarted(request.First))
+            .Select(request => Start(snapshot, request, request.First, now));
+        var retries = snapshot.Record.Retries.Where(retry => !state.IsRunning(retry.Run.Tick))
+            .ToLookup(retry => retry.Run.RetryAt > now);
+        var ranges = control.Requests.Where(static request => request.IsRange);
+        var fills = retries[false].Select(retry => Restart(snapshot, retry, now))
+            .Concat(ranges.SelectMany(range => PlanRange(snapshot, range, dependencies, now)));
+        var rest = snapshot.Record.IsFillNext ? fills.Concat(due.Candidates) : due.Candidates.Concat(fills);
         return new JobStep.Choose(
-            [.. choices.SelectMany(static one => one.Candidates)], choices.Select(static one => one.Until).Aggregate(Earliest));
+            [.. takeovers.Candidates, .. singles, .. rest],
+            retries[true].Select(static retry => retry.Run.RetryAt).Append(takeovers.Until).Append(due.Until).Min());
     }
 
-    private JobStep? PlanRequest(JobSnapshot snapshot, bool isRange, DateTimeOffset now)
+    private JobStep.Write? PlanStart(JobSnapshot snapshot, DateTimeOffset now)
     {
         var (state, control) = (snapshot.State!, snapshot.Control);
-        if (control.Requests.FirstOrDefault(request => request.IsRange == isRange) is not { } first)
+        // Other start and end dates change only the next tick.
+        bool isOwn = state.Schedule == Schedule.ToString();
+        if (HasStarted || (isOwn && state.Next == Schedule.Next(state.Cursor) && Job.Policy.Matches(snapshot.Record.Policy)))
             return null;
-        if ((isRange ? Schedule.Next(first.First - JobSchedule.Precision) : first.First) is not { } tick || tick > first.Last)
-            return Drop(snapshot, first, now, "the requested range has no tick");
-        if (state.IsRunning(tick))
-            return null;
-        var rest = isRange && Schedule.Next(tick) is { } next && next <= first.Last ? first with { First = next } : null;
-        control = control.WithRequestedRun(tick) with
+        // The past ticks of a new schedule were never due, unless the old one had them, too.
+        bool isSame = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
+        var requests = control.Requests.Select(request => request.IsRange && !isOwn ? request with { Until = null } : request);
+        control = control with { Requests = [.. requests] };
+        return new JobStep.Write(WithOwnSchedule(isSame ? state : state.AdvancedTo(now)), control, []);
+    }
+
+    // These writes start nothing, so they need no room.
+    private JobStep.Write? PlanUpkeep(JobSnapshot snapshot, DateTimeOffset now)
+    {
+        var (state, control, retries) = (snapshot.State!, snapshot.Control, snapshot.Record.Retries);
+        if (retries.FirstOrDefault(retry => retry.Run.IsCancelled && !state.IsRunning(retry.Run.Tick)) is { } cancelled)
         {
-            Requests = [.. control.Requests.Select(request => request == first ? rest : request).OfType<RunRequest>()],
-        };
-        return new JobStep.Choose([new Candidate(Claim(state, control, NewAttempt(tick, now), []))], null);
+            var result = cancelled.ToEntry().ToResult(JobOutcome.Failed, now, JobControl.CancelledMessage);
+            return new JobStep.Write(state, control, [result with { Run = cancelled.Run.Number, Owner = null }])
+            {
+                Retries = [.. retries.Except([cancelled])],
+            };
+        }
+        if (control.Requests.FirstOrDefault(request => request.IsRange && !(FirstTickOf(request) <= request.Last)) is { } empty)
+            return Drop(snapshot, empty, now, "the requested range has no tick");
+        if (control.Requests.All(static request => request.Until is not null))
+            return null;
+        var complete = control.Requests.Select(request => request.OnTicksOf(Schedule)!).Distinct();
+        return new JobStep.Write(state, control with { Requests = [.. complete] }, []);
+    }
+
+    private DateTimeOffset? FirstTickOf(RunRequest range) => Schedule.Next(range.First - JobSchedule.Precision);
+
+    /// <returns>The first tick that must wait, so that the status shows the reason, and the first one that can start.</returns>
+    private IEnumerable<Candidate> PlanRange(
+        JobSnapshot snapshot, RunRequest range, JobDependencies dependencies, DateTimeOffset now)
+    {
+        if (snapshot.Record.Retries.Count >= MaxRetriesOfFills && range.First != range.Last)
+            yield break;
+        bool hasWait = false;
+        for (var next = FirstTickOf(range); next is { } tick && tick <= range.Last;)
+        {
+            next = Schedule.Next(tick);
+            if (!snapshot.HasStarted(tick))
+            {
+                var obstacle = dependencies.Check(tick);
+                if (obstacle is null || !hasWait)
+                    yield return Start(snapshot, range, tick, now);
+                if (obstacle is null)
+                    yield break;
+                hasWait = true;
+                // A range can have millions of ticks. Of those with the same obstacle, only the last can use a replacement.
+                var limit = obstacle.Until > range.Last ? range.Last : obstacle.Until.AddTicks(-1);
+                if (next < limit)
+                    next = Schedule.Latest(next.Value, limit);
+            }
+            if (snapshot.Control.Requests.Count >= MaxRequestsOfFills)
+                yield break;
+        }
+    }
+
+    private Candidate Start(JobSnapshot snapshot, RunRequest request, DateTimeOffset tick, DateTimeOffset now)
+    {
+        var rest = request.Without(tick, tick).Select(part => part.OnTicksOf(Schedule)).OfType<RunRequest>();
+        var control = snapshot.Control.Replace(request, rest).WithRequestedRun(tick);
+        var claim = Claim(snapshot.State!, control, NewAttempt(tick, now), []);
+        return new Candidate(claim with { Until = request.IsRange ? null : request.Until });
+    }
+
+    private Candidate Restart(JobSnapshot snapshot, WaitingRetry retry, DateTimeOffset now)
+    {
+        var attempt = NewAttempt(retry.Run.Tick, now) with { Attempt = retry.Attempt + 1, Takeovers = retry.Takeovers };
+        var claim = Claim(snapshot.State!, snapshot.Control.With(retry.Run with { RetryAt = null }), attempt, []);
+        return new Candidate(claim with { Retries = [.. snapshot.Record.Retries.Except([retry])] });
     }
 
     private JobStep? PlanDue(JobState state, JobControl control, DateTimeOffset now)
@@ -64,7 +127,7 @@ internal sealed class SchedulePlanner(DistributedJob job) : JobPlanner(job)
         if (first > now)
             return new JobStep.Choose([], Earliest(first, Schedule.Next(now)));
         var tick = first;
-        JobResult[] missed = [];
+        JobStep.Write? missed = null;
         if (wait is null && now - first > Options.MissedAfter && Options.MissedTicks != MissedTickPolicy.RunAll)
         {
             if (Options.MissedTicks == MissedTickPolicy.Skip)
@@ -72,14 +135,19 @@ internal sealed class SchedulePlanner(DistributedJob job) : JobPlanner(job)
             tick = Schedule.Latest(first, now);
             if (tick > first)
             {
+                missed = Missed(Schedule.Latest(first, tick - JobSchedule.Precision)) with
+                {
+                    Replacement = new Replacement(tick, Job.Unbounded.EndOf(tick)),
+                };
                 // A tick can wait only as the first after the cursor.
-                var skip = Missed(Schedule.Latest(first, tick - JobSchedule.Precision));
-                if (Options.DependsOn.Count > 0 || Options.Slots is not null)
-                    return skip;
-                missed = [.. skip.Results];
+                if (Options.DependsOn.Count > 0 || Options.Slots is not null || state.IsRunning(tick))
+                    return missed;
             }
         }
-        var start = Claim(state.AdvancedTo(tick), control, NewAttempt(tick, now), missed);
+        var start = Claim(state.AdvancedTo(tick), control, NewAttempt(tick, now), missed?.Results ?? []) with
+        {
+            Replacement = missed?.Replacement,
+        };
         return new JobStep.Choose(
             state.IsRunning(tick) ? [] : [new Candidate(start, MaySkip(tick, now))],
             Schedule.Next(tick) is var next && next > now ? next : null);

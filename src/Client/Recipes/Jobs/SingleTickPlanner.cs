@@ -15,7 +15,7 @@ internal sealed class SingleTickPlanner(DistributedJob job, TickRequest request)
     /// <summary>The time until the lost ticks before the requested one can be abandoned; null if none was seen.</summary>
     internal TimeSpan? AbandonDelay => Lost.Where(IsEarlier).Max(entry => (TimeSpan?)RemainingDelay(entry));
 
-    protected override JobStep Plan(JobSnapshot snapshot, DateTimeOffset now)
+    internal override JobStep Plan(JobSnapshot snapshot, JobDependencies dependencies, DateTimeOffset now)
     {
         var control = snapshot.Control;
         if (snapshot.State is not { } state)

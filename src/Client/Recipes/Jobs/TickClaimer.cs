@@ -20,7 +20,8 @@ internal sealed class TickClaimer : IDisposable
     private readonly JobPlanner _planner;
     private readonly Action? _waiting;
     private readonly ChangeSignal _signal = new();
-    private readonly TickGate _gate;
+    private readonly JobEvaluator _evaluator;
+    private readonly JobInputReader _inputs;
 
     /// <param name="job">The job.</param>
     /// <param name="request">The only tick that the caller can run; null if it follows the schedule.</param>
@@ -28,7 +29,8 @@ internal sealed class TickClaimer : IDisposable
     {
         (_job, _client, _waiting) = (job, job.Client, request?.Waiting);
         _planner = request is null ? new SchedulePlanner(job) : new SingleTickPlanner(job, request);
-        _gate = new TickGate(job, _signal);
+        _evaluator = new JobEvaluator(job, _planner);
+        _inputs = new JobInputReader(job, _signal);
     }
 
     /// <returns>Null if the requested tick needs no run.</returns>
@@ -42,7 +44,7 @@ internal sealed class TickClaimer : IDisposable
         }
         finally
         {
-            _gate.Release();
+            _inputs.Release();
         }
     }
 
@@ -67,7 +69,7 @@ internal sealed class TickClaimer : IDisposable
         for (int failures = 0; ; failures++)
         {
             if (failures > MaxFailuresInLine)
-                _gate.Release();
+                _inputs.Release();
             await Retry.DelayAsync(_client, failures, cancellationToken).ConfigureAwait(false);
             try
             {
@@ -75,9 +77,7 @@ internal sealed class TickClaimer : IDisposable
                 _signal.Reset();
                 if (await _job.Store.ReadAsync(_signal.Notify, cancellationToken).ConfigureAwait(false) is not { } snapshot)
                     continue;
-                var step = _planner.Plan(snapshot);
-                if (step is JobStep.Choose choice)
-                    step = await _gate.ChooseAsync(snapshot, choice.Candidates, cancellationToken).ConfigureAwait(false) ?? step;
+                var step = await _inputs.EvaluateAsync(_evaluator, snapshot, cancellationToken).ConfigureAwait(false);
                 switch (step)
                 {
                     case JobStep.Write write:
@@ -85,6 +85,7 @@ internal sealed class TickClaimer : IDisposable
                             return tick;
                         break;
                     case JobStep.Choose wait:
+                        _evaluator.Confirm(wait);
                         if (snapshot.State!.Cursor - _job.Time.GetUtcNow() > _maxClockDifference)
                             _job.Log.ClocksDiffer(_job.Path, snapshot.State.Cursor, _job.Time.GetUtcNow());
                         _waiting?.Invoke();
@@ -126,6 +127,7 @@ internal sealed class TickClaimer : IDisposable
         {
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
         }
+        _evaluator.Confirm(write);
         _job.Store.Report(write.Results);
         return tick;
     }
@@ -154,6 +156,7 @@ internal sealed class TickClaimer : IDisposable
         return new JobTick(_job.Path, entry, new LockHandle(_client, node))
         {
             Run = write.Control.RunOf(entry.Tick).Number,
+            FollowsSchedule = _planner is SchedulePlanner,
             Lease = write.Slot?.LeaseOf(entry),
         };
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Coordination.Client.Diagnostics;
 
 namespace Coordination.Client.Recipes;
@@ -14,36 +15,40 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
     /// <param name="cancellationToken">The caller's own token. The work may observe it directly, and end before a linked one is
     /// cancelled.</param>
     /// <param name="aborted">Cancelled when the job ends with an error.</param>
+    /// <param name="draining">Cancelled when the instance takes no further ticks. The work continues.</param>
     /// <returns>The exception of the work; null if it has returned.</returns>
     internal async Task<Exception?> RunAsync(
-        Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken, CancellationToken aborted = default)
+        Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken, CancellationToken aborted = default,
+        CancellationToken draining = default)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, aborted);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, aborted, draining);
         var stopping = stop.Token;
         job.Log.TickStarted(job.Path, tick.Time, tick.Attempt);
         Exception? failure = null;
         var monitor = new RunMonitor(job, tick);
         await using (monitor.ConfigureAwait(false))
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(tick.Interrupted, stopping);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(tick.Interrupted, cancellationToken, aborted);
             try
             {
                 // A process that was suspended may have lost the claim already.
                 if (!tick.IsHeld)
                     throw new OperationCanceledException("the claim of the tick was lost");
-                await Task.Run(() => work(tick, either.Token), either.Token).ConfigureAwait(false);
+                await Task.Run(() => TraceAsync(work, either.Token), either.Token).ConfigureAwait(false);
             }
             catch (Exception exception)
             {
                 failure = monitor.Cause ?? exception;
             }
         }
+        bool isStopping = cancellationToken.IsCancellationRequested || aborted.IsCancellationRequested
+            || draining.IsCancellationRequested;
         // Cancelled work throws exceptions of many types. After a stop or a loss, none of them is the tick's result.
         if (failure is null)
         {
             await FinishAsync(ResultOf(JobOutcome.Succeeded, null), stopping).ConfigureAwait(false);
         }
-        else if (failure != monitor.Cause && (cancellationToken.IsCancellationRequested || aborted.IsCancellationRequested))
+        else if (failure != monitor.Cause && isStopping)
         {
             await ReleaseAsync().ConfigureAwait(false);
         }
@@ -55,14 +60,29 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         else
         {
             job.Log.TickFailed(job.Path, tick.Time, failure);
-            await FinishAsync(ResultOf(JobOutcome.Failed, SchedulingRules.Shorten(failure.Message)), stopping)
-                .ConfigureAwait(false);
+            await FinishAsync(ResultOf(JobOutcome.Failed, FailureText.Of(failure)), stopping).ConfigureAwait(false);
         }
         return failure;
     }
 
     /// <summary>Passes the tick to other instances, without a delay and without counting a takeover.</summary>
     internal Task ReleaseAsync() => FinishAsync(null, new CancellationToken(canceled: true));
+
+    private async Task TraceAsync(Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
+    {
+        using var activity = WorkActivity.Start($"job {job.MetricName}", ActivityKind.Internal);
+        activity?.SetTag("coordination.job", job.MetricName).SetTag("coordination.job.tick", tick.Time.ToString("O"))
+            .SetTag("coordination.job.run", tick.Run).SetTag("coordination.job.attempt", tick.Attempt);
+        try
+        {
+            await work(tick, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception)
+        {
+            WorkActivity.Fail(activity, exception);
+            throw;
+        }
+    }
 
     private JobResult ResultOf(JobOutcome outcome, string? message) =>
         tick.Entry.ToResult(outcome, job.Time.GetUtcNow(), message) with { FencingToken = tick.FencingToken };
@@ -111,7 +131,8 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             bool isClaimed = snapshot.IsClaimed(tick.Entry);
             if (!isClaimed && result?.Outcome != JobOutcome.Succeeded)
                 return true;
-            var write = Plan(state, snapshot.Control, result);
+            var (write, retryAt) = AttemptEnd.Plan(job, snapshot, tick.Entry, result, tick.FollowsSchedule);
+            IsRetried = retryAt is not null;
             var transaction = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
             if (isClaimed)
                 transaction.Delete(tick.Path);
@@ -120,7 +141,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             job.Store.Report(write.Results);
             if (IsRetried)
             {
-                job.Log.TickIsRetried(job.Path, tick.Time, write.Control.RunOf(tick.Time).RetryAt!.Value);
+                job.Log.TickIsRetried(job.Path, tick.Time, retryAt!.Value);
                 ClientDiagnostics.JobEnded(job.MetricName, "retried");
             }
             return true;
@@ -131,26 +152,6 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             return false;
         }
     }
-
-    // A tick that waits for a retry stays among the running ones, so that an instance of version 0.2.0 takes it over, too.
-    private JobStep.Write Plan(JobState state, JobControl control, JobResult? result)
-    {
-        var (run, options) = (control.RunOf(tick.Time), job.Options);
-        var released = state.With(tick.Entry with { Claim = null });
-        if (result is null)
-            return new JobStep.Write(released, control, []);
-        IsRetried = result.Outcome == JobOutcome.Failed && !run.IsCancelled && run.Failures < options.Retries;
-        if (!IsRetried)
-            return new JobStep.Write(state, control, [result, .. Overlapped(state, result.Finished)]);
-        var retryAt = result.Finished + SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, run.Failures + 1);
-        return new JobStep.Write(
-            released, control.With(run with { Failures = run.Failures + 1, RetryAt = retryAt, Message = result.Message }), []);
-    }
-
-    private JobResult[] Overlapped(JobState state, DateTimeOffset now) =>
-        job.Options.Overlap == OverlapPolicy.Skip && tick.Run == 0 && job.Schedule.Next(state.Cursor) is { } first && first <= now
-            ? [JobPlanner.Skipped(first, job.Schedule.Latest(first, now), now, "an earlier tick was running")]
-            : [];
 
     // If this fails, the end of the session removes the claim and the lease.
     private async Task RemoveClaimAsync()

@@ -94,7 +94,8 @@ internal static class SchedulingCommands
             string?[] states =
             [
                 result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
-                job.IsHanging ? "delays its next tick" : null,
+                job.IsHanging ? "delays its next tick or exceeds its time limit" : null,
+                job.HasDroppedTick ? "a change of the schedule has dropped a tick" : null,
                 .. job.Waiting.Select(static wait => $"{wait.Tick} waits for {wait.Reason}"),
                 .. job.Requested.Take(1).Select(Describe),
             ];
@@ -124,7 +125,7 @@ internal static class SchedulingCommands
             tick.IsCancelled)),
         job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
         job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
-        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))));
+        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))), job.HasDroppedTick);
 
     private static string Describe(RunningTickJson tick) => tick.IsCancelled ? "cancelled, but not ended"
         : tick.Owner is not null ? "running"

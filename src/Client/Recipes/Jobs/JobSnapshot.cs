@@ -1,0 +1,31 @@
+namespace Coordination.Client.Recipes;
+
+/// <summary>The znodes of a job at one version.</summary>
+/// <param name="State">Null if the job is new.</param>
+/// <param name="Znode">The job's znode.</param>
+/// <param name="StoredControl">Null if the job has no such znode.</param>
+/// <param name="Children">The names of the claims and results; null if they were not needed. A running tick needs them.</param>
+internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? StoredControl, IReadOnlyList<string>? Children)
+{
+    internal JobControl Control => StoredControl ?? JobControl.None;
+
+    internal TickRecord Record { get; init; } = TickRecord.Empty;
+
+    /// <summary>Whether the znode of the record exists.</summary>
+    internal bool HasRecord { get; init; }
+
+    internal bool IsClaimed(RunningTick entry) => entry.Claim is not null && Children!.Contains(entry.Claim);
+
+    /// <summary>Whether a run of a tick has started and has no result.</summary>
+    internal bool HasStarted(DateTimeOffset tick) => State!.IsRunning(tick) || Record.Retries.Any(retry => retry.Run.Tick == tick);
+
+    /// <summary>The end of the time that a request will cover. Until an instance has stored it, this is an upper bound.</summary>
+    internal DateTimeOffset EndOf(RunRequest request) => request.Until ?? ResultAfter(request.Last);
+
+    /// <summary>A run that may cover a time. A released instance has started it, so its end is unknown.</summary>
+    internal ResultName? UnboundedRunAt(DateTimeOffset time) =>
+        Record.Ranges.FirstOrDefault(range => range.IsUnbounded && range.From <= time && time < ResultAfter(range.From))?.Owner;
+
+    private DateTimeOffset ResultAfter(DateTimeOffset time) => (Children ?? []).Select(ResultName.TryParse)
+        .Where(name => name is { Run: 0 } && name.Value.Tick > time).Min(static name => name?.Tick) ?? DateTimeOffset.MaxValue;
+}

@@ -1,0 +1,86 @@
+using static System.FormattableString;
+
+namespace Coordination.Client.Recipes;
+
+/// <summary>Finds the ticks that rest on a requested run, directly or through other jobs. It sends no requests.</summary>
+/// <param name="jobs">The job of the run, and all jobs that depend on it.</param>
+/// <param name="readSchedule">Reads the description of a schedule; returns null if it cannot.</param>
+internal sealed class DependentRuns(IReadOnlyList<OperatorCommands> jobs, Func<string, JobSchedule?> readSchedule)
+{
+    private const int MaxSteps = 100_000;
+
+    private readonly Dictionary<string, List<RunRequest>> _requests = jobs.ToDictionary(
+        static job => job.Path, static _ => new List<RunRequest>());
+
+    /// <returns>The requests for each job.</returns>
+    internal Dictionary<string, List<RunRequest>> Plan(RunRequest rerun)
+    {
+        var open = new Queue<(OperatorCommands Job, RunRequest Request)>([(jobs[0], rerun)]);
+        _requests[jobs[0].Path].Add(rerun);
+        for (int steps = 0; open.TryDequeue(out var next); steps++)
+        {
+            if (steps == MaxSteps)
+                throw new InvalidOperationException("too many runs depend on this tick; fill each job");
+            // A job may depend on the previous tick of its own successor. The rerun does not continue into its later ticks.
+            foreach (var dependent in jobs.Skip(1).Where(job => job.Job.Record.Policy?.DependsOn.Contains(next.Job.Path) == true))
+            {
+                foreach (var request in Affected(dependent, next.Job, next.Request))
+                {
+                    if (TryAdd(_requests[dependent.Path], request))
+                        open.Enqueue((dependent, request));
+                }
+            }
+        }
+        return _requests;
+    }
+
+    // A job that is reached on two paths runs each tick once.
+    private static bool TryAdd(List<RunRequest> requests, RunRequest request)
+    {
+        var overlapping = requests.FindAll(other => other.First <= request.Last && request.First <= other.Last);
+        if (overlapping.Exists(other => other.Contains(request.First) && other.Contains(request.Last)))
+            return false;
+        requests.RemoveAll(overlapping.Contains);
+        overlapping.Add(request);
+        requests.Add(overlapping.MaxBy(static one => one.Last)! with { First = overlapping.Min(static one => one.First) });
+        return true;
+    }
+
+    private IEnumerable<RunRequest> Affected(OperatorCommands dependent, OperatorCommands source, RunRequest run)
+    {
+        var until = run.Until ?? readSchedule(source.Job.State!.Schedule)?.EndOf(run.Last) ?? throw new InvalidOperationException(
+            Invariant($"{source.Path} has no results of its own for the ticks from {run.First:u}, and its schedule cannot be read ")
+            + "here; use 'coordination job rerun --dependents', or fill each job");
+        if (TicksIn(dependent, run.First, until) is { } direct)
+            yield return direct;
+        foreach (var range in source.Job.Record.Ranges.Where(range => range.Replacement is { } by && run.Contains(by.Tick)))
+        {
+            if (TicksIn(dependent, range.From, range.Until) is { } served && served.Until >= range.Replacement!.Next)
+                yield return served with { First = served.Last };
+        }
+    }
+
+    /// <returns>Null if the job has no past tick in the period. The request has an end only if its ticks are known.</returns>
+    private RunRequest? TicksIn(OperatorCommands job, DateTimeOffset from, DateTimeOffset until)
+    {
+        var state = job.Job.State!;
+        if (job.Job.Record.AtOrAfter(from) is not { } known)
+            return null;
+        // The job may be younger than its dependency.
+        var first = known.From > from ? known.From : from;
+        var last = JobSchedule.Truncate(until <= state.Cursor ? until.AddTicks(-1) : state.Cursor);
+        if (first > last)
+            return null;
+        var request = new RunRequest(first, last, true);
+        if (readSchedule(state.Schedule) is { } schedule)
+            return request.OnTicksOf(schedule);
+        var ticks = job.Results.Where(static result => result.Run == 0).Select(static result => (result.FirstTick, result.Tick))
+            .Concat(state.Running.Where(entry => job.Job.Control.RunOf(entry.Tick).Number == 0)
+                .Select(static entry => (FirstTick: entry.Tick, entry.Tick))).Order().ToList();
+        var inside = ticks.FindAll(one => one.FirstTick <= last && one.Tick >= first);
+        if (!ticks.Exists(one => one.FirstTick <= first) || inside.Exists(one => one.FirstTick < first || one.Tick > last))
+            return request;
+        var end = ticks.Select(static one => one.FirstTick).FirstOrDefault(tick => tick > last, state.Frontier);
+        return inside.Count == 0 ? null : new RunRequest(inside[0].FirstTick, inside[^1].Tick, true, end);
+    }
+}

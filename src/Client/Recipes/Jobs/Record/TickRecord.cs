@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Coordination.Client.Recipes;
+
+/// <summary>The data of the znode <c>tick-record</c> of a job: the state of each tick, independent of the kept results.</summary>
+/// <remarks>It is a separate znode because released instances rewrite the others without the properties that they do not know. It
+/// never permits a claim by itself, so those instances can ignore it.</remarks>
+/// <param name="Cursor">The cursor at the time of the write. Later ticks are missing from the ranges.</param>
+/// <param name="Next">The next tick at that time.</param>
+/// <param name="LastRun">The last requested run at that time.</param>
+/// <param name="Policy">Null until an instance has written the record.</param>
+/// <param name="Ranges">Sorted and disjoint. Any other time is unknown.</param>
+/// <param name="Retries">The requested runs that wait for a retry. They are not in <see cref="JobState.Running"/>.</param>
+/// <param name="Forced">The ticks whose next start ignores the dependencies.</param>
+/// <param name="Forgotten">How many ranges without a success were deleted at the size limit.</param>
+/// <param name="IsFillNext">Whether the last start was a scheduled tick, while a fill or a retry was waiting.</param>
+internal sealed record TickRecord(
+    DateTimeOffset Cursor, DateTimeOffset? Next, long LastRun, JobPolicy? Policy, IReadOnlyList<TickRange> Ranges,
+    IReadOnlyList<WaitingRetry> Retries, IReadOnlyList<DateTimeOffset> Forced, long Forgotten, bool IsFillNext)
+{
+    internal const int MaxBytes = 32_000;
+
+    /// <summary>The limit of <see cref="Retries"/>, and that of <see cref="Forced"/>.</summary>
+    internal const int MaxOpen = 50;
+
+    // The free space lets a fill of old ticks remain long enough for its dependents.
+    private const int TrimmedBytes = MaxBytes * 7 / 8;
+    private const int RangesPerTrim = 8;
+
+    internal static TickRecord Empty { get; } = new(DateTimeOffset.MinValue, null, 0, null, [], [], [], 0, false);
+
+    /// <returns>Null if the data is something else.</returns>
+    internal static TickRecord? TryParse(ReadOnlySpan<byte> data) =>
+        SchedulingJson.TryParse(data, SchedulingJson.Default.TickRecord) is { Retries.Count: <= MaxOpen } record
+        && record.Retries.All(static retry => retry is not null)
+        && record.Ranges.All(static range => range is not null && range.From < range.Until && Enum.IsDefined(range.State))
+        && record.Ranges.Zip(record.Ranges.Skip(1)).All(static pair => pair.First.Until <= pair.Second.From)
+            ? record
+            : null;
+
+    /// <summary>The range that contains a time; null if the time is unknown.</summary>
+    internal TickRange? At(DateTimeOffset time) => AtOrAfter(time) is { } range && range.From <= time ? range : null;
+
+    internal TickRange? AtOrAfter(DateTimeOffset time)
+    {
+        int index = TickRanges.FirstEndingAfter(Ranges, time);
+        return index < Ranges.Count ? Ranges[index] : null;
+    }
+
+    /// <summary>Notes that the ranges are complete for a state, and removes what that makes obsolete.</summary>
+    internal TickRecord For(JobState state, JobControl control) => this with
+    {
+        Cursor = state.Cursor,
+        Next = state.Next,
+        LastRun = control.LastRun,
+        Forced = [.. Forced.Where(tick => tick > state.Cursor || control.Requests.Any(request => request.Contains(tick)))],
+    };
+
+    /// <summary>Serializes the record. At the size limit, it omits the oldest ranges.</summary>
+    internal byte[] ToBytes()
+    {
+        var record = this;
+        for (int limit = MaxBytes; ; limit = TrimmedBytes)
+        {
+            byte[] data = JsonSerializer.SerializeToUtf8Bytes(record, SchedulingJson.Default.TickRecord);
+            if (data.Length <= limit || record.Ranges.Count == 0)
+                return data;
+            int count = Math.Max(RangesPerTrim, data.Length > 2 * MaxBytes ? record.Ranges.Count / 4 : 0);
+            var deleted = record.Ranges.OrderBy(static range => range.State == TickState.Started).Take(count).ToList();
+            record = record with
+            {
+                Ranges = [.. record.Ranges.Except(deleted)],
+                Forgotten = record.Forgotten + deleted.Count(static range => range.State != TickState.Succeeded),
+            };
+        }
+    }
+}
+
+/// <summary>A period with one state, without its end.</summary>
+/// <param name="From">The beginning.</param>
+/// <param name="Until">The end.</param>
+/// <param name="State">The state.</param>
+/// <param name="Owner">For a started range, the run whose result becomes its state.</param>
+/// <param name="Replacement">For a range that <see cref="MissedTickPolicy.RunLatest"/> has skipped, what ran instead.</param>
+internal sealed record TickRange(
+    DateTimeOffset From, DateTimeOffset Until, TickState State,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ResultName? Owner = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Replacement? Replacement = null)
+{
+    /// <summary>Whether a released instance has started the run, so that its end is unknown. Such a range is shorter than any
+    /// tick.</summary>
+    internal bool IsUnbounded => Owner is not null && Until - From < JobSchedule.Precision;
+}
+
+/// <summary>A tick that runs instead of missed ones, and the tick after it.</summary>
+internal sealed record Replacement(DateTimeOffset Tick, DateTimeOffset Next);
+
+/// <summary>A requested run between a failed attempt and the next one.</summary>
+internal sealed record WaitingRetry(OpenRun Run, DateTimeOffset Started, int Attempt, int Takeovers)
+{
+    internal RunningTick ToEntry() => new(Run.Tick, null, "", Started, Attempt, Takeovers, TimeSpan.Zero);
+}
+
+/// <summary>The options that silos and tools need, from the instance that wrote last.</summary>
+internal sealed record JobPolicy(
+    IReadOnlyList<string> DependsOn, MissedTickPolicy MissedTicks, OverlapPolicy Overlap, string? TimeZone, TimeSpan? TimeLimit)
+{
+    private const int MaxPathBytes = 8000;
+
+    internal static JobPolicy Of(DistributedJob job)
+    {
+        var paths = job.DependencyPaths.ToList();
+        while (paths.Sum(static path => JsonEncodedText.Encode(path).EncodedUtf8Bytes.Length) > MaxPathBytes)
+            paths.RemoveAt(paths.Count - 1);
+        return new JobPolicy(paths, job.Options.MissedTicks, job.Options.Overlap, job.Unbounded.TimeZoneId, job.Options.TimeLimit);
+    }
+
+    internal bool Matches(JobPolicy? other) =>
+        other is not null && DependsOn.SequenceEqual(other.DependsOn) && this == other with { DependsOn = DependsOn };
+}

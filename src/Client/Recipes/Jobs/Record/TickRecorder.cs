@@ -1,0 +1,108 @@
+namespace Coordination.Client.Recipes;
+
+/// <summary>What one transaction stores for a job.</summary>
+internal sealed record JobChange(JobState State, JobControl Control, TickRecord Record, IReadOnlyList<JobResult> Results);
+
+/// <summary>Derives the next state and record from the decision of an instance. It sends no requests.</summary>
+internal sealed class TickRecorder
+{
+    private readonly DistributedJob _job;
+    private readonly JobSnapshot _before;
+    private readonly JobStep.Write _write;
+    private readonly TickRanges _ranges;
+
+    private TickRecorder(DistributedJob job, JobSnapshot before, JobStep.Write write)
+    {
+        _job = job;
+        _before = before;
+        _write = write;
+        _ranges = new TickRanges(before.Record.Ranges);
+    }
+
+    internal static JobChange Apply(DistributedJob job, JobSnapshot before, JobStep.Write write, DateTimeOffset now) =>
+        new TickRecorder(job, before, write).Apply(now);
+
+    private JobChange Apply(DateTimeOffset now)
+    {
+        var results = _write.Results.Select(Finish).ToList();
+        var state = results.Aggregate(_write.State, static (earlier, result) => earlier.With(result));
+        // During an upgrade, the stored schedule can be another one. Its next tick stays as long as it is ahead.
+        if (_job.TriggerName is null && (state.Schedule == _job.Schedule.ToString() || !(state.Next > state.Cursor)))
+            state = state with { Next = _job.Schedule.Next(state.Cursor) };
+        var control = _write.Control;
+        ResultName? claimed = _write.Claim is { } claim ? new(claim.Tick, control.RunOf(claim.Tick).Number) : null;
+        var started = _write.Claim is { Attempt: 1 } ? claimed : null;
+        if (_before.State is { } old && !TryAddScheduled(old, state, started) && old.Next != state.Next)
+            control = MoveNextTick(old.Frontier, state.Frontier, control, now);
+        if (started is { Run: > 0 } requested)
+        {
+            var until = _write.Until ?? _job.Schedule.EndOf(requested.Tick);
+            if (requested.Tick < state.Frontier && until > state.Frontier)
+                until = state.Frontier;
+            _ranges.Set(new TickRange(requested.Tick, until, TickState.Started, requested));
+        }
+        var record = _before.Record;
+        var retries = _write.Retries ?? record.Retries;
+        bool hasFill = retries.Count > 0 || control.Requests.Any(static request => request.IsRange);
+        record = record with
+        {
+            Policy = _job.Policy,
+            Ranges = _ranges.Merge(),
+            Retries = retries,
+            Forced = [.. record.Forced.Where(tick => tick != started?.Tick)],
+            IsFillNext = hasFill && (claimed is { } run ? run.Run == 0 : record.IsFillNext),
+        };
+        return new JobChange(state, control.For(state, record), record.For(state, control), results);
+    }
+
+    private JobResult Finish(JobResult result)
+    {
+        if (result.Outcome == JobOutcome.Skipped)
+            return result;
+        long number = result.Run > 0 ? result.Run : _before.Control.RunOf(result.Tick).Number;
+        var next = _job.Schedule.EndOf(result.Tick);
+        var end = _ranges.Finish(new ResultName(result.Tick, number), result.Outcome, next);
+        return number == 0 ? result : result with { Run = number, NextTick = end ?? next };
+    }
+
+    /// <returns>Whether the write skips or starts ticks of the schedule.</returns>
+    private bool TryAddScheduled(JobState old, JobState state, ResultName? started)
+    {
+        var end = state.Frontier > state.Cursor ? state.Frontier : _job.Schedule.EndOf(state.Cursor);
+        var added = _write.Results.Where(result => result is { Outcome: JobOutcome.Skipped, Run: 0 } && result.Tick > old.Cursor)
+            .Select(result => new TickRange(result.FirstTick, end, TickState.Skipped, null, _write.Replacement)).ToList();
+        if (started is { Run: 0 } run)
+            added.Add(new TickRange(run.Tick, end, TickState.Started, run));
+        if (added.Count == 0)
+            return false;
+        // An instance with another schedule continues before or after the tick that was expected.
+        _ranges.Clear(added[0].From, old.Frontier);
+        _ranges.SetWhereUnknown(new TickRange(old.Frontier, added[0].From, TickState.Dropped));
+        foreach (var range in added)
+        {
+            // A requested run can have covered a part of the skipped time.
+            if (range.State == TickState.Skipped)
+                _ranges.SetWhereUnknown(range);
+            else
+                _ranges.Set(range);
+        }
+        return true;
+    }
+
+    // The schedule or its dates have changed.
+    private JobControl MoveNextTick(DateTimeOffset old, DateTimeOffset next, JobControl control, DateTimeOffset now)
+    {
+        _ranges.Clear(next, DateTimeOffset.MaxValue);
+        if (old <= now)
+        {
+            _ranges.SetWhereUnknown(new TickRange(old, next, TickState.Dropped));
+            return control;
+        }
+        if (_before.Record.At(old.AddTicks(-1)) is { } last)
+            _ranges.SetWhereUnknown(last with { From = old, Until = next });
+        return control with
+        {
+            Requests = [.. control.Requests.Select(one => one.Until == old && one.Last < next ? one with { Until = next } : one)],
+        };
+    }
+}
