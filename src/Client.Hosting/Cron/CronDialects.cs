@@ -1,3 +1,4 @@
+using System.Globalization;
 using Cronos;
 
 namespace Coordination.Client.Hosting.Cron;
@@ -7,6 +8,7 @@ internal enum CronDialect
     Crontab,
     Quartz,
     Spring,
+    EventBridge,
 }
 
 /// <summary>Translates the expressions of other schedulers for Cronos, which evaluates them.</summary>
@@ -32,13 +34,16 @@ internal static class CronDialects
         fields = [.. fields.Select(static field => field.ToUpperInvariant())];
         return (dialect, fields) switch
         {
+            (CronDialect.EventBridge, { Length: 6 }) =>
+                ReadQuartz(["0", .. fields]) with { RunsSkipped = false, RunsRepeated = false },
+            (CronDialect.EventBridge, _) => throw new FormatException("it needs 6 fields, with the minute first and the year last"),
             (not CronDialect.Quartz, [['@', ..]]) => ReadDefault(fields),
             (CronDialect.Crontab, { Length: 5 }) => ReadCrontab(["0", .. fields]),
             (CronDialect.Crontab, _) => throw new FormatException("it needs 5 fields"),
             (CronDialect.Quartz, { Length: 6 or 7 }) => ReadQuartz(fields),
             (CronDialect.Quartz, _) => throw new FormatException("it needs 6 fields with the second first, or 7 with the year"),
             (_, { Length: 6 }) => Combine(
-                fields, ReadDays(fields[3], isQuartz: false), ReadWeekdays(fields[5], CronField.Weekday with { Start = 1 })),
+                fields, ReadDays(fields[3], isQuartz: false), ReadWeekdays(fields[5], CronField.SpringWeekday)),
             _ => throw new FormatException("it needs 6 fields, with the second first"),
         };
     }
@@ -55,9 +60,17 @@ internal static class CronDialects
     {
         if ((fields[3] == "?") == (fields[5] == "?"))
             throw new FormatException("either the day of the month or the day of the week must be ?");
+        fields[4] = Abbreviate(fields[4], DateTimeFormatInfo.InvariantInfo.MonthNames);
+        fields[5] = Abbreviate(fields[5], DateTimeFormatInfo.InvariantInfo.DayNames);
         var weekdays = ReadWeekdays(fields[5] == "L" ? "SAT" : fields[5], CronField.QuartzWeekday);
         return Combine(fields, ReadDays(fields[3], isQuartz: true), weekdays, isQuartz: true);
     }
+
+    // Quartz reads three letters of a name, and ignores the rest of its item. MONDAY-FRIDAY would mean Monday, so it stays invalid.
+    private static string Abbreviate(string text, string[] names) => string.Join(',', text.Split(',').Select(item =>
+        item.Split('-')[^1] is { Length: > 3 } last && names.Any(name => name.StartsWith(last, StringComparison.OrdinalIgnoreCase))
+            ? item[..^(last.Length - 3)]
+            : item));
 
     // Cronos accepts L, W and # only alone, so each of these items is an alternative.
     private static string[] ReadDays(string text, bool isQuartz) => ReadItems(

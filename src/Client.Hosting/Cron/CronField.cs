@@ -25,6 +25,9 @@ internal sealed record CronField(string Name, int First, int Last, params string
 
     public static CronField Weekday { get; } = new("day of the week", 0, 7, s_days);
 
+    /// <summary>SUN is 7, and 7 at the start of a range is 0.</summary>
+    public static CronField SpringWeekday { get; } = Weekday with { Start = 1 };
+
     public static CronField QuartzWeekday { get; } = new("day of the week", 1, 7, s_days);
 
     public static CronField Year { get; } = new("year", 1970, 2199);
@@ -42,6 +45,8 @@ internal sealed record CronField(string Name, int First, int Last, params string
     /// <exception cref="FormatException">The text is no value of this field.</exception>
     public int ReadValue(string text)
     {
+        if (text == "SUN" && this == SpringWeekday)
+            return Last;
         int value = Array.IndexOf(Names, text) is >= 0 and var index ? First + index : ReadNumber(text);
         return value >= First && value <= Last
             ? value
@@ -62,6 +67,7 @@ internal sealed record CronField(string Name, int First, int Last, params string
         {
             ["*"] => (Start, Last),
             [""] when isQuartz && parts.Length == 2 => (Start, Last),
+            [var low, var high] when this == SpringWeekday => (ReadValue(low) % Last, ReadValue(high)),
             [var low, var high] => (ReadValue(low), ReadValue(high)),
             _ => (ReadValue(parts[0]), parts.Length == 2 ? Last : ReadValue(parts[0])),
         };

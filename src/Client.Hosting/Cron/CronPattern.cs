@@ -50,6 +50,19 @@ internal sealed record CronPattern(CronExpression[] Alternatives, int[]? Years, 
         return null;
     }
 
+    /// <summary>The first match that the clock of a zone skips or repeats between two times; null if there is none.</summary>
+    public DateTime? FindMatchAtChange(TimeZoneInfo zone, DateTime start, DateTime end)
+    {
+        while (FindChange(zone, start, end) is { } change)
+        {
+            DateTime[] readings = [change + zone.GetUtcOffset(start), change + zone.GetUtcOffset(change)];
+            if (Next(readings.Min().AddTicks(-1)) is { } match && match < readings.Max())
+                return match;
+            start = change;
+        }
+        return null;
+    }
+
     // The first time after the start, up to the end, that has another offset.
     private static DateTime? FindChange(TimeZoneInfo zone, DateTime start, DateTime end)
     {

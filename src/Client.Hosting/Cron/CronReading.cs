@@ -30,9 +30,9 @@ internal sealed record CronReading(CronPattern Pattern, (string Name, CronPatter
         }
 
         Try("", () => CronDialects.ReadDefault(fields), explains: true);
-        foreach (var dialect in Enum.GetValues<CronDialect>())
+        foreach (var dialect in Enum.GetValues<CronDialect>().Except([CronDialect.EventBridge]))
             Try($"{dialect}", () => CronDialects.Read(dialect, fields), fields.Length == 7 && dialect == CronDialect.Quartz);
-        // Amazon EventBridge has Quartz's fields with the year, but without the second.
+        // Only an expression that names EventBridge gets its rule for changes of the clock.
         if (fields.Length == 6)
             Try("EventBridge", () => CronDialects.Read(CronDialect.Quartz, ["0", .. fields]));
         if (readings is not [var first, ..])
@@ -54,14 +54,14 @@ internal sealed record CronReading(CronPattern Pattern, (string Name, CronPatter
     }
 
     private static string Advice(string other) => other == "EventBridge"
-        ? "For EventBridge's meaning, put 'quartz: 0 ' before it"
+        ? "For EventBridge's meaning, put 'eventbridge:' before it"
         : "Put the dialect before it: 'crontab:', 'quartz:' or 'spring:'";
 
     private static string Show(DateTime? tick) =>
         tick?.ToString("'on' ddd yyyy-MM-dd 'at' HH:mm:ss", CultureInfo.InvariantCulture) ?? "never again";
 
-    // Returns a time after which the next ticks differ.
-    private static DateTime? FindDifference(CronPattern one, CronPattern other, DateTime start)
+    /// <summary>Returns a time after which the next ticks differ; null if none was found.</summary>
+    public static DateTime? FindDifference(CronPattern one, CronPattern other, DateTime start)
     {
         foreach (var (skip, count) in s_probes)
         {

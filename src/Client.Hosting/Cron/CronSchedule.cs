@@ -25,11 +25,15 @@ public sealed partial class CronSchedule : JobSchedule
     /// <inheritdoc/>
     public override string? Warning { get; }
 
+    /// <inheritdoc/>
+    public override string? TimeZoneId =>
+        !TimeZone.HasIanaId && TZConvert.TryWindowsToIana(TimeZone.Id, out string? name) ? name : TimeZone.Id;
+
     /// <summary>Parses an expression.</summary>
     /// <param name="expression">Minute, hour, day of the month, month and day of the week (0 or 7 for Sunday), optionally after a
     /// field for the second; or a macro such as <c>@daily</c> or <c>@every 90s</c>. If both days are restricted, both must match.
-    /// After <c>crontab:</c>, <c>quartz:</c> or <c>spring:</c>, it has the meaning of that scheduler. It can begin with
-    /// <c>CRON_TZ=ZONE</c>.</param>
+    /// After <c>crontab:</c>, <c>quartz:</c>, <c>spring:</c> or <c>eventbridge:</c>, it has the fields of that scheduler, and
+    /// <see cref="Warning"/> names a remaining difference. It can begin with <c>CRON_TZ=ZONE</c>.</param>
     /// <param name="timeZone">The time zone; null for that of the expression, or else UTC.</param>
     /// <exception cref="FormatException">The expression is invalid, or is never due.</exception>
     public static CronSchedule Parse(string expression, TimeZoneInfo? timeZone = null)
@@ -109,12 +113,15 @@ public sealed partial class CronSchedule : JobSchedule
             var now = DateTime.UtcNow;
             return new CronSchedule(
                 after => reading.Pattern.Next(after, zone), zone, $"{text} {zone.Id}",
-                reading.Describe(text, now + zone.GetUtcOffset(now)));
+                reading.Describe(text, now + zone.GetUtcOffset(now)) ?? CronCaveats.Find(null, fields, reading.Pattern, zone));
         }
         var pattern = Enum.TryParse<CronDialect>(dialect, ignoreCase: true, out var known)
             ? CronDialects.Read(known, fields)
-            : throw new FormatException("the dialects are crontab, quartz (also for Taier and DolphinScheduler) and spring");
-        return new CronSchedule(after => pattern.Next(after, zone), zone, $"{dialect}: {text} {zone.Id}");
+            : throw new FormatException(
+                "the dialects are crontab, quartz (also for Taier and DolphinScheduler), spring and eventbridge");
+        return new CronSchedule(
+            after => pattern.Next(after, zone), zone, $"{dialect}: {text} {zone.Id}",
+            CronCaveats.Find(known, fields, pattern, zone));
     }
 
     private static TimeSpan ReadInterval(string text)

@@ -19,6 +19,13 @@ public sealed class CronDialectTests
     [InlineData("spring: 0 0 6 ? * 5L", "2026-01-30 06:00")]
     [InlineData("Quartz:0 0 6 ? * 6L", "2026-01-30 06:00")]
     [InlineData("quartz: 0 0 6 ? * fri/2", "2026-01-02 06:00", "2026-01-09 06:00")]
+    [InlineData("quartz: 0 0 6 ? January THUR,MONDAY", "06:00", "2026-01-05 06:00")]
+    [InlineData("spring: 0 0 6 * * SUN/2", "2026-01-04 06:00", "2026-01-11 06:00")]
+    [InlineData("spring: 0 0 6 * * 0-SUN", "06:00", "2026-01-02 06:00")]
+    [InlineData("spring: 0 0 6 * * 7-7", "06:00", "2026-01-02 06:00")]
+    [InlineData("spring: 0 0 6 ? * SUN#2", "2026-01-11 06:00")]
+    [InlineData("eventbridge: 0 9 * * ? *", "09:00", "2026-01-02 09:00")]
+    [InlineData("eventbridge: TZ=Europe/Berlin 30 2 29,30 3 ? *", "2026-03-30 00:30")]
     [InlineData("0 0 6 ? * 2 2028", "2028-01-03 06:00")]
     [InlineData("*/60 * * * *", "01:00", "02:00")]
     [InlineData("0 */24 * * *", "2026-01-02 00:00")]
@@ -41,9 +48,18 @@ public sealed class CronDialectTests
     [InlineData("15 10 1-7 * 0", "on Sun .* but in Crontab ")]
     [InlineData("0 0 0 * * */2", "but in Spring ")]
     [InlineData("0 9 * * ? *", ":09:00, but in EventBridge .* 09:00:00")]
+    [InlineData("quartz: 0 0 9 1 JAN/3 ?", "Quartz for Java ignores")]
+    [InlineData("0 0 9 1 JAN/3 ?", "Quartz for Java ignores")]
+    [InlineData("quartz: 0 0 9 ? * MON/2", "Quartz for Java ignores")]
+    [InlineData("CRON_TZ=UTC 0 9 */2 * 1", "robfig/cron")]
+    [InlineData("spring: 0 0 9 31W * ?", "Spring can omit")]
+    [InlineData("quartz: TZ=Europe/Berlin 0 30 2 * * ?", "02:30, when the clock changes.* Quartz omits")]
+    [InlineData("spring: TZ=Europe/Berlin 0 30 2 * * ?", "02:30, when the clock changes.* Spring omits")]
+    [InlineData("quartz: TZ=Europe/Berlin 0 0 3 * * ?", null)]
+    [InlineData("0 9 */2 * *", null)]
     [InlineData("0 0 9 ? * MON", null)]
     [InlineData("30 2 * * 1-5", null)]
-    public void Expression_without_a_dialect_warns_if_dialects_disagree(string cron, string? warning)
+    public void Expression_warns_if_its_origin_can_have_other_ticks(string cron, string? warning)
     {
         string? actual = CronSchedule.Parse(cron).Warning;
 

@@ -9,7 +9,7 @@ internal sealed class ScheduleArguments
     public Argument<string> Expression { get; } = new("EXPRESSION")
     {
         Description = "a cron expression in quotes: 5 fields, 6 with the second first, or a macro such as @daily. "
-            + "It can begin with its dialect: crontab:, quartz: or spring:",
+            + "It can begin with its dialect: crontab:, quartz:, spring: or eventbridge:",
     };
 
     public Option<string> TimeZone { get; } = new("--time-zone")
