@@ -16,7 +16,7 @@ internal static class PageRoutes
         Page<HistoryView, HistoryModel>("/history/{path}", HistoryModel.ReadAsync),
         Page<LocksPage, LocksModel>("/locks/{path}", LocksModel.ReadAsync),
         Page<JobsPage, JobsModel>("/jobs/{path}", JobsModel.ReadAsync),
-        Page<JobPage, JobDetails>("/job/{path}", JobOperations.ReadAsync),
+        Page<JobPage, JobModel>("/job/{path}", JobModel.ReadAsync),
         new("POST", "/job/{path}", RouteAccess.Change, OperateJobAsync),
         Page<DeadLettersPage, DeadLettersModel>("/dead-letters/{path}", DeadLettersModel.ReadAsync),
         new("POST", "/dead-letters/{path}", RouteAccess.Change, DeadLettersModel.SubmitAsync),

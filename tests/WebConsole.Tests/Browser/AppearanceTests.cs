@@ -46,7 +46,7 @@ public sealed class AppearanceTests(SharedServers servers)
         await using (await SampleSchedulers.StartAsync(console, ""))
         {
             await VisitAsync("jobs", "/jobs");
-            await VisitAsync("job", "/job/jobs/invoices");
+            await VisitAsync("job", "/job/jobs/invoices?from=1h&until=now");
         }
         await tab.GoAsync("/cluster");
         await ShowLoadAsync(tab, console.Client, TimeSpan.FromSeconds(s_pictures is null ? 0 : kind == ServerKind.Silo ? 60 : 5));

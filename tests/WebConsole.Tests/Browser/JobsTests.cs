@@ -137,6 +137,63 @@ public sealed class JobsTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Cell_says_what_it_waits_for_and_offers_the_commands()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        var (daily, tick) = (JobSchedule.Every(TimeSpan.FromDays(1)), DateTimeOffset.UtcNow);
+        await Assert.ThrowsAsync<IOException>(() => new DistributedJob(console.Client, $"{root}/extract", daily)
+            .RunTickAsync(tick, static (_, _) => throw new IOException("<b>no input")));
+        var options = new DistributedJobOptions { DependsOn = ["extract"], MissedTicks = MissedTickPolicy.RunAll };
+        var report = new DistributedJob(console.Client, $"{root}/report", daily, options)
+            .RunTickAsync(tick, static (_, _) => Task.CompletedTask);
+        await Wait.UntilAsync(async () => await console.Client.ExistsAsync($"{root}/report/control") is not null);
+        await using var tab = await servers.OpenAsync(console);
+        await tab.LogInAsync("editor");
+
+        await tab.GoAsync($"/jobs{root}");
+        await tab.FollowAsync("By day");
+        await Expect(tab["#grid [data-state=waiting]"].First).ToHaveAttributeAsync("title", new Regex("extract, which has failed"));
+        await tab["#grid [data-state=waiting]"].First.ClickAsync();
+        await Expect(tab["#cell button"]).ToHaveTextAsync(["Run without dependencies", "Mark as succeeded", "Skip"]);
+        await tab.GoAsync($"/jobs{root}?step=day");
+        await tab["#grid [data-state=failed]"].ClickAsync();
+        await Expect(tab["#cell"]).ToContainTextAsync("<b>no input");
+        await tab.PressAsync("Mark as succeeded");
+        Assert.True(await Wait.ForAsync(report));
+        await console.Server.ExpectOutputAsync($"operation=markJob\tznode={root}/extract\tresult=success");
+
+        await tab.GoAsync($"/jobs{root}?step=day");
+        await tab["#grid tr:has-text('/extract') [data-state=succeeded]"].ClickAsync();
+        await tab.PressAsync("Rerun with dependents");
+        await tab.GoAsync($"/jobs{root}?step=day");
+        await Expect(tab["#grid [data-state=requested]"]).ToHaveCountAsync(2);
+        await console.Client.DeleteRecursiveAsync(root);
+    }
+
+    [Fact]
+    public async Task Silo_reports_nested_reformatted_and_damaged_jobs()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        foreach (string name in (string[])["a", "a/nested", "damaged"])
+        {
+            await new DistributedJob(console.Client, $"{root}/{name}", JobSchedule.Every(TimeSpan.FromDays(1)))
+                .RunTickAsync(DateTimeOffset.UtcNow.AddDays(-3), static (_, _) => Task.CompletedTask);
+        }
+        await console.Client.SetDataAsync($"{root}/a", "{ " + (await console.Client.GetDataAsync($"{root}/a")).Text[1..]);
+        await console.Client.DeleteAsync($"{root}/a/tick-record");
+        await console.Client.SetDataAsync($"{root}/damaged", "overwritten");
+
+        foreach (string line in (string[])["a is overdue", "a/nested is overdue", "damaged has a damaged znode"])
+            await console.Server.ExpectOutputAsync($"Job {root}/{line}");
+        var status = await ToolRun.RunAsync(console.Server.HostAndPort, "status");
+        Assert.Contains("Recurring jobs need attention", status.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(root, status.Error, StringComparison.Ordinal);
+        await console.Client.DeleteRecursiveAsync(root);
+    }
+
+    [Fact]
     public async Task Commands_need_permission_and_are_audited_and_silo_reports_problems()
     {
         var console = await servers.GetAsync();
@@ -189,6 +246,11 @@ public sealed class JobsTests(SharedServers servers)
         var report = (await api.GetAsync($"jobs{root}")).Expect(200).Json;
         Assert.Equal((200, $"{root}/last"), (report["jobs"]!.AsArray().Count, (string?)report["jobs"]![0]!["path"]));
         Assert.StartsWith("Only 200 of 301 jobs", (string?)report["notes"]![0]);
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/jobs{root}?page=6");
+        await Expect(tab["#grid tbody tr"]).ToHaveCountAsync(50);
+        await tab.FollowAsync("Next jobs");
+        await Expect(tab["#grid tbody tr"]).ToHaveCountAsync(1);
         await console.Client.DeleteRecursiveAsync(root);
 
         Task RunAsync(string name, Func<JobTick, CancellationToken, Task> work) =>
