@@ -1,0 +1,356 @@
+using System.Globalization;
+using Coordination.Client.Recipes;
+using static Coordination.Client.Tests.Jobs.Simulation.MinuteSchedule;
+
+namespace Coordination.Client.Tests.Jobs.Simulation;
+
+/// <summary>A deliberate fault, which the model must detect.</summary>
+public enum Sabotage
+{
+    None,
+    GuessSuccess,
+    IgnoreVersion,
+    JumpCursor,
+    HideProblems,
+    IgnoreRequests,
+    IgnoreTurns,
+}
+
+/// <summary>Runs the decisions of instances and operators on znodes in memory, for an hour. Other actors can run between the
+/// decision of an instance and its commit. The simulation is also their clock.</summary>
+internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabotage sabotage) : TimeProvider
+{
+    private const int FirstMinute = 20;
+    private const int LastMinute = 80;
+
+    private readonly Random _random = new(seed);
+    private readonly List<SimulatedJob> _jobs = [];
+    private int _now = FirstMinute;
+    private int _slots = 1;
+
+    /// <summary>What has happened, in order.</summary>
+    public List<(int Minute, string Job, string Event, int? Tick)> Trace { get; } = [];
+
+    public override long TimestampFrequency => 1;
+
+    private bool HasFreeSlot => _jobs.Sum(static job => job.Options.Slots is null ? 0 : job.Snapshot.Children!.Count) < _slots;
+
+    public override long GetTimestamp() => _now * 60L;
+
+    public override DateTimeOffset GetUtcNow() => TimeOf(_now);
+
+    public void Run()
+    {
+        CreateJobs();
+        for (; _now < LastMinute; _now++)
+        {
+            for (int steps = 0; Step() || Chance(20); steps++)
+            {
+                JobModel.Require(steps < 5000, "starves: the instances never rest");
+                if (steps < 8 && Chance(12))
+                    Disturb(Pick(_jobs));
+            }
+            _jobs.ForEach(Check);
+        }
+    }
+
+    private bool Chance(int percent) => _random.Next(100) < percent;
+
+    private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
+
+    private void Note(SimulatedJob job, string text, int? tick = null) => Trace.Add((_now, job.Path, text, tick));
+
+    private void CreateJobs()
+    {
+        int count = _random.Next(2, 5);
+        for (int index = 0; index < count; index++)
+        {
+            int first = Chance(10) ? FirstMinute + 10 : 1;
+            int last = Chance(10) ? LastMinute - 15 : JobModel.Never;
+            // A dependency on a later job can close a cycle.
+            var dependencies = Enumerable.Range(0, count).Where(other => other != index && Chance(other < index ? 60 : 4));
+            var options = new DistributedJobOptions
+            {
+                MissedTicks = (MissedTickPolicy)_random.Next(3),
+                MissedAfter = TimeSpan.FromMinutes(_random.Next(1, 4)),
+                Overlap = (OverlapPolicy)_random.Next(3),
+                Retries = _random.Next(3),
+                RetryDelay = TimeSpan.FromMinutes(_random.Next(4)),
+                MaxTakeovers = _random.Next(3),
+                TakeoverDelay = TimeSpan.FromMinutes(Chance(25) ? 2 : 0),
+                KeptResults = Pick([1, 3, 10]),
+                StartAt = TimeOf(first),
+                EndAt = last == JobModel.Never ? null : TimeOf(last),
+                DependsOn = [.. dependencies.Select(static other => $"/{other}")],
+                Slots = Chance(30) ? "slots" : null,
+                TimeProvider = this,
+            };
+            _jobs.Add(new SimulatedJob($"/{index}", options, new JobModel(options, first, last)));
+        }
+        foreach (var job in _jobs)
+        {
+            job.Dependencies.AddRange(_jobs.Where(other => job.Options.DependsOn.Contains(other.Path)));
+            job.Model.Dependencies.AddRange(job.Dependencies.Select(static other => other.Model));
+            Note(job, $"{job.Options.MissedTicks} {job.Options.Overlap} after [{string.Join(' ', job.Options.DependsOn)}]");
+            Deploy(job);
+        }
+    }
+
+    private void Deploy(SimulatedJob job)
+    {
+        job.Instances.ToList().ForEach(instance => Remove(job, instance));
+        job.Period = _random.Next(1, JobModel.MaxPeriod + 1);
+        Note(job, "period", job.Period);
+        AddInstance(job);
+        AddInstance(job);
+    }
+
+    private void AddInstance(SimulatedJob job) =>
+        job.Instances.Add(new SimulatedInstance(new DistributedJob(unused, job.Path, new MinuteSchedule(job.Period), job.Options)));
+
+    private void Remove(SimulatedJob job, SimulatedInstance instance)
+    {
+        bool isOrderly = Chance(50);
+        Note(job, isOrderly ? "stop" : "crash");
+        while (isOrderly && instance.Attempts.Count > 0)
+            Finish(job, instance, 0, Chance(50) ? JobOutcome.Succeeded : null);
+        foreach (var (entry, number, _) in instance.Attempts)
+            job.Model.Interrupt(MinuteOf(entry.Tick), number, hasFailed: false, _now);
+        job.Instances.Remove(instance);
+        job.UpdateClaims();
+    }
+
+    /// <returns>False if all instances wait.</returns>
+    private bool Step()
+    {
+        var ready = new List<(SimulatedJob Job, SimulatedInstance Instance, int Ended)>();
+        foreach (var one in _jobs)
+        {
+            foreach (var each in one.Instances)
+            {
+                int index = each.Attempts.FindIndex(attempt => attempt.End <= _now);
+                if (index >= 0 || each.Commit is not null || (!each.IsBusy && each.IsAwake()))
+                    ready.Add((one, each, index));
+            }
+        }
+        if (ready.Count == 0)
+            return false;
+        var (job, instance, ended) = Pick(ready);
+        if (ended >= 0)
+            Finish(job, instance, ended, Chance(80) ? JobOutcome.Succeeded : JobOutcome.Failed);
+        else if (instance.Commit is { } commit)
+            commit();
+        else
+            Decide(job, instance);
+        return true;
+    }
+
+    private void Decide(SimulatedJob job, SimulatedInstance instance)
+    {
+        var snapshot = job.Snapshot;
+        var inputs = new JobInputs(
+            sabotage == Sabotage.IgnoreTurns ? snapshot with { Record = snapshot.Record with { IsFillNext = false } } : snapshot);
+        List<(SimulatedJob Job, JobSnapshot Seen)> watched = [(job, snapshot)];
+        var step = instance.Evaluator.Evaluate(inputs, GetUtcNow());
+        for (; step is JobStep.ReadJobs or JobStep.ReadSlots; step = instance.Evaluator.Evaluate(inputs, GetUtcNow()))
+        {
+            if (step is not JobStep.ReadJobs read)
+            {
+                inputs.Slots = HasFreeSlot ? (new FreeSlot("/slots", 0, 0), null) : (null, new Obstacle("a slot"));
+                continue;
+            }
+            foreach (var other in _jobs.Where(other => read.Paths.Contains(other.Path)))
+            {
+                watched.Add((other, other.Snapshot));
+                inputs.Others[other.Path] = other.Snapshot.State is null ? new(null, "a missing job") : new(Show(other.Snapshot));
+            }
+        }
+        if (sabotage == Sabotage.IgnoreRequests && step is JobStep.Write { Claim: not null, Until: not null })
+            step = new JobStep.Choose([], TimeOf(_now + 1));
+        if (step is JobStep.Write write)
+        {
+            Prepare(job, instance, snapshot, write);
+            return;
+        }
+        instance.Evaluator.Confirm(step);
+        var until = ((JobStep.Choose)step).Until;
+        instance.IsAwake = () => until <= GetUtcNow() || (inputs.Slots is not null && HasFreeSlot)
+            || watched.Exists(static one => !ReferenceEquals(one.Job.Snapshot, one.Seen));
+    }
+
+    private JobSnapshot Show(JobSnapshot dependency) => sabotage != Sabotage.GuessSuccess ? dependency : dependency with
+    {
+        Record = dependency.Record with
+        {
+            Ranges = [.. dependency.Record.Ranges.Select(static range =>
+                range.State == TickState.Dropped ? range with { State = TickState.Succeeded } : range)],
+        },
+    };
+
+    // The dependencies count as the instance has read them.
+    private void Prepare(SimulatedJob job, SimulatedInstance instance, JobSnapshot snapshot, JobStep.Write write)
+    {
+        var change = TickRecorder.Apply(instance.Job, snapshot, write, GetUtcNow());
+        bool mayStart = write.Claim is not { Attempt: 1 } first || job.Model.MayStart(MinuteOf(first.Tick));
+        bool isCertain = job.IsCertain;
+        bool wasReady = isCertain && change.Results is [var result, ..] && job.Model.IsReady(MinuteOf(result.Tick));
+        instance.IsAwake = static () => true;
+        instance.Commit = () =>
+        {
+            instance.Commit = null;
+            bool isOutdated = job.Snapshot.Znode.Version != snapshot.Znode.Version && sabotage != Sabotage.IgnoreVersion;
+            if (isOutdated || (write.Slot is not null && !HasFreeSlot))
+                return;
+            instance.Evaluator.Confirm(write);
+            job.Model.SetPeriod(job.Period, _now);
+            Report(job, sabotage == Sabotage.JumpCursor && write.Claim is not null ? [] : change.Results, wasReady);
+            if (write.Claim is { } claim)
+            {
+                long number = change.Control.RunOf(claim.Tick).Number;
+                Note(job, claim.Attempt > 1 ? "restart" : number == 0 ? "start" : "requested start", MinuteOf(claim.Tick));
+                JobModel.Require(mayStart, "too early: before the success of a dependency");
+                JobModel.Require(job.Options.Slots is null || HasFreeSlot, "too early: without a slot");
+                job.Model.Start(MinuteOf(claim.Tick), number, claim.Attempt, write.Until is { } end ? MinuteOf(end) : null, _now);
+                if (claim.Attempt == 1 || number > 0)
+                    job.Model.CheckTurns(number, isCertain);
+                instance.Attempts.Add((claim, number, _now + Pick([0, 0, 0, 0, 0, 1, 1, 2, 6])));
+            }
+            job.Store(change, GetUtcNow());
+        };
+    }
+
+    private void Finish(SimulatedJob job, SimulatedInstance instance, int index, JobOutcome? outcome)
+    {
+        var (entry, number, _) = instance.Attempts[index];
+        instance.Attempts.RemoveAt(index);
+        var result = outcome is null ? null : entry.ToResult(outcome.Value, GetUtcNow(), null);
+        var (write, _) = AttemptEnd.Plan(instance.Job, job.Snapshot, entry, result, followsSchedule: true);
+        var change = TickRecorder.Apply(instance.Job, job.Snapshot, write, GetUtcNow());
+        if (change.Results.Count == 0)
+        {
+            Note(job, outcome is null ? "release" : "retry", MinuteOf(entry.Tick));
+            job.Model.Interrupt(MinuteOf(entry.Tick), number, outcome is not null, _now);
+        }
+        Report(job, change.Results, wasReady: true);
+        job.Store(change, GetUtcNow());
+    }
+
+    private void Report(SimulatedJob job, IEnumerable<JobResult> results, bool wasReady)
+    {
+        foreach (var result in results)
+        {
+            Note(job, result.Message ?? result.Outcome.ToString(), MinuteOf(result.Tick));
+            if (result.Outcome != JobOutcome.Skipped)
+                job.Model.End(MinuteOf(result.Tick), result.Run, result.Outcome == JobOutcome.Succeeded);
+            else if (result.Run == 0)
+                job.Model.Skip(MinuteOf(result.FirstTick), MinuteOf(result.Tick), result.Message!, wasReady, _now);
+        }
+    }
+
+    private void Disturb(SimulatedJob job)
+    {
+        int choice = _random.Next(20);
+        if (job.Instances.Count == 0 && Chance(50))
+            AddInstance(job);
+        else if (choice == 0)
+            Deploy(job);
+        else if (choice == 1)
+            job.Instances.ToList().ForEach(instance => Remove(job, instance));
+        else if (choice == 2 && job.Instances.Count > 0)
+            Remove(job, Pick(job.Instances));
+        else if (choice == 3)
+            AddInstance(job);
+        else if (choice == 4)
+            _slots = _random.Next(4);
+        else if (_jobs.TrueForAll(static one => one.Snapshot.State is not null))
+            Operate(job);
+    }
+
+    private void Operate(SimulatedJob job)
+    {
+        int[] ticks =
+        [
+            _random.Next(FirstMinute - 10, _now + 1), .. job.Results.TakeLast(2).Select(static result => MinuteOf(result.Tick)),
+            .. job.Snapshot.Control.Waits.Select(static wait => MinuteOf(wait.Tick)),
+            .. job.Snapshot.Record.Retries.Select(static retry => MinuteOf(retry.Run.Tick)),
+        ];
+        int tick = Pick(ticks);
+        string command = job.Model.IsPaused && Chance(50) ? "pause"
+            : Pick(["pause", "run", "rerun", "dependents", "fill", "fill", "force", "mark", "cancel"]);
+        try
+        {
+            Send(job, command, tick);
+            Note(job, command, tick);
+        }
+        catch (InvalidOperationException rejection) when (rejection.Message.Contains(job.Path, StringComparison.Ordinal))
+        {
+            Note(job, "rejected", tick);
+        }
+    }
+
+    private void Send(SimulatedJob job, string command, int tick)
+    {
+        var (commands, time, now) = (job.Commands, TimeOf(tick), GetUtcNow());
+        switch (command)
+        {
+            case "pause":
+                job.Model.IsPaused = !job.Model.IsPaused;
+                job.Store(commands.Pause(job.Model.IsPaused), now);
+                break;
+            case "run":
+                Request(job, new RunRequest(now, now, false));
+                break;
+            case "rerun":
+                Request(job, commands.RerunOf(time));
+                break;
+            case "fill":
+                Request(job, commands.RangeOf(time, time.AddMinutes(_random.Next(15))));
+                break;
+            case "dependents":
+                var runs = new DependentRuns(
+                    [commands, .. _jobs.Where(other => other != job).Select(static other => other.Commands)],
+                    static text => new MinuteSchedule(int.Parse(text, CultureInfo.InvariantCulture))).Plan(commands.RerunOf(time));
+                _jobs.ForEach(one => Request(one, [.. runs[one.Path]]));
+                break;
+            case "force":
+                job.Store(commands.Force(time), now);
+                job.Model.Force(tick);
+                break;
+            case "mark":
+                var mark = commands.Mark(time, Chance(50) ? null : time.AddMinutes(_random.Next(1, 10)), now);
+                job.Model.Mark(tick, MinuteOf(mark.Results[^1].NextTick!.Value));
+                job.Store(mark, now);
+                break;
+            default:
+                bool isAll = Chance(30);
+                job.Store(commands.Cancel(isAll ? null : time), now);
+                job.Model.Cancel(isAll ? null : tick);
+                break;
+        }
+    }
+
+    private void Request(SimulatedJob job, params RunRequest[] requests)
+    {
+        job.Store(job.Commands.Request(requests), GetUtcNow());
+        foreach (var request in requests)
+            job.Model.Request(MinuteOf(request.First), MinuteOf(request.Last), request.IsRange);
+    }
+
+    private void Check(SimulatedJob job)
+    {
+        if (job.Snapshot.State is null)
+            return;
+        if (job.IsCertain && job.Instances.Exists(static one => !one.IsBusy) && (job.Options.Slots is null || HasFreeSlot))
+            job.Model.CheckIdle(_now);
+        var status = new DistributedJobStatus(job.Path, job.Snapshot, GetUtcNow());
+        job.Model.CheckReport(status.IsHanging || (status.IsOverdue && sabotage != Sabotage.HideProblems), _now);
+        var states = new TickState?[JobModel.Never];
+        foreach (var period in status.Periods)
+            states.AsSpan(MinuteOf(period.From)..MinuteOf(period.Until)).Fill(period.State);
+        for (int minute = 0; minute < states.Length; minute++)
+        {
+            if (states[minute] != job.Model.StateAt(minute))
+                throw new BrokenRuleException($"{job.Path} has '{states[minute]}' at {minute}, not '{job.Model.StateAt(minute)}'");
+        }
+    }
+}

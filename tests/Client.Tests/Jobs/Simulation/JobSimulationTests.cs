@@ -1,0 +1,49 @@
+namespace Coordination.Client.Tests.Jobs.Simulation;
+
+/// <summary>Dependent jobs with random options, commands, outages and changes of their schedules obey a simple model.</summary>
+public sealed class JobSimulationTests : IAsyncLifetime
+{
+    private readonly CoordinationClient _unused =
+        new(new CoordinationClientOptions { ConnectionString = $"127.0.0.1:{FreePort.Take()}" });
+
+    [Fact]
+    public void Jobs_obey_the_model() => Run(200);
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
+    public void Ten_thousand_seeds_obey_the_model() => Run(10_000);
+
+    [Theory]
+    [InlineData(Sabotage.GuessSuccess, "too early")]
+    [InlineData(Sabotage.IgnoreVersion, "two results")]
+    [InlineData(Sabotage.JumpCursor, "lost")]
+    [InlineData(Sabotage.HideProblems, "unreported")]
+    [InlineData(Sabotage.IgnoreRequests, "starves: a request")]
+    [InlineData(Sabotage.IgnoreTurns, "starves: the schedule")]
+    public void Model_detects_a_broken_rule(Sabotage sabotage, string rule) => Assert.Contains(Enumerable.Range(1, 500), seed =>
+        Record.Exception(new JobSimulation(_unused, seed, sabotage).Run) is BrokenRuleException broken
+        && broken.Message.StartsWith(rule, StringComparison.Ordinal));
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _unused.DisposeAsync().AsTask();
+
+    private void Run(int count)
+    {
+        int first = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_TEST_SEED"), out int set) ? set : 1;
+        HashSet<string> missing =
+        [
+            "start", "requested start", "restart", "retry", "release", "crash", "missed", "an earlier tick was running", "pause",
+            "run", "rerun", "dependents", "fill", "force", "mark", "cancel", "cancelled by an operator", "Succeeded", "Failed",
+        ];
+        foreach (int seed in Enumerable.Range(first, count))
+        {
+            var simulation = new JobSimulation(_unused, seed, Sabotage.None);
+            if (Record.Exception(simulation.Run) is { } failure)
+                Assert.Fail($"COORDINATION_TEST_SEED={seed}: {failure}\n{string.Join('\n', simulation.Trace)}");
+            missing.ExceptWith(simulation.Trace.Select(static line => line.Event));
+        }
+        Assert.Empty(missing);
+    }
+}

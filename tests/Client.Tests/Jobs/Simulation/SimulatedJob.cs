@@ -1,0 +1,79 @@
+using Coordination.Client.Recipes;
+using Coordination.Protocol;
+
+namespace Coordination.Client.Tests.Jobs.Simulation;
+
+/// <summary>The znodes of a job in memory, with its instances and its model.</summary>
+internal sealed class SimulatedJob(string path, DistributedJobOptions options, JobModel model)
+{
+    public string Path => path;
+
+    public DistributedJobOptions Options => options;
+
+    public JobModel Model => model;
+
+    public int Period { get; set; }
+
+    public List<SimulatedJob> Dependencies { get; } = [];
+
+    public List<SimulatedInstance> Instances { get; } = [];
+
+    public List<JobResult> Results { get; private set; } = [];
+
+    public JobSnapshot Snapshot { get; private set; } = new(null, default, null, []);
+
+    /// <summary>Whether the model knows all that the job waits for. It has only a lower bound of what a request covers.</summary>
+    public bool IsCertain => Dependencies.TrueForAll(static other => other.Snapshot.Control.Requests.Count == 0);
+
+    public OperatorCommands Commands => new(path, Snapshot, Results);
+
+    public void Store(JobChange change, DateTimeOffset now)
+    {
+        if (change.Results.Count > 0)
+        {
+            Results = [.. Results.Concat(change.Results).OrderBy(static result => (result.Tick, result.Run))];
+            Results = [.. Results.Except(Results.Where(static result => result.Run == 0).SkipLast(options.KeptResults))];
+        }
+        var stat = default(Stat) with { Version = Snapshot.Znode.Version + 1, Mtime = now.ToUnixTimeMilliseconds() };
+        // Serializing each version would take most of the time.
+        var record = stat.Version % 32 == 0 ? TickRecord.TryParse(change.Record.ToBytes())! : change.Record;
+        Snapshot = new JobSnapshot(change.State, new Znode(default, stat), change.Control, null) { Record = record };
+        UpdateClaims();
+    }
+
+    public void UpdateClaims() => Snapshot = Snapshot with
+    {
+        Children = [.. Instances.SelectMany(static one => one.Attempts).Select(static attempt => attempt.Entry.Claim!)],
+    };
+}
+
+internal sealed class SimulatedInstance(DistributedJob job)
+{
+    public DistributedJob Job => job;
+
+    public JobEvaluator Evaluator { get; } = new(job, new SchedulePlanner(job));
+
+    public List<(RunningTick Entry, long Number, int End)> Attempts { get; } = [];
+
+    /// <summary>Commits the write that the instance has decided on; null if there is none.</summary>
+    public Action? Commit { get; set; }
+
+    /// <summary>Whether one of its watches or its timer has fired.</summary>
+    public Func<bool> IsAwake { get; set; } = static () => true;
+
+    public bool IsBusy => Attempts.Count > 0 && job.Options.Overlap != OverlapPolicy.Allow;
+}
+
+/// <summary>A tick at each multiple of a number of minutes. No other schedule has the same ticks by its description.</summary>
+internal sealed class MinuteSchedule(int period) : JobSchedule
+{
+    private readonly string _text = FormattableString.Invariant($"{period}");
+
+    public static DateTimeOffset TimeOf(int minute) => DateTimeOffset.UnixEpoch.AddMinutes(minute);
+
+    public static int MinuteOf(DateTimeOffset time) => (int)Math.Min(time.ToUnixTimeSeconds() / 60, JobModel.Never);
+
+    public override DateTimeOffset? GetNextTick(DateTimeOffset after) => TimeOf(((MinuteOf(after) / period) + 1) * period);
+
+    public override string ToString() => _text;
+}

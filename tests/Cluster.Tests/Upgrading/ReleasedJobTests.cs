@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Runtime.Loader;
+using Coordination.Client;
+using Coordination.Client.Recipes;
+using Instance = System.Func<
+    string, System.Func<System.DateTimeOffset, long, System.Threading.Tasks.Task>, System.Threading.CancellationToken,
+    System.Threading.Tasks.Task>;
+
+namespace Coordination.Cluster.Tests.Upgrading;
+
+/// <summary>Instances of the latest release share a job with today's.</summary>
+[Trait("Length", "long")]
+public sealed class ReleasedJobTests
+{
+    [Fact]
+    public async Task Upgrade_and_downgrade_run_each_tick_once_and_keep_its_state()
+    {
+        var released = Load(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions());
+        await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
+        var job = new DistributedJobController(client, JobInstance.Path);
+        var runs = new ConcurrentQueue<(DateTimeOffset Tick, long Run, Instance Owner)>();
+        Instance current = JobInstance.RunAsync;
+
+        await RunAsync(released);
+        foreach (var instances in (Instance[][])[[released, current], [current], [released]])
+        {
+            await job.RunAgainAsync(runs.Last(static run => run.Run == 0 && Fails(run.Tick)).Tick);
+            await RunAsync(instances);
+        }
+
+        var scheduled = runs.Where(static run => run.Run == 0).Select(static run => run.Tick).ToList();
+        Assert.Equal(scheduled.Select((_, index) => scheduled[0].AddMilliseconds(JobInstance.Interval * index)), scheduled);
+        var repeated = runs.Where(static run => run.Run > 0).Select(static run => run.Tick).ToList();
+        Assert.Equal(3, repeated.Count);
+        var periods = (await job.GetStatusAsync()).Periods;
+        Assert.Equal(
+            scheduled.Select(tick => Fails(tick) && !repeated.Contains(tick) ? TickState.Failed : TickState.Succeeded),
+            scheduled.Select(tick => periods.Single(period => period.From <= tick && tick < period.Until).State));
+
+        async Task RunAsync(params Instance[] instances)
+        {
+            int before = runs.Count;
+            using var stop = new CancellationTokenSource();
+            Task[] running =
+                [.. instances.Select(one => one(silo.HostAndPort, (tick, run) => WorkAsync(tick, run, one), stop.Token))];
+            await Wait.UntilAsync(() => running.Any(static task => task.IsCompleted)
+                || instances.All(one => runs.Skip(before).Count(run => run.Owner == one) >= 8));
+            // Only today's client writes the record, so this shows that the released one has run.
+            Assert.Equal(before == 0, await client.ExistsAsync($"{JobInstance.Path}/tick-record") is null);
+            // Work that fails during a stop would start again.
+            await job.PauseAsync();
+            await Wait.UntilAsync(async () => await job.GetStatusAsync() is { Running: [], Requested: [] });
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
+            await job.ResumeAsync();
+        }
+
+        Task WorkAsync(DateTimeOffset tick, long run, Instance owner)
+        {
+            runs.Enqueue((tick, run, owner));
+            return run == 0 && Fails(tick) ? throw new IOException() : Task.CompletedTask;
+        }
+    }
+
+    private static bool Fails(DateTimeOffset tick) => tick.Millisecond == 0;
+
+    // A second copy of this assembly binds to the released client.
+    private static Instance Load(string folder)
+    {
+        var context = new ReleasedClient(folder);
+        return context.LoadFromAssemblyPath(typeof(JobInstance).Assembly.Location).GetType(typeof(JobInstance).FullName!)!
+            .GetMethod(nameof(JobInstance.RunAsync), BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Instance>();
+    }
+
+    private sealed class ReleasedClient(string folder) : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName assemblyName) =>
+            assemblyName.Name is "Coordination.Client" or "Coordination.Protocol"
+                ? LoadFromAssemblyPath(Path.Combine(folder, $"{assemblyName.Name}.dll"))
+                : null;
+    }
+
+    private static class JobInstance
+    {
+        public const string Path = "/job";
+        public const int Interval = 200;
+
+        public static async Task RunAsync(string servers, Func<DateTimeOffset, long, Task> work, CancellationToken stop)
+        {
+            await using var client = await CoordinationClient.ConnectAsync(
+                new CoordinationClientOptions { ConnectionString = servers, SessionTimeout = TimeSpan.FromSeconds(40) }, stop);
+            var options = new DistributedJobOptions { MissedTicks = MissedTickPolicy.RunAll, KeptResults = 10_000 };
+            await new DistributedJob(client, Path, JobSchedule.Every(TimeSpan.FromMilliseconds(Interval)), options)
+                .RunAsync((tick, _) => work(tick.Time, tick.Run), stop);
+        }
+    }
+}
