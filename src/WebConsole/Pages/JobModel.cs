@@ -54,7 +54,7 @@ public sealed record JobCell(DateTimeOffset From, DateTimeOffset Until, IReadOnl
         {
             From = from,
             Until = until,
-            IsOneTick = byTick.Contains(from),
+            IsOneTick = byTick[from].Any(static result => !result.IsMark),
             Detail = byTick[from].LastOrDefault()?.Message,
         });
     }

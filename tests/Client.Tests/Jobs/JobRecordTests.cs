@@ -82,6 +82,19 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
     }
 
     [Fact]
+    public async Task Rerun_at_the_start_of_a_marked_range_covers_one_tick()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        Clock.Set("05:30");
+        await using var running = await StartAsync(client, Defaults, static (_, _) => throw new IOException());
+        var job = new DistributedJobController(client, JobPath);
+        await job.MarkSucceededAsync(At("01:00"), At("05:00"));
+        await job.RunAgainAsync(At("01:00"));
+        await ExpectAsync(client, "01:00 Succeeded", "01:00 Failed");
+        Assert.Equal(new JobPeriod(At("01:00"), At("02:00"), TickState.Failed), (await job.GetStatusAsync()).Periods[0]);
+    }
+
+    [Fact]
     public async Task Waiting_tick_can_be_forced_or_marked()
     {
         await using var client = await ConnectAsync(ServerKind.Silo);

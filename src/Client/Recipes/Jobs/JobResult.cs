@@ -44,6 +44,9 @@ public sealed record JobResult
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal DateTimeOffset? NextTick { get; set; }
+
+    /// <summary>Whether an operator has recorded the success. It can then cover many ticks, and begin between two.</summary>
+    internal bool IsMark => Outcome == JobOutcome.Succeeded && Attempts == 0;
 }
 
 /// <summary>How a tick ended.</summary>

@@ -132,14 +132,14 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
     internal DateTimeOffset? EndOf(DateTimeOffset tick)
     {
         if (!results.Any(result => result.Run == 0 && result.Tick == tick) || job.Record.At(tick) is not { } range)
-            return results.LastOrDefault(result => result.Tick == tick && result.NextTick is not null)?.NextTick;
+            return results.LastOrDefault(one => one.Tick == tick && one is { NextTick: not null, IsMark: false })?.NextTick;
         return results.Where(result => result.Run == 0 && result.FirstTick > tick).Select(static result => result.FirstTick)
             .Append(range.Until).Min();
     }
 
     private RunRequest? FindRerun(DateTimeOffset tick)
     {
-        if (results.Any(result => result.Tick == tick || result.FirstTick == tick))
+        if (results.Any(result => !result.IsMark && (result.Tick == tick || result.FirstTick == tick)))
             return new RunRequest(tick, tick, false, EndOf(tick));
         // The result may be deleted, or shared by skipped ticks. Only an instance can then decide whether the time is a tick.
         bool mayBeTick = results.LastOrDefault(result => result.Run == 0 && result.FirstTick <= tick) is not { } earlier
