@@ -154,11 +154,13 @@ public sealed class JobsTests(SharedServers servers)
         await tab.GoAsync($"/jobs{root}");
         await tab.FollowAsync("By day");
         await Expect(tab["#grid [data-state=waiting]"].First).ToHaveAttributeAsync("title", new Regex("extract, which has failed"));
+        Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-jobs-waiting"));
         await tab["#grid [data-state=waiting]"].First.ClickAsync();
         await Expect(tab["#cell button"]).ToHaveTextAsync(["Run without dependencies", "Mark as succeeded", "Skip"]);
         await tab.GoAsync($"/jobs{root}?step=day");
         await tab["#grid [data-state=failed]"].ClickAsync();
         await Expect(tab["#cell"]).ToContainTextAsync("<b>no input");
+        Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-job-cell"));
         await tab.PressAsync("Mark as succeeded");
         Assert.True(await Wait.ForAsync(report));
         await console.Server.ExpectOutputAsync($"operation=markJob\tznode={root}/extract\tresult=success");
