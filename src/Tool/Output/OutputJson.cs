@@ -22,7 +22,7 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
 [JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson))]
 [JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
-[JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson))]
+[JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson)), JsonSerializable(typeof(JobPeriodJson))]
 [JsonSerializable(typeof(DeadLetterJson)), JsonSerializable(typeof(PutBackJson))]
 [JsonSerializable(typeof(DeletedLettersJson)), JsonSerializable(typeof(QueueJson))]
 internal sealed partial class OutputJson : JsonSerializerContext;

@@ -30,7 +30,8 @@ public sealed record JobResult
     [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
     public long FencingToken { get; init; }
 
-    /// <summary>The first 500 characters of the exception's message, or why the tick did not run; null after a success.</summary>
+    /// <summary>The messages of the exception and its inner ones, within 500 characters, or why the tick did not run; null after a
+    /// successful run.</summary>
     public string? Message { get; init; }
 
     /// <summary>0 for a tick that was due. Runs outside the schedule, such as those that an operator has requested, count from
@@ -43,6 +44,9 @@ public sealed record JobResult
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal DateTimeOffset? NextTick { get; set; }
+
+    /// <summary>Whether an operator has recorded the success. It can then cover many ticks, and begin between two.</summary>
+    internal bool IsMark => Outcome == JobOutcome.Succeeded && Attempts == 0;
 }
 
 /// <summary>How a tick ended.</summary>
