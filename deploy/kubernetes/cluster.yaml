@@ -91,7 +91,7 @@ spec:
       containers:
         - name: silo
           image: coordination:0.4.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           env:
             - name: COORDINATION_FORWARD_WRITES
               value: "true"

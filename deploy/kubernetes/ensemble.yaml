@@ -143,7 +143,7 @@ spec:
       containers:
         - name: silo
           image: coordination:0.4.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false

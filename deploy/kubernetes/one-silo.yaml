@@ -69,7 +69,7 @@ spec:
       containers:
         - name: silo
           image: coordination:0.4.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           env:
             # For the probes.
             - name: COORDINATION_HTTP_ADDRESS

@@ -19,6 +19,7 @@ spec:
       containers:
         - name: recover
           image: coordination:0.4.0
+          imagePullPolicy: Never
           args: [ensemble, recover, --data-dir, /data]
           securityContext:
             allowPrivilegeEscalation: false

@@ -29,6 +29,7 @@ spec:
       containers:
         - name: restore
           image: coordination:0.4.0
+          imagePullPolicy: Never
           args: [restore, /backups/FILE, --data-dir, /data]
           securityContext:
             allowPrivilegeEscalation: false

@@ -19,7 +19,8 @@ image:
   # By default, the version of the chart.
   tag: ""
   digest: ""
-  pullPolicy: IfNotPresent
+  # By default IfNotPresent if you name a registry or a repository. Otherwise Never, because the image is not published.
+  pullPolicy: ""
   pullSecrets: []
 
 # A Secret with the keys "superuser" (USER:PASSWORD) and, for an ensemble, "ensemble-secret". By default the chart creates one,
@@ -49,6 +50,7 @@ postgresql:
 # The data folder of each pod, except with PostgreSQL. Kubernetes does not allow an upgrade to change these.
 storage:
   size: 10Gi
+  # Empty for the cluster's default class, or "-" for volumes without a class.
   className: ""
 
 tls:
@@ -148,6 +150,11 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 serviceAccountName: ""
+
+# These override podLabels and podAnnotations for hooks. A Job never completes beside a sidecar that is an ordinary container.
+hooks:
+  podLabels: {}
+  podAnnotations: {}
 
 # Arguments of the silo. The variables and volumes are also those of the hooks, which connect as clients.
 extraArgs: []

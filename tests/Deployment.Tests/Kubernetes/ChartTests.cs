@@ -155,6 +155,41 @@ public sealed class ChartTests
     }
 
     [Fact]
+    public async Task Values_of_hooks_override_those_of_pods()
+    {
+        var objects = await RenderAsync(
+            "--set", "podLabels.a=on,podLabels.b=kept,podAnnotations.c=on,podAnnotations.d=kept",
+            "--set", @"hooks.podLabels.a=off,hooks.podAnnotations.c=,hooks.podLabels.app\.kubernetes\.io/name=coordination");
+        Assert.All(PodsOf(objects), static pod =>
+        {
+            var (labels, notes) = (pod["metadata"]!["labels"]!, pod["metadata"]!["annotations"]!);
+            Assert.Equal(
+                $"{pod.Root["kind"]}" == "Job" ? "coordination-hook,off,kept,,kept" : "coordination,on,kept,on,kept",
+                $"{labels["app.kubernetes.io/name"]},{labels["a"]},{labels["b"]},{notes["c"]},{notes["d"]}");
+        });
+    }
+
+    [Theory]
+    [InlineData("image.tag=other", "Never")]
+    [InlineData("image.pullPolicy=Always", "Always")]
+    [InlineData("image.registry=registry.example.org", "IfNotPresent")]
+    [InlineData("global.imageRegistry=registry.example.org", "IfNotPresent")]
+    [InlineData("image.repository=shop/coordination", "IfNotPresent")]
+    public async Task Image_is_pulled_only_if_the_user_names_its_source_or_a_policy(string setting, string policy) => Assert.All(
+        PodsOf(await RenderAsync("--set", setting)),
+        pod => Assert.Equal(policy, $"{pod["spec"]!["containers"]![0]!["imagePullPolicy"]}"));
+
+    [Theory]
+    [InlineData("global.storageClass=-")]
+    [InlineData("global.defaultStorageClass=fast,storage.className=-,backup.className=-")]
+    public async Task Hyphen_is_the_empty_storage_class(string setting)
+    {
+        var objects = await RenderAsync("--set", $"backup.enabled=true,{setting}");
+        Assert.Equal("", (string?)Find(objects, "StatefulSet")["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"]);
+        Assert.Equal("", (string?)Find(objects, "PersistentVolumeClaim")["storageClassName"]);
+    }
+
+    [Fact]
     public async Task All_ports_listen_on_IPv6_if_requested()
     {
         var silos = Find(await RenderAsync("--set", "ipv6=true,tls.existingSecret=tls,tls.clients=true"), "StatefulSet");

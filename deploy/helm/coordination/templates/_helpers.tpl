@@ -106,7 +106,7 @@ imagePullSecrets:
 {{- $registry := (.Values.global | default dict).imageRegistry | default .Values.image.registry }}
 {{- $repository := list $registry .Values.image.repository | compact | join "/" -}}
 image: {{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+imagePullPolicy: {{ .Values.image.pullPolicy | default (eq $repository "coordination" | ternary "Never" "IfNotPresent") }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   {{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}

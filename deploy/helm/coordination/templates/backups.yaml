@@ -16,7 +16,7 @@ metadata:
 spec:
   accessModes: {{ toJson $modes }}
   {{- with .Values.backup.className | default (include "coordination.storageClass" .) }}
-  storageClassName: {{ quote . }}
+  storageClassName: {{ eq . "-" | ternary "" . | quote }}
   {{- end }}
   resources:
     requests:

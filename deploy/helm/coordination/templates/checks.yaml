@@ -34,11 +34,6 @@
 {{- if not (include "coordination.hashProgram" .) }}
   {{- fail "options.digest-algorithm must be SHA1, SHA-256, SHA-512 or MD5, with which a pod can hash the password" }}
 {{- end }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "coordination.name" .) }}
-{{- $mode := dig "metadata" "annotations" "coordination/mode" .Values.mode $running }}
-{{- if ne $mode .Values.mode }}
-  {{- fail (printf "this release has the mode %s, and %s would not have its data. Restore a backup instead" $mode .Values.mode) }}
-{{- end }}
 {{- if not (or .Values.existingSecret (include "coordination.hasCluster" .)) }}
   {{- fail "without a cluster, each run would create other passwords: set existingSecret, or preview with --dry-run=server" }}
 {{- end }}

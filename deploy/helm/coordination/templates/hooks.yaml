@@ -5,9 +5,14 @@ A rollback may be the repair of a server, so it does not need healthy ones.
 */}}
 {{- if eq .Values.mode "ensemble" }}
 {{- $needsHealth := dict "post-install" true "pre-rollback" false }}
-{{- if .Release.IsUpgrade }}
+{{- if include "coordination.isAdded" . }}
+  {{- $_ := set $needsHealth "post-upgrade" true }}
+{{- else if .Release.IsUpgrade }}
   {{- $_ := set $needsHealth "pre-upgrade" .Values.ensemble.upgradeNeedsHealth }}
 {{- end }}
+{{- $hooks := .Values.hooks | default dict }}
+{{- $labels := mergeOverwrite (include "coordination.podLabels" . | fromYaml) ($hooks.podLabels | default dict) }}
+{{- $annotations := mergeOverwrite dict (.Values.podAnnotations | default dict) ($hooks.podAnnotations | default dict) }}
 {{- range $hook, $isHealthNeeded := $needsHealth }}
 {{- with $ }}
 ---
@@ -26,10 +31,10 @@ spec:
     metadata:
       labels:
         {{- include "coordination.hookLabels" . | nindent 8 }}
-        {{- with include "coordination.podLabels" . }}
-        {{- . | nindent 8 }}
+        {{- with omit $labels "app.kubernetes.io/name" "app.kubernetes.io/instance" }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with .Values.podAnnotations }}
+      {{- with $annotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
