@@ -50,6 +50,11 @@ public sealed class BackupProgramTests : IDisposable
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
             string restore = code["sh"].Single(static block => block.Contains("rclone cat")).Replace("rclone", rclone);
             Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
+
+            // The program must not try to create a bucket, which most keys may not do.
+            string copy = $"cd '{_files.Path}'; : >empty; sed s/s3:backups/s3:other/ copy | sh -s empty";
+            Assert.NotEqual(0, (await ToolRun.RunShellAsync("", copy)).ExitCode);
+            Assert.False(Directory.Exists(_files.Combine("s3/other")));
         }
         finally
         {
