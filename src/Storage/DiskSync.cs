@@ -13,6 +13,13 @@ internal static class DiskSync
     private const int InvalidArgument = 22;
     private const int NotATerminal = 25;
     private const int FullSyncOfMacOS = 51;
+    private const int InvalidFunctionOfWindows = 1;
+    private const int AccessDeniedOfWindows = 5;
+    private const int NotSupportedOfWindows = 50;
+    private const int InvalidParameterOfWindows = 87;
+
+    // Windows opens a folder only with FILE_FLAG_BACKUP_SEMANTICS.
+    private const FileOptions BackupSemantics = (FileOptions)0x02000000;
 
     // Looked up in the whole process, as for SQLite and .NET. An import from libc would bypass preloaded libraries, with which
     // the tests observe flushes and make them fail.
@@ -39,9 +46,11 @@ internal static class DiskSync
     /// <exception cref="IOException">The names may be lost.</exception>
     public static void FlushFolder(string folder)
     {
-        // Windows makes renames durable itself, and cannot flush a folder.
         if (OperatingSystem.IsWindows())
+        {
+            FlushFolderOnWindows(folder);
             return;
+        }
         int descriptor = Open(folder, 0);
         if (descriptor >= 0)
         {
@@ -52,6 +61,26 @@ internal static class DiskSync
         else if (Marshal.GetLastPInvokeError() is not AccessDenied and var error)
         {
             throw Failure(folder, error);
+        }
+    }
+
+    private static void FlushFolderOnWindows(string folder)
+    {
+        try
+        {
+            using var handle = File.OpenHandle(
+                folder, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, BackupSemantics);
+            int error = FlushFileBuffers(handle) ? 0 : Marshal.GetLastPInvokeError();
+            // Not every file system or share can flush a folder.
+            if (error is not (0 or InvalidFunctionOfWindows or AccessDeniedOfWindows or NotSupportedOfWindows
+                or InvalidParameterOfWindows))
+            {
+                throw Failure(folder, error);
+            }
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // A user may create a subfolder without the permission to write to its parent, as in the root of a drive.
         }
     }
 

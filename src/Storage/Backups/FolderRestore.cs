@@ -39,7 +39,7 @@ internal static class FolderRestore
             {
                 DeleteIncomplete(path);
                 if (isNew)
-                    DeleteEmpty(path);
+                    DeleteEmpty(path, held);
                 throw;
             }
         }
@@ -116,8 +116,11 @@ internal static class FolderRestore
             File.Delete(file);
     }
 
-    private static void DeleteEmpty(string path)
+    private static void DeleteEmpty(string path, FolderLock held)
     {
+        // Windows deletes no open file. Unix does, so there the lock must keep other processes from taking the file first.
+        if (OperatingSystem.IsWindows())
+            held.Dispose();
         try
         {
             File.Delete(Path.Combine(path, FolderLock.Name));
