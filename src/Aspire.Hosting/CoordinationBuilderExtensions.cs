@@ -8,6 +8,7 @@ public static class CoordinationBuilderExtensions
 {
     private const string ClientEndpoint = "client";
     private const string HttpEndpoint = "http";
+    private const string Image = "coordination";
 
     private static readonly string s_version = typeof(CoordinationResource).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
@@ -17,16 +18,32 @@ public static class CoordinationBuilderExtensions
     /// <param name="name">The name of the resource and of its connection string.</param>
     /// <param name="port">The port for ZooKeeper clients; null for a free one.</param>
     /// <param name="executable">The program <c>coordination</c>; null to run the package Coordination.Tool of this version, from
-    /// the NuGet sources of the AppHost.</param>
+    /// the NuGet sources of the AppHost, except nuget.org.</param>
+    /// <remarks>The silo runs in <c>.coordination/NAME.run</c>, so it does not read the AppHost's settings.</remarks>
     public static IResourceBuilder<CoordinationResource> AddCoordination(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null, string? executable = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        string[] arguments = executable is null ? ["tool", "exec", $"Coordination.Tool@{s_version}", "--yes", "--"] : [];
-        return builder.AddResource(new CoordinationResource(name, executable ?? "dotnet", builder.AppHostDirectory))
-            .WithArgs([.. arguments, "serve"])
-            .WithEnvironment("COORDINATION_DATA_DIR", Path.Combine(builder.AppHostDirectory, ".coordination", name))
+        string appHost = builder.AppHostDirectory;
+        string data = Path.Combine(appHost, ".coordination", name);
+        // Below the AppHost, so that its nuget.config and global.json apply. No resource has a dot in its name.
+        string? folder = builder.ExecutionContext.IsRunMode ? Directory.CreateDirectory($"{data}.run").FullName : null;
+        string command = executable ?? "dotnet";
+        if (Path.GetFileName(command) != command)
+            command = Path.GetFullPath(command, appHost);
+        var silo = builder.AddResource(new CoordinationResource(name, command, folder ?? appHost));
+        builder.BeforeStart(() =>
+        {
+            if (silo.Resource.WorkingDirectory != folder)
+                return;
+            silo.WithEnvironment(context => PathOptions.Resolve(context.EnvironmentVariables, appHost));
+            silo.WithArgs(context => PathOptions.Resolve(context.Args, appHost));
+        });
+        if (executable is null)
+            silo.WithArgs(context => AddToolArguments(context, silo.Resource, folder));
+        return silo.WithArgs("serve")
+            .WithEnvironment("COORDINATION_DATA_DIR", data)
             // The application's own Orleans silos may want the default port.
             .WithEnvironment("COORDINATION_GATEWAY_PORT", "0")
             .WithPorts(port, clientPort: null, httpPort: null);
@@ -36,17 +53,25 @@ public static class CoordinationBuilderExtensions
     /// <param name="builder">The application.</param>
     /// <param name="name">The name of the resource and of its connection string.</param>
     /// <param name="port">The port for ZooKeeper clients on the host; null for a free one.</param>
-    /// <remarks>The image is <c>coordination</c> with the version of this package as its tag. <c>WithImageRegistry</c> and
-    /// <c>WithImage</c> change it.</remarks>
+    /// <remarks>The image is <c>coordination</c> with the version of this package as its tag. It is never pulled, unless
+    /// <c>WithImageRegistry</c>, <c>WithImage</c> or <c>WithImagePullPolicy</c> changes that.</remarks>
     public static IResourceBuilder<CoordinationContainerResource> AddCoordinationContainer(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         var silo = builder.AddResource(new CoordinationContainerResource(name))
-            .WithImage("coordination", s_version)
+            .WithImage(Image, s_version)
             .WithEnvironment("COORDINATION_HTTP_ADDRESS", "0.0.0.0")
             .WithPorts(port, clientPort: 2181, httpPort: 8080);
+        // The image is not published, so one at Docker Hub would be a stranger's.
+        var never = new ContainerImagePullPolicyAnnotation { ImagePullPolicy = ImagePullPolicy.Never };
+        silo.WithAnnotation(never);
+        builder.BeforeStart(() =>
+        {
+            if (silo.Resource.Annotations.OfType<ContainerImageAnnotation>().Last() is not { Image: Image, Registry: null or "" })
+                silo.Resource.Annotations.Remove(never);
+        });
         // In a deployment, others could reach the console. It stays off until its operator has configured logins.
         if (builder.ExecutionContext.IsRunMode)
             silo.WithEnvironment("COORDINATION_CONSOLE", "true").WithEnvironment("COORDINATION_CONSOLE_ANONYMOUS_READ", "true");
@@ -55,6 +80,23 @@ public static class CoordinationBuilderExtensions
 
     internal static ReferenceExpression ConnectionStringOf(IResourceWithEndpoints silo) =>
         ReferenceExpression.Create($"{new EndpointReference(silo, ClientEndpoint).Property(EndpointProperty.HostAndPort)}");
+
+    private static void AddToolArguments(CommandLineArgsCallbackContext context, CoordinationResource silo, string? ownFolder)
+    {
+        if (ownFolder is not null)
+            ToolSources.DisablePublic(ownFolder);
+        var sources = ToolSources.OptionsIn(silo.WorkingDirectory);
+        foreach (string argument in (string[])["tool", "exec", $"{ToolSources.Package}@{s_version}", .. sources, "--yes", "--"])
+            context.Args.Add(argument);
+    }
+
+    // By then, the AppHost has made all its calls for the resource.
+    private static void BeforeStart(this IDistributedApplicationBuilder builder, Action action) =>
+        builder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
+        {
+            action();
+            return Task.CompletedTask;
+        });
 
     private static IResourceBuilder<T> WithPorts<T>(this IResourceBuilder<T> silo, int? port, int? clientPort, int? httpPort)
         where T : IResourceWithEndpoints, IResourceWithEnvironment => silo

@@ -13,9 +13,17 @@ public sealed class AspireTests(PackedLibraries packages)
         {
             var container = builder.AddCoordinationContainer("container");
             builder.AddContainer("other", "other").WithReference(builder.AddOrleans("others").WithClustering(container));
+            builder.AddCoordinationContainer("registry").WithImageRegistry("registry.example.org");
+            builder.AddCoordinationContainer("image").WithImage("shop/coordination");
+            builder.AddCoordinationContainer("policy").WithImagePullPolicy(ImagePullPolicy.Always);
             builder.Build().Run();
+            var policies = builder.Resources.OfType<CoordinationContainerResource>().Select(each =>
+                $"{each.Name}={each.Annotations.OfType<ContainerImagePullPolicyAnnotation>().SingleOrDefault()?.ImagePullPolicy}");
+            Console.WriteLine(string.Join(' ', policies));
             return;
         }
+        coordination.WithEnvironment("COORDINATION_SASL_USERS_FILE", "users").WithArgs("--backup-dir", "backups")
+            .WithArgs("--backup-program=users");
         await using var app = builder.Build();
         await app.StartAsync();
         await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.TerminalStates);
@@ -62,13 +70,17 @@ public sealed class AspireTests(PackedLibraries packages)
     public async Task AppHost_starts_a_silo_that_keeps_the_data_of_an_Orleans_application()
     {
         string folder = await packages.CreateFolderAsync("aspire");
-        await UserMachine.RunAsync(
-            RepositoryRoot.Path, $"dotnet pack src/Aspire.Hosting -c Release -o '{folder}/feed'\n"
-            + $"dotnet nuget add source '{folder}/feed' --configfile '{folder}/nuget.config'");
+        await UserMachine.RunAsync(RepositoryRoot.Path, $"""
+            dotnet pack src/Aspire.Hosting -c Release -o '{folder}/feed'
+            cp '{packages.Folder}'/* '{folder}/feed'
+            dotnet nuget update source coordination --source '{folder}/feed' --configfile '{folder}/nuget.config'
+            """);
         string[] code = [.. (await DocumentationPage.ReadCodeAsync("src/Aspire.Hosting/README.md"))["csharp"]];
         await new ReadmeProgram("Shop", ["Coordination.Orleans", "Microsoft.Orleans.Server"], Shop.Replace("README", code[1]), "")
             .WriteAsync(folder, isClone: false, "2181", "30000");
         string appHost = Directory.CreateDirectory(Path.Combine(folder, "AppHost")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(appHost, "appsettings.json"), """{"UseRedis": true, "Database": "shop"}""");
+        await File.WriteAllTextAsync(Path.Combine(appHost, "users"), "anna:secret");
         string program = PackedLibraries.Replace(code[0], "builder.Build().Run();", RunUntilShopEnds);
         await File.WriteAllTextAsync(Path.Combine(appHost, "Program.cs"), PackedLibraries.Replace(
             program, "(args)", "(new DistributedApplicationOptions { Args = args, DisableDashboard = true })"));
@@ -92,8 +104,13 @@ public sealed class AspireTests(PackedLibraries packages)
         const string Run = "dotnet bin/Debug/net10.0/AppHost.dll";
         Assert.Contains("runs-1-reminders-1", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
         Assert.Contains("runs-2-reminders-2", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
+        Assert.True(Directory.Exists(Path.Combine(appHost, "backups")));
+        string sources = await UserMachine.RunAsync(appHost, "cd .coordination/*.run; dotnet nuget list source --format short");
+        Assert.DoesNotMatch(@"(?m)^E.*\.nuget\.org/", sources);
 
-        await packages.Machine.RunWithNewPackagesAsync(appHost, $"{Run} --publisher manifest --output-path manifest.json");
+        Assert.Contains(
+            "container=Never registry= image= policy=Always",
+            await packages.Machine.RunWithNewPackagesAsync(appHost, $"{Run} --publisher manifest --output-path manifest.json"));
         var resources = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(appHost, "manifest.json")))!["resources"]!;
         var container = resources["container"]!;
         Assert.Equal($"coordination:{own} /data", $"{container["image"]} {container["volumes"]![0]!["target"]}");
