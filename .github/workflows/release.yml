@@ -43,7 +43,7 @@ jobs:
       - name: Write, restart and read
         run: |
           wait_until_ready() { timeout 120 sh -c 'until docker exec silo sh /healthcheck.sh; do sleep 1; done'; }
-          docker run -d --name silo coordination
+          docker run --pull never -d --name silo coordination
           wait_until_ready
           docker exec silo coordination create /smoke kept
           docker restart silo

@@ -51,7 +51,8 @@ add_user() {
   mkdir -p "$home"/{coordination,.nuget/NuGet}
   git -C "$checkout" ls-files -z --cached --others --exclude-standard |
     tar -C "$checkout" -c --null --ignore-failed-read -T - | tar -C "$home/coordination" -x
-  echo '<configuration><packageSources><add key="machine" value="/srv/nuget" /></packageSources></configuration>' \
+  # The manual's nuget.config maps other packages to a source of this name.
+  echo '<configuration><packageSources><add key="nuget.org" value="/srv/nuget" /></packageSources></configuration>' \
     >"$home/.nuget/NuGet/NuGet.Config"
   chroot "$root" chown -R "$user:" "/home/$user"
 }
