@@ -60,5 +60,8 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+      - name: Run the README's first command and its .NET example
+        shell: bash
+        run: .ci/readme
       # The test command of the README.
       - run: dotnet test -c Release tests/Quick.slnf

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Reflection.PortableExecutable;
 using System.Xml.Linq;
 
 namespace Coordination.Deployment.Tests.Packages;
@@ -70,6 +71,28 @@ public sealed class PackageTests(PackedLibraries packages)
         Assert.Equal(
             [$"[{typeof(TestSilo).Assembly.GetName().Version!.ToString(3)}]"],
             versions.Select(static element => element.Attribute("version")!.Value).Distinct());
+    }
+
+    [Fact]
+    public void Packages_have_only_portable_assemblies() => Assert.All(Directory.GetFiles(packages.Folder), AssertPortable);
+
+    internal static void AssertPortable(string file)
+    {
+        using var package = ZipFile.OpenRead(file);
+        var assemblies = package.Entries
+            .Where(static entry => Path.GetExtension(entry.Name) == ".dll" && !entry.FullName.Contains("/native/")).ToList();
+        Assert.NotEmpty(assemblies);
+        Assert.All(assemblies, static entry =>
+        {
+            using var content = entry.Open();
+            using var image = new MemoryStream();
+            content.CopyTo(image);
+            image.Position = 0;
+            var headers = new PEHeaders(image);
+            // Together, these mean "any processor, and not precompiled".
+            Assert.Equal(Machine.I386, headers.CoffHeader.Machine);
+            Assert.Equal(CorFlags.ILOnly, headers.CorHeader!.Flags & ~CorFlags.StrongNameSigned);
+        });
     }
 
     private static ILookup<string, string> PropertiesOf(ZipArchive package) =>
