@@ -93,6 +93,11 @@ service:
   port: 2181
   annotations: {}
 
+gateway:
+  # Opens the port 30000 for Orleans clients, with the ClusterIP Service NAME-gateway. Without tls.silos, it needs
+  # tls.plainClients, and peers in the network policy.
+  enabled: false
+
 # Listens on IPv6, too. A cluster with only IPv6 needs it.
 ipv6: false
 
@@ -100,13 +105,15 @@ networkPolicy:
   enabled: true
   # The peers that may use the client ports; by default all.
   clientsFrom: []
+  # The peers that may use the gateway, with gateway.enabled; by default those of clientsFrom.
+  gatewayFrom: []
   # The peers that may use the HTTP port, with monitoring.serviceMonitor.
   metricsFrom:
     - namespaceSelector: {}
       podSelector:
         matchLabels:
           app.kubernetes.io/name: prometheus
-  # Further rules, such as for Orleans clients (port 30000) or the console (8080).
+  # Further rules, such as for the console (port 8080).
   extraIngress: []
 
 # preferred, or required: a pod then waits rather than share a node, or make the zones uneven.

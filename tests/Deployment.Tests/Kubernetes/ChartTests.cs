@@ -13,6 +13,10 @@ public sealed class ChartTests
     public const string Chart = "deploy/helm/coordination";
 
     private const string Monitoring = "monitoring.serviceMonitor=true,monitoring.alerts=true";
+    private const string Gateway = "gateway.enabled=true";
+    private const string Schedulers = "networkPolicy.gatewayFrom[0].podSelector.matchLabels.app=scheduler";
+    private const string Clients = "networkPolicy.clientsFrom[0].podSelector.matchLabels.app=client";
+    private const string OnlyTlsClients = "tls.existingSecret=tls,tls.clients=true,tls.plainClients=false";
 
     [Theory]
     [InlineData("values.yaml")]
@@ -39,6 +43,10 @@ public sealed class ChartTests
     [InlineData("options.server-id=1", "options.server-id is not allowed")]
     [InlineData("options.ServerId=1", "ServerId")]
     [InlineData("existingSecret=", "set existingSecret")]
+    [InlineData(Gateway, "needs tls.silos=true, or peers")]
+    [InlineData($"{Gateway},{Schedulers},networkPolicy.enabled=false", "needs tls.silos=true, or peers")]
+    [InlineData($"{Gateway},{Schedulers},{OnlyTlsClients}", "would admit clients without TLS")]
+    [InlineData($"{Gateway},{Schedulers},options.gateway-port=0", "options.gateway-port is not allowed")]
     public async Task Mistake_in_the_values_is_named(string setting, string message) =>
         Assert.Contains(message, await HelmAsync(1, "template", "coordination", Chart, "--set", setting));
 
@@ -81,12 +89,43 @@ public sealed class ChartTests
     [Fact]
     public async Task Plain_port_admits_only_silos_and_hooks_if_clients_need_TLS()
     {
-        var objects = await RenderAsync("--set", "tls.existingSecret=tls,tls.clients=true,tls.plainClients=false");
+        var objects = await RenderAsync("--set", OnlyTlsClients);
         var peers = Find(objects, "NetworkPolicy")["ingress"]!.AsArray()
             .Where(static rule => rule!["ports"]?.AsArray().Any(static port => $"{port!["port"]}" == "client") ?? true)
             .Select(static rule => $"{rule!["from"]!.AsArray().Single()!["podSelector"]!["matchLabels"]}");
         var pods = objects.Select(static item => item["spec"]?["template"]?["metadata"]!["labels"]).OfType<JsonNode>();
         Assert.Equal(pods.Select(static labels => $"{labels}").Distinct().Order(), peers.Order());
+    }
+
+    [Theory]
+    [InlineData(Schedulers)]
+    // As after --reuse-values from a chart without these values.
+    [InlineData("gateway=null,hooks=null,networkPolicy.gatewayFrom=null")]
+    public async Task Gateway_is_closed_by_default(string setting)
+    {
+        var objects = await RenderAsync("--set", setting);
+        Assert.All(objects, static item => Assert.DoesNotContain("gateway", $"{item}"));
+        Assert.DoesNotContain("orleans", $"{Find(objects, "NetworkPolicy")}");
+    }
+
+    [Theory]
+    [InlineData($"{Schedulers},{Clients}", "scheduler", "0.0.0.0")]
+    [InlineData($"{Clients},mode=standalone,replicas=1", "client", "0.0.0.0")]
+    [InlineData($"{OnlyTlsClients},tls.silos=true,mode=postgresql,ipv6=true", null, "::")]
+    public async Task Gateway_has_its_own_internal_service_and_peers(string setting, string? peer, string address)
+    {
+        var objects = await RenderAsync("--set", $"{Gateway},service.type=LoadBalancer,{setting}");
+        var service = Assert.Single(objects, static item => $"{item["kind"]}" == "Service" && $"{item}".Contains("30000"));
+        Assert.Equal("zk-gateway ClusterIP", $"{service["metadata"]!["name"]} {service["spec"]!["type"]}");
+        string target = $"{Assert.Single(service["spec"]!["ports"]!.AsArray())!["targetPort"]}";
+        var silo = Find(objects, "StatefulSet")["template"]!["spec"]!["containers"]![0]!;
+        Assert.Contains(silo["ports"]!.AsArray(), port => $"{port!["name"]} {port["containerPort"]}" == $"{target} 30000");
+        Assert.Equal(
+            [$"--gateway-address={address}", "--gateway-port=30000"],
+            PodContainer.Texts(silo["args"]).Where(static argument => argument.Contains("gateway")));
+        var rule = Assert.Single(Find(objects, "NetworkPolicy")["ingress"]!.AsArray(), each => $"{each}".Contains(target))!;
+        Assert.Single(rule["ports"]!.AsArray());
+        Assert.Equal(peer, (string?)rule["from"]?.AsArray().Single()!["podSelector"]!["matchLabels"]!["app"]);
     }
 
     [Fact]

@@ -134,6 +134,7 @@ securityContext:
 {{- $options := dict }}
 {{- $any := .Values.ipv6 | default false | ternary "::" "0.0.0.0" }}
 {{- if .Values.ipv6 }}{{ $_ := set $options "client-address" $any }}{{ end }}
+{{- if (.Values.gateway).enabled }}{{ $_ := merge $options (dict "gateway-address" $any "gateway-port" "30000") }}{{ end }}
 {{- with .Values.tls }}
   {{- if or .clients .silos .http }}
     {{- $_ := merge $options (dict "tls-certificate" "/tls/tls.crt" "tls-key" "/tls/tls.key") }}

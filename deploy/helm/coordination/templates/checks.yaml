@@ -16,6 +16,14 @@
     {{- fail "tls.plainClients=false needs networkPolicy.enabled=true, because a silo always listens on the port 2181" }}
   {{- end }}
 {{- end }}
+{{- if and (.Values.gateway).enabled (not .Values.tls.silos) }}
+  {{- if not .Values.tls.plainClients }}
+    {{- fail "with tls.plainClients=false, gateway.enabled needs tls.silos=true, or the gateway would admit clients without TLS" }}
+  {{- end }}
+  {{- if not (and .Values.networkPolicy.enabled (or .Values.networkPolicy.gatewayFrom .Values.networkPolicy.clientsFrom)) }}
+    {{- fail "gateway.enabled needs tls.silos=true, or peers in networkPolicy.gatewayFrom with networkPolicy.enabled=true" }}
+  {{- end }}
+{{- end }}
 {{- with .Values.monitoring }}
   {{- if and .alerts (not .serviceMonitor) }}
     {{- fail "monitoring.alerts needs monitoring.serviceMonitor, whose job the rules select" }}
@@ -26,6 +34,7 @@
 {{- end }}
 {{- $owned := list "ensemble" "server-id" "ensemble-secret-file" "database" "data-dir" "silo-address" }}
 {{- $owned = concat $owned (list "client-port" "secure-client-port" "http-port" "http-tls" "no-founding" "auto-replace") }}
+{{- if (.Values.gateway).enabled }}{{ $owned = concat $owned (list "gateway-address" "gateway-port" "silo-tls") }}{{ end }}
 {{- range $name := $owned }}
   {{- if hasKey $.Values.options $name }}
     {{- fail (printf "options.%s is not allowed, because the chart sets it from its other values" $name) }}

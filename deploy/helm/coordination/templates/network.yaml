@@ -33,6 +33,14 @@ spec:
             matchLabels:
               {{- include "coordination.hookLabels" . | nindent 14 }}
     {{- end }}
+    {{- if (.Values.gateway).enabled }}
+    - ports:
+        - port: orleans
+      {{- with .Values.networkPolicy.gatewayFrom | default .Values.networkPolicy.clientsFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- if and .Values.monitoring.serviceMonitor .Values.networkPolicy.metricsFrom }}
     - ports:
         - port: http

@@ -158,6 +158,8 @@ spec:
             {{- if $isCluster }}
             - name: silo
               containerPort: 11111
+            {{- end }}
+            {{- if or $isCluster (.Values.gateway).enabled }}
             - name: orleans
               containerPort: 30000
             {{- end }}
