@@ -3,16 +3,17 @@ namespace Coordination.Client.Tests.Documentation;
 /// <summary>The C# code of the README.</summary>
 /// <remarks>tests/Deployment.Tests/Newcomer runs the whole page.</remarks>
 [Trait("Length", "long")]
-[Collection(ServersCollection.Name)]
-public sealed class ReadmeTests(Servers servers, UserMachine machine) : IClassFixture<UserMachine>
+public sealed class ReadmeTests(UserMachine machine) : IClassFixture<UserMachine>
 {
     [Fact]
     public async Task Program_runs()
     {
+        int gateway = FreePort.Take();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--gateway-port", $"{gateway}"] });
         var code = await DocumentationPage.ReadCodeAsync("README.md");
         string program = code["csharp"].First()
             .Replace("#:project ", $"#:project {RepositoryRoot.Path}/", StringComparison.Ordinal)
-            .Replace("127.0.0.1:2181", servers[ServerKind.Silo].HostAndPort, StringComparison.Ordinal);
+            .Replace("127.0.0.1:30000", $"127.0.0.1:{gateway}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(machine.Folder, "first.cs"), program);
         string run = code["sh"].Single(static block => block.Contains("first.cs"));
         // The SDK puts what it builds for such a program into this folder.
