@@ -19,7 +19,8 @@ image:
   # By default, the version of the chart.
   tag: ""
   digest: ""
-  pullPolicy: IfNotPresent
+  # By default IfNotPresent if you name a registry or a repository. Otherwise Never, because the image is not published.
+  pullPolicy: ""
   pullSecrets: []
 
 # A Secret with the keys "superuser" (USER:PASSWORD) and, for an ensemble, "ensemble-secret". By default the chart creates one,
@@ -49,6 +50,7 @@ postgresql:
 # The data folder of each pod, except with PostgreSQL. Kubernetes does not allow an upgrade to change these.
 storage:
   size: 10Gi
+  # Empty for the cluster's default class, or "-" for volumes without a class.
   className: ""
 
 tls:
@@ -91,6 +93,11 @@ service:
   port: 2181
   annotations: {}
 
+gateway:
+  # Opens the port 30000 for Orleans clients, with the ClusterIP Service NAME-gateway. Without tls.silos, it needs
+  # tls.plainClients, and peers in the network policy.
+  enabled: false
+
 # Listens on IPv6, too. A cluster with only IPv6 needs it.
 ipv6: false
 
@@ -98,13 +105,15 @@ networkPolicy:
   enabled: true
   # The peers that may use the client ports; by default all.
   clientsFrom: []
+  # The peers that may use the gateway, with gateway.enabled; by default those of clientsFrom.
+  gatewayFrom: []
   # The peers that may use the HTTP port, with monitoring.serviceMonitor.
   metricsFrom:
     - namespaceSelector: {}
       podSelector:
         matchLabels:
           app.kubernetes.io/name: prometheus
-  # Further rules, such as for Orleans clients (port 30000) or the console (8080).
+  # Further rules, such as for the console (port 8080).
   extraIngress: []
 
 # preferred, or required: a pod then waits rather than share a node, or make the zones uneven.
@@ -148,6 +157,11 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 serviceAccountName: ""
+
+# These override podLabels and podAnnotations for hooks. A Job never completes beside a sidecar that is an ordinary container.
+hooks:
+  podLabels: {}
+  podAnnotations: {}
 
 # Arguments of the silo. The variables and volumes are also those of the hooks, which connect as clients.
 extraArgs: []

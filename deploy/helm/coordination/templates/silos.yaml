@@ -158,6 +158,8 @@ spec:
             {{- if $isCluster }}
             - name: silo
               containerPort: 11111
+            {{- end }}
+            {{- if or $isCluster (.Values.gateway).enabled }}
             - name: orleans
               containerPort: 30000
             {{- end }}
@@ -260,7 +262,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className | default (include "coordination.storageClass" .) }}
-        storageClassName: {{ quote . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests:
