@@ -15,16 +15,20 @@ public sealed partial class StartPagesTests(PackedLibraries packages, ITestOutpu
     public async Task Every_block_works_in_order()
     {
         Assert.Equal(
-            ["install.md", "modes.md", "orleans-cluster.md", "three-silos.md"],
+            ["concepts.md", "install.md", "modes.md", "orleans-cluster.md", "three-silos.md", "tutorial.md"],
             Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "docs", "start")).Select(Path.GetFileName).Order());
         await using var machine = new BareMachine(output);
         await machine.BootAsync();
         var shell = new Terminal(machine);
         await InstallAsync(new PageReader("docs/start/install.md"), shell);
-        new PageReader("docs/start/modes.md").AssertEnd();
+        foreach (string page in (string[])["docs/start/concepts.md", "docs/start/modes.md"])
+            Assert.Equal("mermaid", Assert.Single(await DocumentationPage.ReadCodeAsync(page)).Key);
         // This page installs less than the next one.
         await machine.CopyAsync(packages.Folder, PackedLibraries.PrintedFolder);
         await RunOrleansClusterAsync(new PageReader(OrleansClusterTests.Page), shell.Duplicate());
+        var inClone = shell.Duplicate();
+        await inClone.RunAsync($"cd {BareMachine.Clone}");
+        await new Tutorial(inClone).RunAsync();
         await RunThreeSilosAsync(new PageReader("docs/start/three-silos.md"), shell);
     }
 
