@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Client.Connecting;
 using Microsoft.AspNetCore.Connections;
 using Orleans;
 using Orleans.Connections.Security;
@@ -12,6 +13,9 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
 {
     // Orleans does not pass the connection to the validation.
     private static readonly AsyncLocal<GatewayLink?> s_link = new();
+
+    // What the file had at the last connection; null for the roots of the system.
+    private volatile TrustStore? _trusted;
 
     private string SiloName => $"silo.{cluster}";
 
@@ -53,11 +57,10 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
     {
         options.TargetHost = SiloName;
         options.ClientCertificateContext = Load($"Certificate {certificate}", ReadCertificate);
-        options.CertificateChainPolicy = new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
-        if (trust is null)
-            return;
-        options.CertificateChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        options.CertificateChainPolicy.CustomTrustStore.AddRange(Load($"Trust {trust}", () => ReadPem(trust)));
+        options.AllowTlsResume = false;
+        _trusted = trust is null ? null : Load($"Trust {trust}", () => new TrustStore(ReadPem(trust)));
+        options.CertificateChainPolicy =
+            _trusted?.CreateChainPolicy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
     }
 
     private SslStreamCertificateContext ReadCertificate()
@@ -80,7 +83,8 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
     private bool IsValid(X509Certificate2 presented, X509Chain? chain, SslPolicyErrors errors)
     {
         bool isNamed = presented.MatchesHostname(SiloName, allowWildcards: false, allowCommonName: false);
-        if (isNamed && errors == SslPolicyErrors.None)
+        bool isTrusted = _trusted is { } trusted ? trusted.FindProblem(chain, errors) is null : errors == SslPolicyErrors.None;
+        if (isNamed && isTrusted)
             return true;
         s_link.Value?.Problem = isNamed
             ? $"the silo's certificate is invalid ({chain?.ChainStatus.FirstOrDefault().Status}); check Trust"

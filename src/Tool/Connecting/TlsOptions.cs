@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography;
+using Coordination.Client.Connecting;
 using Coordination.Gateway.Tls;
 using Coordination.Tool.Commands;
 

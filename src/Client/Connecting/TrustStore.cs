@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Coordination.Gateway.Tls;
+namespace Coordination.Client.Connecting;
 
 /// <summary>Decides which certificates a trust file accepts. An authority in it is an anchor, whether or not it is a root. Any
 /// other entry trusts only itself.</summary>
