@@ -5,10 +5,13 @@ using System.CommandLine.Parsing;
 using Coordination.Tool.Commands;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Commands.Balancing;
-using Coordination.Tool.Commands.Coordinating;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Commands.Ensembles;
+using Coordination.Tool.Commands.Locking;
 using Coordination.Tool.Commands.Migrating;
+using Coordination.Tool.Commands.Operating;
+using Coordination.Tool.Commands.Scheduling;
+using Coordination.Tool.Commands.Shell;
 using Coordination.Tool.Commands.Transactions;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -80,7 +83,29 @@ internal static class ToolProgram
             BalanceCommands.CreateRebalance(),
             BalanceCommands.CreateDrain(),
         };
-        foreach (var command in DataCommands.CreateAll().Concat(BackupCommands.CreateAll()).Concat(CoordinatingCommands.CreateAll()))
+        Command[] others =
+        [
+            ContendersCommand.CreateLocks(),
+            ContendersCommand.CreateLeaders(),
+            SchedulingCommands.CreateJobs(),
+            JobCommands.Create(),
+            SchedulingCommands.CreatePartitions(),
+            DeadLettersCommand.Create(),
+            QueuesCommand.Create(),
+            TopCommand.Create(),
+            SessionsCommand.Create(),
+            EndSessionCommand.Create(),
+            RestrictCommand.Create(),
+            StatusCommand.Create(),
+            HoldCommand.CreateLock(),
+            HoldCommand.CreateElect(),
+            CronCommand.Create(),
+            TicksCommand.Create(),
+            CompletionCommand.Create(),
+            CompletionCommand.CreateComplete(),
+            ShellCommand.Create(),
+        ];
+        foreach (var command in DataCommands.CreateAll().Concat(BackupCommands.CreateAll()).Concat(others))
             root.Subcommands.Add(command);
         if (CurrentZnode.Path is not null)
             root.Subcommands.Add(ChangeCommand.Create());

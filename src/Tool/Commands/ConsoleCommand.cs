@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Coordination.Hosting.Options;
-using Coordination.Tool.Commands.Coordinating;
+using Coordination.Tool.Commands.Operating;
 
 namespace Coordination.Tool.Commands;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Coordination.Hosting.Options;
-using Coordination.Tool.Commands.Coordinating;
+using Coordination.Tool.Commands.Operating;
 using Coordination.Tool.Connecting;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Servers;

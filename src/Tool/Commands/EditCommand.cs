@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Inspection.Formats;
-using Coordination.Tool.Commands.Coordinating.Programs;
+using Coordination.Tool.Commands.Programs;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 

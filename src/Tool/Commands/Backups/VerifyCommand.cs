@@ -6,8 +6,8 @@ using Coordination.Server;
 using Coordination.Server.Backups;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
-using Coordination.Tool.Commands.Coordinating.Programs;
 using Coordination.Tool.Commands.Data.Files;
+using Coordination.Tool.Commands.Programs;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Backups;

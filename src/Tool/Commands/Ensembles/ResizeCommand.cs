@@ -4,7 +4,7 @@ using Coordination.Ensemble.Servers;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Storage;
-using Coordination.Tool.Commands.Coordinating;
+using Coordination.Tool.Commands.Locking;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Ensembles;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Coordination.Tool.Commands.Coordinating.Completing;
+using Coordination.Tool.Commands.Shell;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Transactions;

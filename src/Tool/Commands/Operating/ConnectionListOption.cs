@@ -1,0 +1,26 @@
+using System.CommandLine;
+using Coordination.Inspection.Servers;
+using Coordination.Tool.Connecting;
+using Coordination.Tool.Output;
+
+namespace Coordination.Tool.Commands.Operating;
+
+/// <summary>Reads a <see cref="ConnectionList"/> as the command line asks for.</summary>
+internal static class ConnectionListOption
+{
+    /// <summary>The option that selects the admin server instead of the four-letter word.</summary>
+    public static Option<int?> AdminPort { get; } = NumberOption.CreateOptional(
+        "--admin-port", "PORT",
+        "ask the admin servers at this port for the addresses of clients, instead of the four-letter word cons",
+        minimum: 1, maximum: ushort.MaxValue);
+
+    public static Task<ConnectionList> ReadAsync(CommandScope scope) => ConnectionList.ReadAsync(
+        ConnectionOptions.Queries(scope.Arguments), scope.Arguments.GetValue(AdminPort), scope.CancellationToken);
+
+    /// <summary>Says why connections are missing, if a server is the reason.</summary>
+    public static void ExplainMissing(this ConnectionList connections, string consequence)
+    {
+        foreach (string problem in connections.Problems)
+            Messages.Hint($"{consequence}: {problem}");
+    }
+}

@@ -1,0 +1,138 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Client.Recipes;
+using Coordination.Inspection.Scheduling;
+using Coordination.Inspection.Trees;
+using Coordination.Tool.Commands.Data;
+using Coordination.Tool.Output;
+
+namespace Coordination.Tool.Commands.Scheduling;
+
+/// <summary><c>jobs</c> and <c>partitions</c>.</summary>
+internal static class SchedulingCommands
+{
+    public static Command CreateJobs()
+    {
+        var check = new Option<bool>("--check")
+        {
+            Description = "show only jobs that have failed, hang or are overdue, and return the exit code 4 if there are any",
+        };
+        return Create(
+            "jobs", "Show recurring jobs: their last and next tick, owner and result.", JobReader.ReadAsync, ToJson, WriteTable,
+            (check, static job => job.NeedsAttention));
+    }
+
+    public static Command CreatePartitions() => Create(
+        "partitions", "Show which members own the partitions of groups.", PartitionReader.ReadAsync, ToJson, WriteTable);
+
+    public static JobResultJson ToJson(JobResult result) => new(
+        Time(result.Tick), result.Outcome.ToString().ToLowerInvariant(), result.Owner, result.Attempts,
+        result.Started is { } started ? Time(started) : null, Time(result.Finished), result.Message, Time(result.FirstTick),
+        result.Run);
+
+    public static string Describe(RequestedJson range) =>
+        $"requested {range.First}{(range.Last == range.First ? "" : $" to {range.Last}")}";
+
+    public static string Time(DateTimeOffset time) => ZnodeText.Time(time.ToUnixTimeMilliseconds());
+
+    private static Command Create<TStatus, TJson>(
+        string name, string description,
+        Func<ICoordinationClient, IAsyncEnumerable<TreeZnode>, CancellationToken, Task<List<TStatus>>> read,
+        Func<TStatus, TJson> toJson, Action<IEnumerable<TJson>> writeTable,
+        (Option<bool> Option, Func<TStatus, bool> IsProblem)? check = null)
+        where TJson : JsonRecord
+    {
+        var path = PathArgument.CreateOptional("where to search, with everything below; / if omitted");
+        var command = new Command(name, description) { path };
+        if (check is { Option: var option })
+            command.Options.Add(option);
+        CommandScope.SetAction(command, async scope =>
+        {
+            var client = await scope.ConnectAsync(isReadOnly: true);
+            var unreadable = new UnreadableZnodes();
+            var found = await read(
+                client, ReadTreeAsync(client, scope.Arguments.GetValue(path)!, unreadable), scope.CancellationToken);
+            bool isChecked = check is not null && scope.Arguments.GetValue(check.Value.Option);
+            if (isChecked)
+                found = [.. found.Where(check!.Value.IsProblem)];
+            if (scope.IsJson)
+                JsonOutput.WriteList(found.Select(toJson));
+            else
+                writeTable(found.Select(toJson));
+            int exitCode = unreadable.Report();
+            return isChecked && found.Count > 0 ? ExitCode.ConditionFailed : exitCode;
+        });
+        return command;
+    }
+
+    private static async IAsyncEnumerable<TreeZnode> ReadTreeAsync(
+        ICoordinationClient client, string root, UnreadableZnodes unreadable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var progress = new Progress("znodes read");
+        await foreach (var znode in new TreeReader(client) { WithData = true }.ReadAsync(root, cancellationToken))
+        {
+            progress.Add();
+            if (znode.Stat is null)
+                unreadable.Add(znode.Path);
+            yield return znode;
+        }
+    }
+
+    private static void WriteTable(IEnumerable<JobJson> jobs)
+    {
+        var table = new ConsoleTable("PATH", "SCHEDULE", "LAST", "OWNER", "NEXT", "RESULT");
+        foreach (var job in jobs)
+        {
+            // A running tick is more recent than any result.
+            var (tick, owner, result) = job.Running.LastOrDefault() is { } running
+                ? (running.Tick, running.Owner, Describe(running))
+                : (job.Last?.Tick, job.Last?.Owner,
+                    job.Last?.Message is { } message ? $"{job.Last.Outcome}: {message}" : job.Last?.Outcome);
+            string?[] states =
+            [
+                result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
+                job.IsHanging ? "delays its next tick or exceeds its time limit" : null,
+                job.HasDroppedTick ? "a change of the schedule has dropped a tick" : null,
+                .. job.Waiting.Select(static wait => $"{wait.Tick} waits for {wait.Reason}"),
+                .. job.Requested.Take(1).Select(Describe),
+            ];
+            table.Add(
+                job.Path, job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-",
+                string.Join("; ", states.OfType<string>().DefaultIfEmpty("-")));
+        }
+        table.Write();
+    }
+
+    private static void WriteTable(IEnumerable<PartitionJson> partitions)
+    {
+        var table = new ConsoleTable("PATH", "#PARTITION", "OWNER", "TOKEN", "ASSIGNED", "STANDBYS");
+        foreach (var partition in partitions)
+        {
+            table.Add(
+                partition.Path, partition.Partition.ToString(CultureInfo.InvariantCulture), partition.Owner ?? "-",
+                partition.Token ?? "-", partition.Assigned ?? "-", string.Join(", ", partition.Standbys.DefaultIfEmpty("-")));
+        }
+        table.Write();
+    }
+
+    private static JobJson ToJson(DistributedJobStatus job) => new(
+        job.Path, job.Schedule, job.Next is { } next ? Time(next) : null,
+        job.Running.Select(static tick => new RunningTickJson(
+            Time(tick.Tick), tick.Owner, tick.Attempt, Time(tick.Started), tick.RetryAt is { } at ? Time(at) : null, tick.Message,
+            tick.IsCancelled)),
+        job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
+        job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
+        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))), job.HasDroppedTick);
+
+    private static string Describe(RunningTickJson tick) => tick.IsCancelled ? "cancelled, but not ended"
+        : tick.Owner is not null ? "running"
+        : tick.RetryAt is null ? "waits for a takeover"
+        : $"retry at {tick.RetryAt} after: {tick.Message}";
+
+    private static PartitionJson ToJson(PartitionStatus partition) => new(
+        partition.Group, partition.Index, partition.Owner, partition.FencingToken is { } token ? ZnodeText.Hex(token) : null,
+        partition.Assigned, partition.Standbys);
+}

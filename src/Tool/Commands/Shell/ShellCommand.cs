@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Runtime.InteropServices;
+using Coordination.Tool.Commands.Programs;
+using Coordination.Tool.Output;
+
+namespace Coordination.Tool.Commands.Shell;
+
+/// <summary><c>shell</c>: reads commands from a terminal, or from standard input.</summary>
+internal static class ShellCommand
+{
+    private const string Name = "shell";
+
+    public static Command Create()
+    {
+        var command = new Command(Name, "Read commands from a prompt with history and completion, or from standard input.");
+        command.SetAction((arguments, _) => RunAsync(arguments));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ParseResult arguments)
+    {
+        // The options of the shell apply to all of its commands.
+        string[] options =
+        [
+            .. arguments.Tokens.Where(static token => token.Type != TokenType.Command).Select(static token => token.Value),
+        ];
+        CurrentZnode.Path = "/";
+        if (Console.IsInputRedirected || Console.IsOutputRedirected)
+            return await RunAsync(options, async () => await Console.In.ReadLineAsync(), isScript: true);
+        TerminalModes.Remember();
+        await using var prompt = new ShellPrompt(new Completer(ToolProgram.CreateRoot()), options);
+        return await RunAsync(options, prompt.ReadAsync, isScript: false);
+    }
+
+    private static async Task<int> RunAsync(string[] options, Func<Task<string?>> read, bool isScript)
+    {
+        int exitCode = ExitCode.Success;
+        int signal = 0;
+        // The running command handles the signals. The later commands of a script may depend on it, so they do not run.
+        using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => signal = ExitCode.Terminated);
+        using var interrupted = isScript
+            ? PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => signal = ExitCode.Interrupted) : null;
+        while (signal == 0 && await read() is { } line)
+        {
+            var words = CommandLineText.Parse(line).Words;
+            if (words.Count == 0 || words[0].StartsWith('#'))
+                continue;
+            if (words[0] is "exit" or "quit")
+                break;
+            if (words[0] is Name or ServeCommand.Name)
+            {
+                Messages.Error($"'{words[0]}' cannot be run in the shell");
+                exitCode = ExitCode.Usage;
+                continue;
+            }
+            exitCode = await ToolProgram.RunAsync([.. options, .. words[0] == "help" ? ["--help"] : words]);
+        }
+        return signal == 0 ? exitCode : signal;
+    }
+}
