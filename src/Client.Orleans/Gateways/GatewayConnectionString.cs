@@ -37,10 +37,13 @@ internal sealed record GatewayConnectionString(EndPoint[] Gateways, string Root,
         try
         {
             var settings = new DbConnectionStringBuilder { ConnectionString = text };
-            return settings.Keys.Cast<string>().Except(s_settings, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown
-                ? throw new FormatException(
-                    $"the connection string has '{unknown}'; its settings are {string.Join(", ", s_settings)}")
-                : settings;
+            var unknown = settings.Keys.Cast<string>().Except(s_settings, StringComparer.OrdinalIgnoreCase);
+            if (unknown.FirstOrDefault() is not { } name)
+                return settings;
+            // A later name can be the rest of a password with a semicolon.
+            bool isHarmless = text!.ToLowerInvariant().Split("password")[0].Contains(name, StringComparison.Ordinal);
+            string found = isHarmless ? $"'{name}'" : "an unknown setting after Password";
+            throw new FormatException($"the connection string has {found}; its settings are {string.Join(", ", s_settings)}");
         }
         catch (ArgumentException failure)
         {

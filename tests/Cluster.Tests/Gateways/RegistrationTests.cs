@@ -14,6 +14,7 @@ public sealed class RegistrationTests
     [InlineData("Host=db;Password=secret", "HOST:PORT")]
     [InlineData("silo1:70000", "no valid port")]
     [InlineData("silo1:1;Clustr=a;Password=secret", "'clustr'")]
+    [InlineData("silo1:1;Password=a;secret=b", "an unknown setting after Password")]
     [InlineData("silo1:1;Cluster", ";Name=value")]
     [InlineData("silo1:1;Trust=a.pem", "needs a Certificate")]
     [InlineData("silo1:1;Certificate=missing.pem;Password=secret", "Certificate missing.pem")]
