@@ -1,7 +1,6 @@
 using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Grains;
-using Coordination.Server.Terms;
 using Orleans.Hosting;
 using Orleans.Runtime;
 using static Coordination.Testing.LogGrainTerms;
@@ -92,7 +91,7 @@ public sealed class LogGrainTests
         await lone.CreateAsync("/value", null);
         int version = 0;
 
-        while (version < 2 * LoneWriter.MinRows)
+        while (version < 1000)
             await SetAsync(lone);
         // Longer than the pause between two terms.
         for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted;)
