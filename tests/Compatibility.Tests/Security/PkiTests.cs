@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -51,7 +52,8 @@ public sealed class PkiTests(TlsSilo silo) : IClassFixture<TlsSilo>
             ],
         });
         // It opens the secure port last.
-        await Wait.UntilAsync(async () => await TlsSilo.ReadThumbprintAsync(ports["secure"]) is not null);
+        await Wait.UntilAsync(
+            () => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(open => open.Port == ports["secure"]));
         await Assert.AllAsync(rows, row => ExpectAsync(row with { IsAccepted = row.IsAccepted || row.IsAcceptedByJava }, ports));
     }
 

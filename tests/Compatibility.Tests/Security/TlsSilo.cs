@@ -52,13 +52,13 @@ public sealed class TlsSilo : IAsyncLifetime
         await ExpectCertificateAsync(own);
     }
 
-    internal async Task ExpectCertificateAsync(TestCertificate own)
+    private async Task ExpectCertificateAsync(TestCertificate own)
     {
         foreach (int port in Ports.Values)
             await Wait.UntilAsync(async () => await ReadThumbprintAsync(port) == own.Certificate.Thumbprint, () => Process.Output);
     }
 
-    internal static async Task<string?> ReadThumbprintAsync(int port)
+    private static async Task<string?> ReadThumbprintAsync(int port)
     {
         string? thumbprint = null;
         try
