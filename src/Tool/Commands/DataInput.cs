@@ -41,7 +41,10 @@ internal sealed class DataInput
             throw new ToolException(ExitCode.Usage, "DATA is not valid UTF-8; use --file for binary data");
         bool isLiteral = arguments.Tokens.Any(static token => token.Type == TokenType.DoubleDash);
         if (data is ['-', '-' or (>= 'a' and <= 'z'), ..] && !isLiteral)
-            throw new ToolException(ExitCode.Usage, $"there is no option '{data}'; if it is data, put -- before it");
+        {
+            // Without its value, which can be a password.
+            throw new ToolException(ExitCode.Usage, $"there is no option '{data.Split('=')[0]}'; if it is data, put -- before it");
+        }
         if (data == StandardInput && !isLiteral && Console.IsInputRedirected)
             Messages.Warning("the data is the character '-'. '--file -' reads standard input; '-- -' avoids this warning");
         if (file is null)

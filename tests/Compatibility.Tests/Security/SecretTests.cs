@@ -110,6 +110,7 @@ public sealed class SecretTests : IDisposable
     [Trait("Length", "long")]
     [InlineData("ls|--digets|ann:MARK")]
     [InlineData("ls|--digets=ann:MARK")]
+    [InlineData("set|/a|--digets=ann:MARK")]
     [InlineData("ls|/|--sasl|ann|MARK")]
     [InlineData("ls|--digest|MARK")]
     [InlineData("ls|--servers|ann:MARK@127.0.0.1:1")]
