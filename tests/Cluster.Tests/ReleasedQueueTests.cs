@@ -80,19 +80,23 @@ public sealed class ReleasedQueueTests
 
     private static IAsyncDisposable Connect(Assembly version, string servers)
     {
-        dynamic options = Create<CoordinationClientOptions>(version);
-        options.ConnectionString = servers;
-        return (IAsyncDisposable)Create<CoordinationClient>(version, (object)options);
+        object options = Create<CoordinationClientOptions>(version);
+        Init(options, nameof(CoordinationClientOptions.ConnectionString), servers);
+        return (IAsyncDisposable)Create<CoordinationClient>(version, options);
     }
 
     private static object QueueOf(object client)
     {
         var version = client.GetType().Assembly;
-        dynamic options = Create<DistributedQueueOptions>(version);
-        options.MaxAttempts = Attempts;
-        options.RetryDelay = TimeSpan.Zero;
-        return Create<DistributedQueue>(version, client, "/queue", "/claims", (object)options);
+        object options = Create<DistributedQueueOptions>(version);
+        Init(options, nameof(DistributedQueueOptions.MaxAttempts), Attempts);
+        Init(options, nameof(DistributedQueueOptions.RetryDelay), TimeSpan.Zero);
+        return Create<DistributedQueue>(version, client, "/queue", "/claims", options);
     }
+
+    // Dynamic calls cannot set an init-only property.
+    private static void Init(object options, string property, object value) =>
+        options.GetType().GetProperty(property)!.SetValue(options, value);
 
     private static object Create<T>(Assembly version, params object[] arguments) =>
         Activator.CreateInstance(version.GetType(typeof(T).FullName!, throwOnError: true)!, arguments)!;
