@@ -22,8 +22,7 @@ public sealed class AspireTests(PackedLibraries packages)
             Console.WriteLine(string.Join(' ', policies));
             return;
         }
-        coordination.WithEnvironment("COORDINATION_SASL_USERS_FILE", "users").WithArgs("--backup-dir", "backups")
-            .WithArgs("--backup-program=users");
+        coordination.WithEnvironment("COORDINATION_SASL_USERS_FILE", "users").WithArgs("--backup-dir", "backups");
         await using var app = builder.Build();
         await app.StartAsync();
         await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.TerminalStates);
