@@ -24,6 +24,8 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
 {
     // The length of a read's record without its path.
     private const int ReadLength = 5;
+    private const int MinSharedBytes = 4096;
+    private const int MinSharedChildren = 64;
 
     private static readonly TimeSpan _sweepPeriod = TimeSpan.FromSeconds(5);
 
@@ -31,6 +33,8 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     private string? _pathText;
     private ZnodeSubscriptions? _subscriptions;
     private IGrainTimer? _sweeps;
+    private SharedCopy<byte[]>? _data;
+    private SharedCopy<string[]>? _names;
     private int _calls;
     private bool _isCountedAsIdle;
 
@@ -85,7 +89,7 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
 
     public Task<ZnodeData> GetAsync(SessionTicket? ticket = null) => ReadAsync(
         ticket, Permissions.Read,
-        static (state, node, _) => new ZnodeData(node.HasData ? node.Data.ToArray() : null, node.Stat, state.LastZxid));
+        (state, node, _) => new ZnodeData(node.HasData ? DataOf(node) : null, node.Stat, state.LastZxid));
 
     public Task<ZnodeStat> FindAsync(SessionTicket? ticket = null) => LookAsync(
         ticket,
@@ -101,13 +105,8 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
         (await WriteAsync(new DeleteOperation(_path, expectedVersion), ticket)).Zxid;
 
     public Task<Messages.ZnodeChildren> GetChildrenAsync(SessionTicket? ticket = null) =>
-        ReadAsync(ticket, Permissions.Read, static (state, node, _) =>
-        {
-            var names = new List<string>(node.ChildCount);
-            foreach (var child in node.Children)
-                names.Add(Encoding.UTF8.GetString(child.Name));
-            return new Messages.ZnodeChildren([.. names], node.Stat, state.LastZxid);
-        });
+        ReadAsync(
+            ticket, Permissions.Read, (state, node, _) => new Messages.ZnodeChildren(NamesOf(node), node.Stat, state.LastZxid));
 
     public Task<ZnodeAcl> GetAclAsync(SessionTicket? ticket = null) =>
         ReadAsync(ticket, Permissions.Read | Permissions.Admin, static (state, node, identities) =>
@@ -168,6 +167,30 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
         };
         Count(caller, new Usage(1, _path.Length, 1, 0));
         return await OpenSubscriptions().SubscribeAsync(observer, subscriber, ticket?.Seen ?? 0);
+    }
+
+    private static string[] CopyNames(Znode node)
+    {
+        var names = new List<string>(node.ChildCount);
+        foreach (var child in node.Children)
+            names.Add(Encoding.UTF8.GetString(child.Name));
+        return [.. names];
+    }
+
+    private string[] NamesOf(Znode node)
+    {
+        if (node.ChildCount < MinSharedChildren)
+            return CopyNames(node);
+        _names ??= new SharedCopy<string[]>(CopyNames);
+        return _names.Of(node);
+    }
+
+    private byte[] DataOf(Znode node)
+    {
+        if (node.Data.Length < MinSharedBytes)
+            return node.Data.ToArray();
+        _data ??= new SharedCopy<byte[]>(static large => large.Data.ToArray());
+        return _data.Of(node);
     }
 
     private ZnodeSubscriptions OpenSubscriptions()

@@ -63,7 +63,8 @@ public sealed class GatewaySharingTests
     }
 
     [Fact]
-    public async Task Flood_of_direct_calls_does_not_harm_another_scheduler()
+    [Trait("Runs", "alone")]
+    public async Task Flood_of_direct_calls_at_one_silo_harms_no_other_scheduler()
     {
         await using var cluster = await StandaloneCluster.StartAsync(s_silos with
         {
@@ -86,6 +87,10 @@ public sealed class GatewaySharingTests
         var values = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => quiet.Session.Znode("/large").GetAsync()));
         Assert.All(values, static value => Assert.Equal(900_000, value.Data!.Length));
         Assert.DoesNotContain("OutOfMemory", cluster.Output);
+        // The unsent responses still share the earlier value.
+        var direct = quiet.Grains.GetGrain<IZnodeGrain>("/large");
+        await direct.SetAsync(new byte[800_000]);
+        Assert.Equal(800_000, (await direct.GetAsync()).Data!.Length);
 
         async Task ExpectLeadingDuringAsync(Task flood)
         {
