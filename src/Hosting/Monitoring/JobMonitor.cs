@@ -62,7 +62,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
             {
                 // The message could contain the data of a client.
                 task.Failed(exception.GetType().Name);
-                LogFailure(logger, exception);
+                LogJobCheckFailed(logger, exception);
             }
             // One check that a busy machine has delayed must not postpone the next one for long.
             long max = Math.Min(2 * pause.Ticks, _maxPause.Ticks);
@@ -172,7 +172,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
         replica.State.Tree.Find(Encoding.UTF8.GetBytes(path)) is { } node ? new Client.Znode(node.ShareData(), node.Stat) : null;
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot check the recurring jobs; retrying")]
-    private static partial void LogFailure(ILogger logger, Exception exception);
+    private static partial void LogJobCheckFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Job {Path} {Problem}; `coordination jobs` shows its state")]
     private static partial void LogProblem(ILogger logger, string path, string problem);
