@@ -45,8 +45,8 @@ internal sealed class TermTimes(TimeProvider time)
 
     public void Began() => _began = time.GetTimestamp();
 
-    /// <summary>Begins a pause. It doubles after each short term that has failed, since a change between forwarding and turns delays
-    /// writes.</summary>
+    /// <summary>Begins a pause. It doubles after each short term that has failed, since a change between forwarding and turns
+    /// delays writes.</summary>
     public void Ended(bool hasFailed)
     {
         _ended = time.GetTimestamp();

@@ -118,6 +118,21 @@ internal static class LockRows
                 new DistributedJob(trial.Observer, trial.Path, _hourly).RunTickAsync(_tick, static (_, _) => Task.CompletedTask),
             MayReport = RecipeRow.Always,
         },
+        new("operator after a failure", string.Join(' ', "MarkSucceeded RunWithoutDependencies RunAgainWithDependents".Split(' ')
+                .Select(static name => $"DistributedJobController.{name}Async")),
+            static async (trial, _) =>
+            {
+                var job = new DistributedJobController(trial.Client, trial.Path);
+                var tick = _hourly.Latest(_tick)!.Value;
+                await job.MarkSucceededAsync(tick);
+                await job.RunWithoutDependenciesAsync(tick);
+                Assert.Single(await job.RunAgainWithDependentsAsync(tick, trial.Path));
+            })
+        {
+            Prepare = static trial =>
+                new DistributedJob(trial.Observer, trial.Path, _hourly).RunTickAsync(_tick, static (_, _) => Task.CompletedTask),
+            MayReport = RecipeRow.Always,
+        },
         new("partitions", "PartitionGroup.RunAsync", static (trial, _) => UntilStoppedAsync(stop =>
             new PartitionGroup(trial.Client, trial.Path, 1, new() { Standbys = 1, Logger = trial.Logger }).RunAsync(
                 async (partition, _) =>
