@@ -57,13 +57,14 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             ? client.GetDataAsync(path, cancellationToken) : client.GetDataAsync(path, watcher, cancellationToken)).AsTask();
         var finding = client.ExistsAsync(ControlPath, cancellationToken).AsTask();
         var recalling = OptionalRead.DataAsync(client, RecordPath, cancellationToken).AsTask();
-        await Task.WhenAll(reading, finding, recalling).ConfigureAwait(false);
+        await Task.WhenAll(reading, finding, recalling).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // First, because callers expect the error of a missing job, which would hide this one.
+        var record = await recalling.ConfigureAwait(false);
         var znode = await reading.ConfigureAwait(false);
         var state = znode.Data.IsEmpty ? null : JobState.TryParse(znode.Data.Span)
             ?? throw new InvalidDataException($"the znode {path} has data that is not the state of a job; use another path");
         var control = await finding.ConfigureAwait(false) is null
             ? null : await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false);
-        var record = await recalling.ConfigureAwait(false);
         var job = new JobSnapshot(state, znode, ParseControl(control), null)
         {
             // A record beyond the cursor is from before an operator has reset the state.
