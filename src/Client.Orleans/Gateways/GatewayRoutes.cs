@@ -45,7 +45,7 @@ internal sealed class GatewayRoutes(GatewayAddress[] seeds, Serializer serialize
         }
     }
 
-    /// <summary>The seeds, each with its last connection.</summary>
+    /// <summary>The seeds, each with the connection that best explains a failure.</summary>
     public (GatewayAddress Address, GatewayLink? Link)[] ReadSeeds()
     {
         lock (_lock)
@@ -118,7 +118,7 @@ internal sealed class GatewayRoutes(GatewayAddress[] seeds, Serializer serialize
         {
             _links.Add(link);
             foreach (var seed in seeds.Where(seed => seed.Resolved.Contains(link.EndPoint)))
-                _lastLinks[seed] = link;
+                _lastLinks.TryAdd(seed, link);
         }
         try
         {
@@ -150,11 +150,23 @@ internal sealed class GatewayRoutes(GatewayAddress[] seeds, Serializer serialize
         throw new ConnectionAbortedException($"{link.EndPoint} leads to {link.Silo}, which is not among the cluster's silos");
     }
 
+    // An attempt in progress knows no cause yet. A silo that rejects a client can reset the connection before its introduction has
+    // arrived, so an earlier attempt can know more.
+    private void KeepForExplanation(GatewayLink ended)
+    {
+        foreach (var seed in seeds.Where(seed => seed.Resolved.Contains(ended.EndPoint)))
+        {
+            if (ended.Silo is not null || _lastLinks.GetValueOrDefault(seed)?.Silo is null)
+                _lastLinks[seed] = ended;
+        }
+    }
+
     private List<GatewayLink> Remove(GatewayLink link)
     {
         lock (_lock)
         {
             _links.Remove(link);
+            KeepForExplanation(link);
             foreach (var address in seeds.Concat(_listed.Values))
                 address.Doubt(link.EndPoint);
             _isCurrent &= _links.Count > 0;
