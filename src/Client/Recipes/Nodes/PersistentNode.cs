@@ -46,6 +46,8 @@ public sealed class PersistentNode : IAsyncDisposable
     /// <summary>The path of the znode.</summary>
     public string Path { get; }
 
+    private bool IsNewest => _keepers.Newest(Path) == this;
+
     /// <summary>Waits until the znode was created for the first time.</summary>
     public Task CreatedAsync(CancellationToken cancellationToken = default) => _created.Task.WaitAsync(cancellationToken);
 
@@ -169,7 +171,7 @@ public sealed class PersistentNode : IAsyncDisposable
             }
             if (isOurs)
             {
-                if (_keepers.Newest(Path) == this)
+                if (IsNewest)
                     await UpdateDataAsync(data).ConfigureAwait(false);
                 _mayOwn = true;
                 _created.TrySetResult();
@@ -204,6 +206,9 @@ public sealed class PersistentNode : IAsyncDisposable
     private async Task UpdateDataAsync(ReadOnlyMemory<byte> data)
     {
         var znode = await _client.GetDataAsync(Path, _closing.Token).ConfigureAwait(false);
+        // The data can be that of an object that was constructed during the read.
+        if (!IsNewest)
+            return;
         bool isDue = _options.TimeToLive is { } timeToLive
             && _client.TimeProvider.GetUtcNow().ToUnixTimeMilliseconds() - znode.Stat.Mtime >= timeToLive.TotalMilliseconds / 4;
         if (isDue || !znode.Data.Span.SequenceEqual(data.Span))

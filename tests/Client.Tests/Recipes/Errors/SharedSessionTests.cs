@@ -126,6 +126,36 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
         Assert.Null(await client.ExistsAsync(path));
     }
 
+    [Fact]
+    public async Task Older_node_keeps_the_data_that_a_newer_one_sets_during_its_read()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var faulty = FaultyClient.Around(client);
+        string path = NewPath();
+        var takenOver = new TaskCompletionSource<PersistentNode>(TaskCreationOptions.RunContinuationsAsynchronously);
+        int reads = 0;
+        faulty.Choose = request =>
+        {
+            if (request.Method == nameof(client.GetDataAsync) && Interlocked.Increment(ref reads) == 1)
+                TakeOver();
+            return null;
+        };
+
+        await using var older = new PersistentNode(faulty.Client, path, "older"u8.ToArray());
+        await using var newer = await Wait.ForAsync(takenOver.Task);
+        await Task.Delay(Wait.Short);
+
+        var after = await client.GetDataAsync(path);
+        Assert.Equal(("newer", 1), (after.Text, after.Version));
+
+        void TakeOver()
+        {
+            var node = new PersistentNode(faulty.Client, path, "newer"u8.ToArray());
+            if (SpinWait.SpinUntil(() => node.CreatedAsync().IsCompleted, Wait.Timeout))
+                takenOver.SetResult(node);
+        }
+    }
+
     private static DistributedQueue Queue(ICoordinationClient client, string path) =>
         new(client, path + "/queue", path + "/claims");
 }
