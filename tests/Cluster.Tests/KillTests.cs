@@ -14,12 +14,14 @@ public sealed class KillTests(ITestOutputHelper output)
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
 
     [Theory]
-    [ClusteredModes]
+    [ClusteredModes(Always = true)]
     public Task Clients_write_and_keep_their_sessions_when_silos_are_killed(ClusterMode mode) =>
         Timing.RepeatOnceAsync(() => KillRepeatedlyAsync(mode, ClusterOptions.LongTimeouts));
 
     [Theory]
     [ClusteredModes]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Kills_lose_nothing_with_slow_disks_and_links(ClusterMode mode) => Timing.RepeatOnceAsync(() => KillRepeatedlyAsync(
         mode, ClusterOptions.LongTimeouts with { FlushDelay = s_delay, RoundTrip = s_delay }));
 

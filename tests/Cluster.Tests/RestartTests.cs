@@ -7,7 +7,7 @@ namespace Coordination.Cluster.Tests;
 public sealed class RestartTests(ITestOutputHelper output)
 {
     [Theory]
-    [AllModes]
+    [AllModes(Always = true)]
     [Trait("Length", "long")]
     public async Task Writes_and_sessions_survive_when_all_silos_are_killed(ClusterMode mode)
     {

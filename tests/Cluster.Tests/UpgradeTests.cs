@@ -14,6 +14,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(10);
 
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
     public async Task Rolling_upgrade_and_downgrade_with_the_log_grain_keep_sessions_and_writes() =>
         output.WriteLine(await RollWithOrleansClientsAsync(await ReleasedVersion.LatestAsync(), ClusterMode.LogGrain));
 

@@ -63,6 +63,8 @@ public sealed class OrleansRestartTests : IDisposable
     [Theory]
     [InlineData(typeof(OrleansException))]
     [InlineData(typeof(ArgumentException))]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public async Task Failed_join_is_repeated_while_clients_are_served(Type failure)
     {
         var join = new FailingJoin(failure);

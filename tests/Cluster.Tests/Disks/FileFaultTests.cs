@@ -5,7 +5,8 @@ namespace Coordination.Cluster.Tests.Disks;
 /// <summary>The files of a data folder, with each kind of failing call, briefly and until the fault is healed, on one server and on
 /// all. No acknowledged write is lost, and the service returns with nothing but restarts.</summary>
 /// <remarks><see cref="FollowerFaultTests"/> and <see cref="OutputFaultTests"/> have the other files.</remarks>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class FileFaultTests(ITestOutputHelper output)
 {
     private const string NewFiles = "*/@(log|checkpoint).db.new*";

@@ -4,7 +4,8 @@ using System.Security.Cryptography;
 namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>A silo on a real volume of 200 MB.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class FillingDiskTests
 {
     [SiloFact]

@@ -4,7 +4,8 @@ namespace Coordination.Cluster.Tests.Disks;
 
 /// <summary>The files that a silo or the tool writes for the operator, with each kind of failing call. The failure is reported, and
 /// the last good copy stays.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class OutputFaultTests : IDisposable
 {
     private const string Good = "the last good copy";

@@ -3,7 +3,8 @@ using Coordination.Storage;
 namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>Servers whose intact folders cannot be read, with real processes and files.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class ReadErrorTests : IDisposable
 {
     private const string Suspended = "Cannot read the data folder";

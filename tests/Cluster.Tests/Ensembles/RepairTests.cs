@@ -8,14 +8,13 @@ using Coordination.Storage.Sqlite;
 namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>Servers whose folders are damaged or lost, with real processes and files.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class RepairTests(ITestOutputHelper output)
 {
     private readonly int[] _httpPorts = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
 
     [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "soak")]
     public async Task Random_damage_is_repaired_under_load()
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");

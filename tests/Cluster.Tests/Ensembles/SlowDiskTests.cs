@@ -5,12 +5,11 @@ using Coordination.Cluster.Tests.Disks;
 namespace Coordination.Cluster.Tests.Ensembles;
 
 /// <summary>Disks that are slow or hang.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
 public sealed class SlowDiskTests
 {
     [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "soak")]
     public async Task Slow_disks_in_distant_regions_only_make_the_ensemble_slow()
     {
         // The default timeouts, of which a flush exceeds the one for elections.

@@ -40,7 +40,7 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
 
     [LinuxFact]
     [Trait("Length", "release")]
-    [Trait("Part", "soak")]
+    [Trait("Part", "schedulers")]
     public async Task Schedulers_keep_leading_through_the_ports_of_Compose()
     {
         string text = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docker-compose.yml"));
@@ -68,7 +68,7 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
 
     [LinuxFact]
     [Trait("Length", "release")]
-    [Trait("Part", "soak")]
+    [Trait("Part", "schedulers")]
     public async Task Schedulers_keep_leading_through_the_Service_of_the_chart()
     {
         const string values = "existingSecret=zk,gateway.enabled=true,networkPolicy.gatewayFrom[0].podSelector.matchLabels.app=a";
@@ -91,7 +91,7 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
 
     [Fact]
     [Trait("Length", "release")]
-    [Trait("Part", "soak")]
+    [Trait("Part", "schedulers")]
     public async Task Five_silos_serve_200_sessions_of_20_schedulers_with_50_database_connections()
     {
         var database = await PostgresServer.StartAsync();

@@ -14,7 +14,7 @@ public sealed class HistoryTests(ITestOutputHelper output)
     private static readonly TimeSpan s_length = 4 * ClusterSettings.MaxFault;
 
     [Theory]
-    [AllModes]
+    [AllModes(Always = true)]
     public Task Silos_keep_all_promises(ClusterMode mode) => mode switch
     {
         ClusterMode.Standalone => RunAsync(StandaloneFaults.StartAsync, s_length),
@@ -44,6 +44,8 @@ public sealed class HistoryTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Cluster_keeps_all_promises_when_its_database_is_replaced(bool forwards) =>
         RunAsync(() => PostgresFaults.StartForReplacementAsync(OptionsOf(forwards)), s_length);
 
@@ -54,6 +56,8 @@ public sealed class HistoryTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Cluster_keeps_all_promises_when_silos_lose_each_other(bool forwards) =>
         RunAsync(() => PostgresFaults.StartWithSiloNetworksAsync(OptionsOf(forwards)), s_length);
 

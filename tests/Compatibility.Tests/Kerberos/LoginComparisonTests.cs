@@ -8,7 +8,8 @@ namespace Coordination.Compatibility.Tests.Kerberos;
 /// <summary>The Java client, kazoo and the .NET client log in to Apache ZooKeeper and to a silo with the same settings.</summary>
 /// <remarks>Each client prints its id, and whether it may read a znode of Alice.</remarks>
 [Collection(nameof(Kdc))]
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "zookeeper")]
 public sealed class LoginComparisonTests(Kdc kdc)
 {
     private const string RemoveHost = "kerberos.removeHostFromPrincipal=true\n";

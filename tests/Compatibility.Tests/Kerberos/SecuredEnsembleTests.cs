@@ -7,7 +7,8 @@ namespace Coordination.Compatibility.Tests.Kerberos;
 
 /// <summary>Silos follow and replace three Apache ZooKeeper servers that authenticate each other.</summary>
 [Collection(nameof(Kdc))]
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "zookeeper")]
 public sealed class SecuredEnsembleTests(Kdc kdc) : IDisposable
 {
     private const string Logins =

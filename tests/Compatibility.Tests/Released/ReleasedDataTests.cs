@@ -68,7 +68,8 @@ public abstract class ReleasedDataTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Length", "long")]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
     public async Task Unclaimed_session_expires_after_its_full_timeout()
     {
         long started = Stopwatch.GetTimestamp();

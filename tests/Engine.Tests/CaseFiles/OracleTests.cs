@@ -6,7 +6,8 @@ namespace Coordination.Engine.Tests.CaseFiles;
 
 /// <summary>Runs the cases on Apache ZooKeeper.</summary>
 /// <remarks>Starts a server for each case, because cases may read the root.</remarks>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "zookeeper")]
 public sealed class OracleTests(ITestOutputHelper output)
 {
     private const int RandomLength = 120;

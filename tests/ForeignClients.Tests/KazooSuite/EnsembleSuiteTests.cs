@@ -5,20 +5,11 @@ namespace Coordination.ForeignClients.Tests.KazooSuite;
 public sealed class EnsembleSuiteTests(SuiteCluster.Ensemble servers, ITestOutputHelper output)
     : IClassFixture<SuiteCluster.Ensemble>
 {
-    private static readonly string[] s_mainModules = ["client", "connection", "lock"];
-
-    public static TheoryData<string> MainModules => [.. s_mainModules];
-
-    public static TheoryData<string> OtherModules => [.. KazooSuiteTests.ListModules().Except(s_mainModules)];
+    public static TheoryData<string> Modules => [.. KazooSuiteTests.ListModules()];
 
     [Theory(Timeout = 600_000)]
-    [MemberData(nameof(MainModules))]
-    [Trait("Length", "long")]
-    public Task Module_passes(string module) => KazooSuiteTests.RunAsync(module, servers, output);
-
-    [Theory(Timeout = 600_000)]
-    [MemberData(nameof(OtherModules))]
+    [MemberData(nameof(Modules))]
     [Trait("Length", "release")]
     [Trait("Part", "clients")]
-    public Task Other_module_passes(string module) => KazooSuiteTests.RunAsync(module, servers, output);
+    public Task Module_passes(string module) => KazooSuiteTests.RunAsync(module, servers, output);
 }

@@ -92,6 +92,8 @@ public sealed class TreeTests(SharedServers servers)
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public async Task Million_children_are_paged_and_searched_while_typing(ServerKind kind)
     {
         await using var console = await ConsoleUnderTest.StartAsync(kind);

@@ -59,6 +59,8 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
     [Theory]
     [Trait("Length", "long")]
     [MemberData(nameof(Rows))]
+    [Trait("Length", "release")]
+    [Trait("Part", "soak")]
     public Task Callers_of_one_client_survive_each_fault(string row) => RunAsync(_rows[row], ServerKind.Silo, callers: 2);
 
     // The claims of a queue are the only znodes for which a recipe sends other requests to Apache ZooKeeper than to a silo.
