@@ -51,6 +51,9 @@ internal sealed partial class GatewayLog(ILogger<GatewayLog> logger)
     [LoggerMessage(Level = LogLevel.Warning, Message = "Trusting {Anchor} on {Ports}: {File} contains it without its root")]
     public partial void TrustingWithoutRoot(string anchor, string ports, string file);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Handshakes on {Ports} can fail: {Mistake}")]
+    public partial void CertificateMistake(string ports, string mistake);
+
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot read the changes for a watch from the log; closing its connection")]
     public partial void WatchFailed(Exception e);
 

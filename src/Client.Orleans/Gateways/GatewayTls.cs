@@ -13,6 +13,7 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
 {
     // Orleans does not pass the connection to the validation.
     private static readonly AsyncLocal<GatewayLink?> s_link = new();
+    private static readonly KeyStoreFile s_files = new();
 
     // What the file had at the last connection; null for the roots of the system.
     private volatile TrustStore? _trusted;
@@ -40,17 +41,10 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
             return load();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException
-            or ArgumentException)
+            or ArgumentException or NotSupportedException)
         {
             throw new InvalidOperationException($"cannot use the {what} of the connection string: {failure.Message}", failure);
         }
-    }
-
-    private static X509Certificate2Collection ReadPem(string file)
-    {
-        var all = new X509Certificate2Collection();
-        all.ImportFromPemFile(file);
-        return all.Count > 0 ? all : throw new CryptographicException("it contains no certificate in the PEM format");
     }
 
     private void Apply(SslClientAuthenticationOptions options)
@@ -58,26 +52,17 @@ internal sealed class GatewayTls(string cluster, string certificate, string? key
         options.TargetHost = SiloName;
         options.ClientCertificateContext = Load($"Certificate {certificate}", ReadCertificate);
         options.AllowTlsResume = false;
-        _trusted = trust is null ? null : Load($"Trust {trust}", () => new TrustStore(ReadPem(trust)));
+        _trusted = trust is null ? null : Load($"Trust {trust}", () => new TrustStore(s_files.ReadTrusted(trust, password: null)));
         options.CertificateChainPolicy =
             _trusted?.CreateChainPolicy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
     }
 
     private SslStreamCertificateContext ReadCertificate()
     {
-        if (Path.GetExtension(certificate).ToLowerInvariant() is ".pfx" or ".p12")
-        {
-            var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(certificate, password);
-            var first = all.FirstOrDefault(static one => one.HasPrivateKey) ?? throw new CryptographicException("it has no key");
-            return SslStreamCertificateContext.Create(first, all, offline: true);
-        }
-        var own = password is null
-            ? X509Certificate2.CreateFromPemFile(certificate, key)
-            : X509Certificate2.CreateFromEncryptedPemFile(certificate, password, key);
-        // Windows cannot use a key for TLS that exists only in memory.
-        if (OperatingSystem.IsWindows())
-            own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
-        return SslStreamCertificateContext.Create(own, ReadPem(certificate), offline: true);
+        var (own, intermediates) = key is null
+            ? s_files.ReadOwn(certificate, password)
+            : KeyStoreFile.ReadPem(certificate, key, password);
+        return OwnCertificate.Prepare(certificate, own, intermediates);
     }
 
     private bool IsValid(X509Certificate2 presented, X509Chain? chain, SslPolicyErrors errors)

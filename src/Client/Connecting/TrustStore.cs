@@ -12,6 +12,7 @@ internal sealed class TrustStore
 
     private readonly X509Certificate2[] _authorities;
     private readonly X509Certificate2[] _anchors;
+    private volatile X509Certificate2? _firstExpiringInUse;
 
     /// <param name="entries">The certificates in the file.</param>
     /// <param name="prefersRoots">Whether a file with a root trusts only its self-signed entries.</param>
@@ -25,6 +26,13 @@ internal sealed class TrustStore
     public X509Certificate2Collection Entries { get; }
 
     public bool HasRoot => _authorities.Any(IsSelfIssued);
+
+    /// <summary>Among the entries that have accepted a peer, the one that expires first.</summary>
+    public X509Certificate2? FirstExpiringInUse => _firstExpiringInUse;
+
+    /// <summary>The entries that accept nothing, because the file has a root, but not theirs.</summary>
+    public IEnumerable<X509Certificate2> Ignored =>
+        _anchors.Length == Entries.Count ? [] : Entries.Where(entry => !IsSelfIssued(entry) && !LeadsToRoot(entry));
 
     /// <summary>The policy of a handshake. Its callback must ask <see cref="FindProblem"/>.</summary>
     public X509ChainPolicy CreateChainPolicy()
@@ -43,23 +51,10 @@ internal sealed class TrustStore
     /// <returns>Null if the certificate is trusted.</returns>
     public string? FindProblem(X509Chain? chain, SslPolicyErrors errors)
     {
-        if ((errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None)
-            return null;
-        if (chain is not { ChainStatus.Length: > 0 })
-            return errors.ToString();
-        X509ChainElement[] path = [.. chain.ChainElements];
-        var all = FlagsOf(chain.ChainStatus);
-        int anchor = FindAnchor(path);
-        if (anchor < 0)
-            return all.ToString();
-        // What the peer has sent above the anchor does not count. A problem that belongs to no element does.
-        var problems = FlagsOf(path[..anchor])
-            | (FlagsOf(path[anchor].ChainElementStatus) & ~MissingRoot)
-            | (all & ~FlagsOf(path) & ~MissingRoot);
-        // OpenSSL does not check the validity of the last certificate of an incomplete chain.
-        if (!IsValidNow(path[anchor].Certificate))
-            problems |= X509ChainStatusFlags.NotTimeValid;
-        return problems == X509ChainStatusFlags.NoError ? null : problems.ToString();
+        string? problem = Check(chain, errors);
+        if (problem is null && chain is not null)
+            NoteUse([.. chain.ChainElements]);
+        return problem;
     }
 
     /// <summary>Describes each entry that grants more than the self-signed entries do.</summary>
@@ -79,7 +74,7 @@ internal sealed class TrustStore
             .Any(static usage => usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyCertSign)));
     }
 
-    private static bool IsValidNow(X509Certificate2 entry) =>
+    public static bool IsValidNow(X509Certificate2 entry) =>
         entry.NotBefore.ToUniversalTime() <= DateTime.UtcNow && DateTime.UtcNow <= entry.NotAfter.ToUniversalTime();
 
     private static X509ChainStatusFlags FlagsOf(IEnumerable<X509ChainElement> elements) =>
@@ -87,6 +82,33 @@ internal sealed class TrustStore
 
     private static X509ChainStatusFlags FlagsOf(IEnumerable<X509ChainStatus> statuses) =>
         statuses.Aggregate(X509ChainStatusFlags.NoError, static (flags, status) => flags | status.Status);
+
+    private void NoteUse(X509ChainElement[] path)
+    {
+        if (FindAnchor(path) is >= 0 and var anchor && !(_firstExpiringInUse?.NotAfter <= path[anchor].Certificate.NotAfter))
+            _firstExpiringInUse = X509CertificateLoader.LoadCertificate(path[anchor].Certificate.RawData);
+    }
+
+    private string? Check(X509Chain? chain, SslPolicyErrors errors)
+    {
+        if ((errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None)
+            return null;
+        if (chain is not { ChainStatus.Length: > 0 })
+            return errors.ToString();
+        X509ChainElement[] path = [.. chain.ChainElements];
+        var all = FlagsOf(chain.ChainStatus);
+        int anchor = FindAnchor(path);
+        if (anchor < 0)
+            return all.ToString();
+        // What the peer has sent above the anchor does not count. A problem that belongs to no element does.
+        var problems = FlagsOf(path[..anchor])
+            | (FlagsOf(path[anchor].ChainElementStatus) & ~MissingRoot)
+            | (all & ~FlagsOf(path) & ~MissingRoot);
+        // OpenSSL does not check the validity of the last certificate of an incomplete chain.
+        if (!IsValidNow(path[anchor].Certificate))
+            problems |= X509ChainStatusFlags.NotTimeValid;
+        return problems == X509ChainStatusFlags.NoError ? null : problems.ToString();
+    }
 
     private int FindAnchor(X509ChainElement[] path)
     {

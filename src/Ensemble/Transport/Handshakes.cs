@@ -13,7 +13,8 @@ namespace Coordination.Ensemble.Transport;
 /// <param name="tls">Null for connections without encryption, which never leave the machine.</param>
 internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
 {
-    private const string Hint = "Do both servers have the same --ensemble-secret-file, or certificates of the same authority?";
+    private const string Hint =
+        "Do both servers have the same --ensemble-secret-file, or certificates of the same authority for the name silo.CLUSTER?";
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 

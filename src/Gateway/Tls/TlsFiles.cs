@@ -17,6 +17,7 @@ internal sealed class TlsFiles
     private readonly BackgroundTask _task;
     private TlsMaterial _material;
     private string _stamp;
+    private string[] _reportedAnchors = [];
     private long _lastCheck = Stopwatch.GetTimestamp();
 
     /// <summary>Reads the files.</summary>
@@ -28,7 +29,7 @@ internal sealed class TlsFiles
         _log = log;
         _stamp = Stamp();
         _material = Read(options);
-        ReportAnchors();
+        Report();
     }
 
     public TlsOptions Options { get; }
@@ -77,7 +78,7 @@ internal sealed class TlsFiles
             _stamp = stamp;
             Volatile.Write(ref _material, TlsMaterial.Read(Options));
             _log.CertificatesReloaded(Options.Ports);
-            ReportAnchors();
+            Report();
             _task.Succeeded();
         }
         catch (Exception e) when (IsUnusable(e))
@@ -87,12 +88,16 @@ internal sealed class TlsFiles
         }
     }
 
-    private void ReportAnchors()
+    private void Report()
     {
+        foreach (string mistake in _material.FindMistakes())
+            _log.CertificateMistake(Options.Ports, LogText.Of(mistake));
         if (Options.ClientAuthentication == ClientAuthentication.None)
             return;
-        foreach (string anchor in _material.Trust.DescribeAnchorsWithoutRoot())
+        string[] anchors = [.. _material.Trust.DescribeAnchorsWithoutRoot()];
+        foreach (string anchor in anchors.Except(_reportedAnchors))
             _log.TrustingWithoutRoot(LogText.Of(anchor), Options.Ports, Options.Trust!);
+        _reportedAnchors = anchors;
     }
 
     private static bool IsUnusable(Exception e) => e is IOException or UnauthorizedAccessException

@@ -11,6 +11,9 @@ namespace Coordination.Gateway.Tls;
 /// <param name="Trust">The certificates that the other side may present.</param>
 internal sealed record TlsMaterial(SslStreamCertificateContext Server, TrustStore Trust, TlsOptions Options)
 {
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1";
+    private const string ClientAuth = "1.3.6.1.5.5.7.3.2";
+
     /// <summary>Reads the files.</summary>
     /// <exception cref="CryptographicException">A file contains no certificate, or the key does not match the
     /// certificate.</exception>
@@ -21,10 +24,32 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Server, TrustStor
         var (certificate, intermediates) = ReadCertificate(options, ReadPassword(options.PasswordFile) ?? options.Password);
         var trusted = options.Trust is null
             ? []
-            : KeyStoreFile.ReadTrusted(options.Trust, ReadPassword(options.TrustPasswordFile) ?? options.TrustPassword);
+            : KeyStores.AllFormats.ReadTrusted(options.Trust, ReadPassword(options.TrustPasswordFile) ?? options.TrustPassword);
         var own = OwnCertificate.Prepare(
             options.KeyStore ?? options.Certificate!, certificate, intermediates, options.Protocols, options.CipherSuites);
         return new TlsMaterial(own, new TrustStore(trusted, options.PrefersRoots), options);
+    }
+
+    /// <summary>Describes why peers will be rejected, or will reject this side. That is no error, because some clients check
+    /// nothing, and a single silo has no peers.</summary>
+    public IEnumerable<string> FindMistakes()
+    {
+        var own = Server.TargetCertificate;
+        string subject = $"the certificate {own.Subject}";
+        if (!TrustStore.IsValidNow(own))
+            yield return $"{subject} is valid only from {own.NotBefore.ToUniversalTime():u} to {own.NotAfter.ToUniversalTime():u}";
+        if (!Allows(own, ServerAuth))
+            yield return $"{subject} lacks the usage serverAuth";
+        if (Options.SiloName is not null && !Allows(own, ClientAuth))
+            yield return $"{subject} lacks the usage clientAuth, with which a silo connects to the others";
+        if (Options.SiloName is { } name && !own.MatchesHostname(name, allowWildcards: false, allowCommonName: false))
+            yield return $"{subject} lacks the subject alternative name DNS:{name}";
+        if (Options.ClientAuthentication == ClientAuthentication.None)
+            yield break;
+        if (Trust.Entries.Count > 0 && !Trust.Entries.Any(TrustStore.IsValidNow))
+            yield return $"no entry of {Options.Trust} is valid now";
+        foreach (var entry in Trust.Ignored)
+            yield return $"{entry.Subject} is not trusted: {Options.Trust} has a root, so each entry needs a valid chain to one";
     }
 
     /// <summary>Sets all but the callback, which asks <see cref="Trust"/>, and checks the names that its port accepts.</summary>
@@ -50,6 +75,9 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Server, TrustStor
         handshake.AllowTlsResume = false;
     }
 
+    private static bool Allows(X509Certificate2 certificate, string usage) => certificate.Extensions
+        .OfType<X509EnhancedKeyUsageExtension>().All(limit => limit.EnhancedKeyUsages[usage] is not null);
+
     private static string? ReadPassword(string? file) => file is null ? null : File.ReadLines(file).FirstOrDefault() ?? "";
 
     private static (X509Certificate2, X509Certificate2Collection) ReadCertificate(TlsOptions options, string? password)
@@ -58,7 +86,7 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Server, TrustStor
         {
             return options.KeyStore is null
                 ? KeyStoreFile.ReadPem(options.Certificate!, options.Key!, password)
-                : KeyStoreFile.ReadOwn(options.KeyStore, password);
+                : KeyStores.AllFormats.ReadOwn(options.KeyStore, password);
         }
         catch (CryptographicException failure) when (options.PasswordFile is not null && MistakeIn(password!) is { } mistake)
         {

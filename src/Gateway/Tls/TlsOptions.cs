@@ -35,6 +35,9 @@ internal sealed record TlsOptions
     /// <summary>Whether a <see cref="Trust"/> with a root trusts only its self-signed entries.</summary>
     public bool PrefersRoots { get; init; }
 
+    /// <summary>The DNS name that other silos require in the certificate; null for a port that only clients use.</summary>
+    public string? SiloName { get; init; }
+
     /// <summary>Like <see cref="PasswordFile"/>, for <see cref="Trust"/>.</summary>
     public string? TrustPasswordFile { get; init; }
 

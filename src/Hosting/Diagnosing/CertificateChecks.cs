@@ -45,12 +45,15 @@ internal sealed class CertificateChecks(SiloOptions options, DiagnosisLimits lim
         }
     }
 
-    // A trust store may keep old roots, so it counts only when its last one expires.
+    // A trust store may keep old roots, so only its last one counts, and those that clients use.
     private static Expiry FindFirstExpiry(TlsFiles files)
     {
         var (server, trust, _) = files.Current;
         X509Certificate2?[] used =
-            [server.TargetCertificate, .. server.IntermediateCertificates, trust.Entries.MaxBy(static root => root.NotAfter)];
+        [
+            server.TargetCertificate, .. server.IntermediateCertificates, trust.Entries.MaxBy(static root => root.NotAfter),
+            trust.FirstExpiringInUse,
+        ];
         var first = used.OfType<X509Certificate2>().MinBy(static certificate => certificate.NotAfter)!;
         return new Expiry(files.Options.Ports, first.Subject, first.NotAfter.ToUniversalTime());
     }

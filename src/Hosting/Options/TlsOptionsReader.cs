@@ -1,3 +1,4 @@
+using Coordination.Client.Connecting;
 using Coordination.Gateway.Tls;
 using Coordination.Migration.Files;
 
@@ -71,6 +72,7 @@ internal static class TlsOptionsReader
         {
             Ports = "the silo ports",
             Trust = trust,
+            SiloName = $"silo.{KnownOptions.Cluster.Text(values) ?? SiloOptions.DefaultCluster}",
             // These ports give full access, so an entry beside a root must not grant it by accident.
             PrefersRoots = true,
         };

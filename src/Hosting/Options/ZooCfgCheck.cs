@@ -16,7 +16,7 @@ internal static class ZooCfgCheck
         {
             var options = ZooCfgEnsemble.Apply(file, SiloOptionsReader.Read(values), zooCfg.Findings.Add);
             foreach (var tls in ((TlsOptions?[])[options.Tls, options.Console.Tls, options.SiloTls]).OfType<TlsOptions>())
-                TlsFiles.Read(tls);
+                zooCfg.Findings.AddRange(TlsFiles.Read(tls).FindMistakes().Select(mistake => new Finding(tls.Ports, mistake)));
             if (options[KnownOptions.Ensemble] is not null)
                 EnsembleOptionsReader.Read(options);
         });

@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Coordination.Migration.Following;
 
 namespace Coordination.Migration.Files;
 
 /// <summary>The configuration file of a ZooKeeper server, with the servers of its dynamic configuration.</summary>
-internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> Settings)
+internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, string> Settings)
 {
     public string? DataDir => this["dataDir"];
 
@@ -46,7 +47,7 @@ internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> S
             foreach (var (name, value) in PropertiesFile.Read(!File.Exists(dynamic) && File.Exists(beside) ? beside : dynamic))
                 settings.TryAdd(name, value);
         }
-        return new ZooCfg(path, settings);
+        return new ZooCfg(path, settings.Select(WithoutStrayPassword).DistinctBy(static setting => setting.Key).ToDictionary());
     }
 
     /// <summary>Finds the <c>[ADDRESS:]PORT</c> for clients at the end of this server's <c>server.N</c> line.</summary>
@@ -56,6 +57,17 @@ internal sealed record ZooCfg(string Path, IReadOnlyDictionary<string, string> S
         string? line = Servers.FirstOrDefault(server => ServerCount == 1 || Normalize(server.Key["server.".Length..]) == id).Value;
         return line?.Split(';', StringSplitOptions.TrimEntries) is [_, { Length: > 0 } address, ..] ? address : null;
     }
+
+    // Messages quote names and values. A lost line end or a mistyped = would put a password there.
+    private static KeyValuePair<string, string> WithoutStrayPassword(KeyValuePair<string, string> setting) =>
+        setting.Key.EndsWith(".password", StringComparison.Ordinal)
+            ? setting : new(PasswordInName().Replace(setting.Key, "..."), PasswordInValue().Replace(setting.Value, "..."));
+
+    [GeneratedRegex(@"(?<=\.password)(?!Path$).+", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
+    private static partial Regex PasswordInName();
+
+    [GeneratedRegex(@"(?<=\.(password|superDigest) ?=).+", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
+    private static partial Regex PasswordInValue();
 
     private static string Normalize(string id) => long.TryParse(id, out long number) ? $"{number}" : id;
 }

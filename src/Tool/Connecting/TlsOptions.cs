@@ -62,7 +62,7 @@ internal static class TlsOptions
 
     private static void Trust(SslClientAuthenticationOptions options, string file)
     {
-        var trust = new TrustStore(KeyStoreFile.ReadTrusted(file, password: null));
+        var trust = new TrustStore(KeyStores.AllFormats.ReadTrusted(file, password: null));
         options.CertificateChainPolicy = trust.CreateChainPolicy();
         // As with the system's roots, a server may leave out an intermediate certificate that can be downloaded.
         options.CertificateChainPolicy.DisableCertificateDownloads = !trust.HasRoot;
@@ -84,10 +84,9 @@ internal static class TlsOptions
         {
             read();
         }
-        // A key that does not belong to the certificate is an ArgumentException.
         catch (Exception exception) when (exception is CryptographicException or ArgumentException or NotSupportedException)
         {
-            bool namesFile = exception.Message.Contains(files[0], StringComparison.Ordinal);
+            bool namesFile = files.Any(file => exception.Message.Contains(file, StringComparison.Ordinal));
             throw new ToolException(ExitCode.Usage, (namesFile ? "" : $"{files[0]} cannot be used: ") + exception.Message);
         }
     }

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Coordination.Compatibility.Tests.Security;
 using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 
@@ -28,6 +30,26 @@ public sealed class KeyStoreTests : IDisposable
         Assert.True(material.Server.TargetCertificate is { Subject: "CN=server", HasPrivateKey: true });
         Assert.Equal(authority.Pem, Assert.Single(material.Trust.Entries).ExportCertificatePem());
         Assert.Contains("own.jks is damaged, or its password is wrong", Assert.Throws<CryptographicException>(() => Read("guess")).Message);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Chain_of_a_key_is_trusted_only_if_keytool_has_imported_it(bool importsIssuer)
+    {
+        var own = TestCertificate.Leaf(PkiRow.Issuer, "server");
+        X509Certificate2Collection chain = [own.Certificate.CopyWithPrivateKey(own.Key), .. own.Sent];
+        await File.WriteAllBytesAsync(_folder.Combine("both.p12"), chain.Export(X509ContentType.Pkcs12, "secret")!);
+        Assert.Equal(["CN=issuer", "CN=root", "CN=server"], ReadSubjects());
+        var imported = importsIssuer ? PkiRow.Issuer : TestCertificate.Leaf(PkiRow.Issuer, "app");
+        await File.WriteAllTextAsync(_folder.Combine("imported.pem"), imported.Pem);
+
+        await KeytoolAsync("-importcert -noprompt -file imported.pem -keystore both.p12 -storepass secret");
+
+        Assert.Equal([imported.Certificate.Subject, "CN=server"], ReadSubjects());
+
+        IEnumerable<string> ReadSubjects() =>
+            KeyStores.AllFormats.ReadTrusted(_folder.Combine("both.p12"), "secret").Select(static entry => entry.Subject).Order();
     }
 
     private Task<string> KeytoolAsync(string arguments) => ClientProgram.RunAsync(

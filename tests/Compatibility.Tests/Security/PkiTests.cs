@@ -10,6 +10,7 @@ using Coordination.Hosting.Ensembles;
 using Coordination.Hosting.Following;
 using Coordination.Hosting.Options;
 using Coordination.Migration.Files;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Connections.Security;
@@ -78,6 +79,7 @@ public sealed class PkiTests(TlsSilo silo) : IClassFixture<TlsSilo>
             var context = row.Presented.Context;
             await ConnectToGatewayAsync(context);
             await ConnectToGatewayAsync(context);
+            await ConnectSchedulerTwiceAsync(row.Presented, PkiRow.Issuer.Pem, Wait.Timeout);
         }
     }
 
@@ -112,13 +114,20 @@ public sealed class PkiTests(TlsSilo silo) : IClassFixture<TlsSilo>
     [InlineData("issuer", "forged, with the real intermediate")]
     [InlineData("leaf", "trusted leaf")]
     [InlineData("leaf", "signed by a trusted leaf")]
-    public async Task Tool_checks_the_server(string kind, string name)
+    public async Task Tool_and_scheduler_check_the_server(string kind, string name)
     {
         var (trust, rows) = PkiRow.Table[kind];
         var row = rows.Single(each => each.Name == name);
         await silo.UseAsync(PkiRow.Root.Pem, row.Presented);
         var run = await RunToolAsync(TestCertificate.Leaf(PkiRow.Issuer), trust, "ls");
         Assert.Equal((row.IsAccepted ? 0 : 6, !row.IsAccepted), (run.ExitCode, run.Error.Contains("is not trusted")));
+        // A rejecting scheduler repeats its attempt each second.
+        var connecting = ConnectSchedulerTwiceAsync(
+            TestCertificate.Leaf(PkiRow.Issuer), trust, row.IsAccepted ? Wait.Timeout : TimeSpan.FromSeconds(2));
+        if (row.IsAccepted)
+            await connecting;
+        else
+            Assert.Contains("check Trust", (await Assert.ThrowsAnyAsync<Exception>(() => connecting)).Message);
     }
 
     [Fact]
@@ -191,6 +200,24 @@ public sealed class PkiTests(TlsSilo silo) : IClassFixture<TlsSilo>
         await Record.ExceptionAsync(() => serving);
         Assert.True(failure is null or AuthenticationException or { InnerException: AuthenticationException }, $"{failure}");
         return failure is null;
+    }
+
+    private async Task ConnectSchedulerTwiceAsync(TestCertificate own, string trust, TimeSpan timeout)
+    {
+        await silo.Process.ExpectOutputAsync("Started version");
+        await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, silo.Ports["gateway"]));
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.AddCoordinationOrleansClient(
+            $"{proxy.EndPoint};Certificate={silo.Write("own.pem", own.KeyStore)};Trust={silo.Write("own-ca.pem", trust)}",
+            options => options with { InitialConnectTimeout = timeout });
+        using var host = builder.Build();
+        await Wait.ForAsync(host.StartAsync());
+        var client = host.Services.GetRequiredService<ICoordinationClient>();
+        string path = $"/{Guid.NewGuid()}";
+        await client.CreateAsync(path, CreateOptions.Ephemeral);
+        proxy.Cut();
+        Assert.NotNull(await client.ExistsAsync(path));
+        await host.StopAsync();
     }
 
     // As in docs/operate/security.md.

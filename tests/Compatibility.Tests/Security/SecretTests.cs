@@ -97,6 +97,9 @@ public sealed class SecretTests : IDisposable
 
     [Theory]
     [InlineData("ssl.keyStore.password=\nMARK")]
+    [InlineData("ssl.keyStore.password-MARK=a")]
+    [InlineData("secureClientPort=2281\nssl.clientAuth=none\nssl.keyStore.location=a.jks ssl.keyStore.password=MARK")]
+    [InlineData("secureClientPort=2281\nssl.clientAuth=need\\\nssl.keyStore.password=MARK")]
     [InlineData("ssl.keystore.pasword=MARK")]
     [InlineData("DigestAuthenticationProvider.superDigest=super:\nMARK==")]
     [InlineData("admin.forceHttps=true\nssl.quorum.keyStore.location=STORE\nssl.quorum.keyStore.password=MARK!")]

@@ -2,7 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Coordination.Gateway.Tls;
+namespace Coordination.Client.Connecting;
 
 /// <summary>Prepares the certificate that one side presents, and rejects one with which no handshake can succeed.</summary>
 internal static class OwnCertificate
@@ -20,7 +20,7 @@ internal static class OwnCertificate
     /// <exception cref="NotSupportedException">The system's policy or the cipher suites exclude the certificate.</exception>
     public static SslStreamCertificateContext Prepare(
         string path, X509Certificate2 certificate, X509Certificate2Collection intermediates,
-        SslProtocols protocols = TlsOptions.AllProtocols, CipherSuitesPolicy? suites = null)
+        SslProtocols protocols = SslProtocols.Tls12 | SslProtocols.Tls13, CipherSuitesPolicy? suites = null)
     {
         ExpectKnownKey(path, certificate);
         // Offline: missing intermediate certificates are not downloaded.
