@@ -103,7 +103,7 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "coordination.container" -}}
-{{- $registry := (.Values.global | default dict).imageRegistry | default .Values.image.registry }}
+{{- $registry := (.Values.global | default dict).imageRegistry | default .Values.image.registry | default "" | trimSuffix "/" }}
 {{- $repository := list $registry .Values.image.repository | compact | join "/" -}}
 image: {{ $repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}
 imagePullPolicy: {{ .Values.image.pullPolicy | default (eq $repository "coordination" | ternary "Never" "IfNotPresent") }}
