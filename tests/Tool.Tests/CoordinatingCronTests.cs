@@ -94,7 +94,8 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             """);
         Assert.Equal(
             """
-            2024-03-01T16:00:00.000Z 2024-03-02T16:00:00.000Z succeeded
+            marked 2024-03-01T17:00:00.000Z until 2024-03-02T17:00:00.000Z
+            2024-03-01T17:00:00.000Z 2024-03-02T17:00:00.000Z succeeded
             requested 2024-02-29T16:00:00.000Z to 2024-03-02T15:59:59.999Z
             requested 2024-03-01T17:00:00.000Z of /days/a
             requested 2024-03-01T18:00:00.000Z of /days/b
@@ -142,6 +143,34 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
             + "2020 1 1\n2020 1 2\n2021 2 1\n2021 2 2\n2020 3 1\n",
             run.Text);
         Assert.Contains("/ops is not a job", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Output_shows_skipped_ticks_and_suggests_commands()
+    {
+        await using var client = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
+        var (daily, tick) = (JobSchedule.Every(TimeSpan.FromDays(1)), new DateTimeOffset(2024, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        await Assert.ThrowsAsync<IOException>(
+            () => new DistributedJob(client, "/hints/failed", daily).RunTickAsync(tick, static (_, _) => throw new IOException()));
+        await new DistributedJob(client, "/hints/late", daily).RunTickAsync(tick, static (_, _) => Task.CompletedTask);
+        var options = new DistributedJobOptions { MissedTicks = MissedTickPolicy.Skip, EndAt = tick.AddDays(7) };
+        var skipping = new DistributedJob(client, "/hints/skipping", daily, options);
+        await skipping.RunTickAsync(tick, static (_, _) => Task.CompletedTask);
+        using var stop = new CancellationTokenSource();
+        var running = skipping.RunAsync(static (_, _) => Task.CompletedTask, stop.Token);
+        await Wait.UntilAsync(async () => (await skipping.GetResultsAsync()).Count == 2);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        await new DistributedQueue(client, "/queues/hinted/queue", "/queues/hinted/claims").PutAsync("a"u8.ToArray());
+        var run = await CoordinatingShell.RunAsync(servers[ServerKind.Silo], """
+            coordination dead-letters hinted
+            coordination job run /hints/failed
+            coordination jobs /hints
+            """);
+        Assert.Contains("try /queues/hinted/queue", run.Error, StringComparison.Ordinal);
+        Assert.Contains("job rerun /hints/failed 2024-01-01T00:00:00.000Z --dependents", run.Error, StringComparison.Ordinal);
+        Assert.Contains(" overdue; last run succeeded", run.Text, StringComparison.Ordinal);
+        Assert.Contains("skipped the ticks since 2024-01-02T00:00:00.000Z; last run succeeded", run.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -22,6 +22,9 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
     /// <summary>Called with the job and the range before a fill. It throws to prevent the fill.</summary>
     public Func<DistributedJobStatus, DateTimeOffset, DateTimeOffset, Task>? BeforeFill { get; init; }
 
+    /// <summary>Called with the time that a mark has covered.</summary>
+    public Action<JobPeriod>? AfterMark { get; init; }
+
     private bool HasRange => Action == "fill" || (Action == "mark" && From + To != "");
 
     private DateTimeOffset TickTime => TimeOf("the tick", Tick, LocalZone);
@@ -70,7 +73,7 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
                 {
                     "pause" => job.PauseAsync(cancellationToken),
                     "resume" => job.ResumeAsync(cancellationToken),
-                    "mark" => job.MarkSucceededAsync(tick!.Value, null, cancellationToken),
+                    "mark" => MarkAsync(job, tick!.Value, null, cancellationToken),
                     _ => job.CancelAsync(tick, cancellationToken),
                 });
                 return [];
@@ -84,6 +87,13 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             : throw new FormatException(
                 $"{name} needs a time such as 2026-01-31T03:00:00Z{(text.Length > 0 ? $", not '{text}'" : "")}");
 
+    private async Task MarkAsync(
+        DistributedJobController job, DateTimeOffset from, DateTimeOffset? until, CancellationToken cancellationToken)
+    {
+        var marked = await job.MarkAsync(from, until, cancellationToken);
+        AfterMark?.Invoke(marked);
+    }
+
     private async Task<IReadOnlyList<(string, DateTimeOffset, DateTimeOffset)>> SendRangeAsync(
         DistributedJobController job, CancellationToken cancellationToken)
     {
@@ -94,7 +104,7 @@ internal sealed record JobCommand(string Action, string Tick = "", string From =
             throw new FormatException("the range ends before it begins");
         if (Action == "mark")
         {
-            await job.MarkSucceededAsync(from, to.Year < 9999 ? to + JobSchedule.Precision : to, cancellationToken);
+            await MarkAsync(job, from, to.Year < 9999 ? to + JobSchedule.Precision : to, cancellationToken);
             return [];
         }
         if (BeforeFill is not null)

@@ -29,9 +29,88 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
         var extract = new DistributedJobController(client, Sibling("extract"));
         Assert.True((await extract.GetStatusAsync()).HasDroppedTick);
         Assert.Empty(Started);
-        await extract.MarkSucceededAsync(At("01:00"), DateTimeOffset.MaxValue);
+        await WithCron(client, extract.Path).MarkSucceededAsync(At("00:00"), At("2026-01-02 00:00"));
         await ExpectAsync(client, "02:00 Succeeded");
         Assert.Equal([new(At("01:00"), At("2026-01-02 01:30"), TickState.Succeeded)], (await extract.GetStatusAsync()).Periods);
+    }
+
+    [Fact]
+    public async Task Marked_day_covers_the_whole_periods_of_its_ticks()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var running = await StartAsync(
+            client, Defaults with { MissedTicks = MissedTickPolicy.RunAll }, static (_, _) => throw new IOException(),
+            CronSchedule.Parse("0 22 * * *"));
+        Clock.Set("2026-01-04 09:00");
+        await ExpectAsync(client, "22:00 Failed", "22:00 Failed", "22:00 Failed");
+        var job = new DistributedJobController(client, JobPath);
+        await RejectsAsync("no tick in that range", job.MarkSucceededAsync(At("2026-01-02 00:00"), At("2026-01-02 22:00")));
+        await job.MarkSucceededAsync(At("2026-01-02 00:00"), At("2026-01-03 00:00"));
+        Assert.Equal(
+            new JobPeriod(At("2026-01-02 22:00"), At("2026-01-03 22:00"), TickState.Succeeded),
+            Assert.Single((await job.GetStatusAsync()).Periods, static period => period.State != TickState.Failed));
+        await job.MarkSucceededAsync(At("2026-01-03 00:00"), DateTimeOffset.MaxValue);
+        var status = await job.GetStatusAsync();
+        Assert.Equal((At("2026-01-03 22:00"), At("2026-01-04 22:00")), (status.Last!.Tick, status.Periods[^1].Until));
+    }
+
+    [Theory]
+    [InlineData("30 0 * * *", true)]
+    [InlineData("CRON_TZ=Asia/Tokyo 0 1 * * *", true)]
+    [InlineData("50 0 * * *", false)]
+    [InlineData("30 1 * * *", false)]
+    [InlineData("0 1 * * THU", false)]
+    public async Task Change_drops_a_tick_that_it_moves_into_the_past(string cron, bool isDropped)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var extract = new DistributedJobController(client, Sibling("extract"));
+        await using (await RunAsync(client, "extract", "0 1 * * *", Defaults))
+        {
+            Clock.Set("01:00");
+            await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Last is not null);
+        }
+        Clock.Set("2026-01-02 00:45");
+        await using var changed = await RunAsync(client, "extract", cron, Defaults);
+        await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Next != At("2026-01-02 01:00"));
+        Assert.Equal(isDropped, (await extract.GetStatusAsync()).HasDroppedTick);
+        await using var report = await StartAsync(client, Dependent, null, CronSchedule.Parse("0 2 * * *"));
+        Clock.Set("2026-01-02 02:00");
+        if (isDropped)
+        {
+            await WaitsAsync(client, "a change of the schedule has dropped");
+            await extract.FillAsync(At("12:00"), At("2026-01-02 02:00"));
+        }
+        await ExpectAsync(client, "02:00 Succeeded");
+        Assert.False((await extract.GetStatusAsync()).HasDroppedTick);
+    }
+
+    [Fact]
+    public async Task Mark_clears_the_dropped_time_before_a_filled_tick()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await (await RunAsync(client, "extract", "0 1 * * *", Defaults)).DisposeAsync();
+        await using var report = await StartAsync(client, Dependent, null, CronSchedule.Parse("0 1 * * *"));
+        Clock.Set("09:00");
+        await using var changed = await RunAsync(client, "extract", "30 1 * * *", Defaults);
+        await WaitsAsync(client, "a change of the schedule has dropped");
+        var extract = WithCron(client, Sibling("extract"));
+        await extract.FillAsync(At("00:00"), At("23:59"));
+        await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Last is not null);
+        await extract.MarkSucceededAsync(At("00:00"), At("23:59"));
+        await ExpectAsync(client, "01:00 Succeeded");
+    }
+
+    [Fact]
+    public async Task Messages_name_the_tick_to_run_again()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var failing = await RunAsync(client, "extract", "0 1 * * *", Defaults, failsAt: "01:00");
+        await using var report = await StartAsync(client, Dependent, null, CronSchedule.Parse("0 2 * * *"));
+        Clock.Set("02:00");
+        await WaitsAsync(client, "the tick 2026-01-01 01:00:00Z of", "which has failed");
+        var extract = new DistributedJobController(client, Sibling("extract"));
+        await RejectsAsync("the nearest tick with a result is 2026-01-01 01:00:00Z", extract.RunAgainAsync(At("02:00")));
+        await RejectsAsync("in the future", extract.RunAgainAsync(At("2026-01-02 01:00")));
     }
 
     [Theory]
@@ -75,6 +154,8 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
         await job.FillAsync(At("00:00"), At("00:00"));
         await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ RetryAt: not null, Message: "down" }]);
         await Assert.ThrowsAsync<InvalidOperationException>(() => job.MarkSucceededAsync(At("00:00")));
+        await RejectsAsync("cancel it and then rerun it", job.RunAgainAsync(At("00:00")));
+        await RejectsAsync("cancel it and then rerun it", job.RunWithoutDependenciesAsync(At("00:00")));
         Clock.Set("01:00");
         await ExpectAsync(client, "01:00 Succeeded");
         Clock.Set("01:45");
@@ -88,7 +169,10 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
         Clock.Set("05:30");
         await using var running = await StartAsync(client, Defaults, static (_, _) => throw new IOException());
         var job = new DistributedJobController(client, JobPath);
-        await job.MarkSucceededAsync(At("01:00"), At("05:00"));
+        await RejectsAsync("cannot be read here", job.MarkSucceededAsync(At("00:10"), At("04:10")));
+        Assert.Equal(
+            new JobPeriod(At("01:00"), At("05:00"), TickState.Succeeded),
+            await WithCron(client, JobPath).MarkAsync(At("00:10"), At("04:10"), default));
         await job.RunAgainAsync(At("01:00"));
         await ExpectAsync(client, "01:00 Succeeded", "01:00 Failed");
         Assert.Equal(new JobPeriod(At("01:00"), At("02:00"), TickState.Failed), (await job.GetStatusAsync()).Periods[0]);
@@ -210,6 +294,12 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
         Assert.Equal(At("00:00").AddMinutes(2000), record.Ranges[^1].Until);
         Assert.Equal(alternates ? 1000 : 0, record.Forgotten + record.Ranges.Count(static one => one.State == TickState.Failed));
     }
+
+    private static DistributedJobController WithCron(ICoordinationClient client, string path) =>
+        new(client, path) { ReadSchedule = Hourly.Read };
+
+    private static async Task RejectsAsync(string reason, Task command) => Assert.Contains(
+        reason, (await Assert.ThrowsAsync<InvalidOperationException>(() => command)).Message, StringComparison.Ordinal);
 
     private Task<Running> RunAsync(
         ICoordinationClient client, string name, string cron, DistributedJobOptions options, string? failsAt = null) =>

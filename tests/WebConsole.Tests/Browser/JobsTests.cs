@@ -160,6 +160,7 @@ public sealed class JobsTests(SharedServers servers)
         await tab.GoAsync($"/jobs{root}?step=day");
         await tab["#grid [data-state=failed]"].ClickAsync();
         await Expect(tab["#cell"]).ToContainTextAsync("<b>no input");
+        await Expect(tab["#rerun-hint"]).ToBeVisibleAsync();
         Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-job-cell"));
         await tab.PressAsync("Mark as succeeded");
         Assert.True(await Wait.ForAsync(report));

@@ -101,16 +101,13 @@ public sealed class DistributedJobController
 
     /// <summary>Records a success without running the work, so that dependent ticks start. It withdraws the requests for that time,
     /// and is rejected while a run in that time has no result.</summary>
-    /// <param name="tick">A tick that has ended or waits.</param>
-    /// <param name="until">The first time after the marked period; null for the next tick, which needs a kept result or a
-    /// wait.</param>
+    /// <param name="tick">A tick that waits or has a kept result, or the beginning of a range.</param>
+    /// <param name="until">The first time after the range; null for one tick. Each tick in the range is marked up to its next tick.
+    /// Unless the schedule is an interval, the kept results or the periods must show the ticks at both ends.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task MarkSucceededAsync(DateTimeOffset tick, DateTimeOffset? until = null, CancellationToken cancellationToken = default)
-    {
-        DateTimeOffset? end = until is { } given ? JobSchedule.Truncate(given) : null;
-        return ChangeWithResultsAsync(
-            "mark", Invariant($"{tick:O} {end:O}"), [_path], jobs => [jobs[0].Mark(tick, end, Now)], cancellationToken);
-    }
+    public Task MarkSucceededAsync(
+        DateTimeOffset tick, DateTimeOffset? until = null, CancellationToken cancellationToken = default) =>
+        MarkAsync(tick, until, cancellationToken);
 
     /// <summary>Requests a run of each tick in a past range, in order, whether it has run before or not.</summary>
     /// <param name="from">The earliest time.</param>
@@ -141,6 +138,23 @@ public sealed class DistributedJobController
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) =>
         ChangeAsync("cancel", Invariant($"{tick:O}"), job => job.Cancel(tick), cancellationToken);
+
+    /// <returns>The marked time.</returns>
+    internal async Task<JobPeriod> MarkAsync(DateTimeOffset tick, DateTimeOffset? until, CancellationToken cancellationToken)
+    {
+        DateTimeOffset? end = until is { } given ? JobSchedule.Truncate(given) : null;
+        JobChange? change = null;
+        await ChangeWithResultsAsync("mark", Invariant($"{tick:O} {end:O}"), [_path], Mark, cancellationToken)
+            .ConfigureAwait(false);
+        var mark = change!.Results[^1];
+        return new JobPeriod(mark.Tick, mark.NextTick!.Value, TickState.Succeeded);
+
+        IEnumerable<JobChange> Mark(IReadOnlyList<OperatorCommands> jobs)
+        {
+            change = jobs[0].Mark(tick, end, ReadSchedule(jobs[0].Job.State!.Schedule), Now);
+            return [change];
+        }
+    }
 
     private static InvalidOperationException KeepsChanging(string path) =>
         new($"{path} has changed during each of {MaxConflicts} tries; try again");

@@ -48,7 +48,7 @@ public sealed record DistributedJobOptions
     public TimeSpan MaxRetryDelay { get; init => field = CheckDelay(value, nameof(MaxRetryDelay)); } = TimeSpan.FromHours(1);
 
     /// <summary>How long an attempt may take before its token is cancelled, from a millisecond to 30 days; null for no
-    /// limit.</summary>
+    /// limit. The attempt fails only if the work then throws.</summary>
     public TimeSpan? TimeLimit
     {
         get;

@@ -73,7 +73,7 @@ public sealed class DistributedJobStatus
     /// <summary>The <see cref="JobSchedule.TimeZoneId"/>; null if no instance has recorded one.</summary>
     public string? TimeZoneId { get; }
 
-    /// <summary>Whether a change of the schedule has dropped a due tick, and none has started since.</summary>
+    /// <summary>Whether a change of the schedule has dropped a tick, and none has started since.</summary>
     public bool HasDroppedTick { get; }
 
     /// <summary>Whether the ticks of the schedule do not start.</summary>

@@ -58,6 +58,12 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
             return new Obstacle(Invariant($"tick {run.Tick:u} of {path}")) { Until = until };
         if (range is null)
             return Stuck(Invariant($"{path}, which has no result for its last tick up to {time:u}"));
+        // A range can have several ticks, so only the last result shows which one covers the time.
+        if (range.State == TickState.Failed && other.State.Last is { IsMark: false } last
+            && range.From <= last.Tick && last.Tick <= time && time < (last.NextTick ?? range.Until))
+        {
+            return Stuck(Invariant($"the tick {last.Tick:u} of {path}, which has failed"));
+        }
         string outcome = range.State switch
         {
             TickState.Failed => "has failed",

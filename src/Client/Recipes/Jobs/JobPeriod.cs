@@ -21,6 +21,6 @@ public enum TickState
     /// <summary>A policy or an operator has prevented the start.</summary>
     Skipped,
 
-    /// <summary>The tick was due when the schedule changed, and never started.</summary>
+    /// <summary>The tick never started: it was due when the schedule changed, or the change moved it into the past.</summary>
     Dropped,
 }

@@ -85,10 +85,16 @@ internal sealed class DeadLettersCommand
         // A typing error must not look like a queue without dead letters.
         if (await client.ExistsAsync(letters.Path, token) is null)
         {
-            var stat = await client.ExistsAsync(path, token)
-                ?? throw new ToolException(ExitCode.NotFound, $"{path} does not exist");
+            var stat = await client.ExistsAsync(path, token);
+            if (stat is null)
+            {
+                string hosted = $"/queues{path}/queue";
+                bool isName = (await client.ExistsAsync(hosted, token)
+                    ?? await client.ExistsAsync(hosted + DeadLetters.Suffix, token)) is not null;
+                throw new ToolException(ExitCode.NotFound, $"{path} does not exist{(isName ? $"; try {hosted}" : "")}");
+            }
             string? other = path.EndsWith(DeadLetters.Suffix, StringComparison.Ordinal) ? path[..^DeadLetters.Suffix.Length]
-                : stat.NumChildren > 0 && (await client.ExistsAsync($"{path}/queue", token)
+                : stat.Value.NumChildren > 0 && (await client.ExistsAsync($"{path}/queue", token)
                     ?? await client.ExistsAsync($"{path}/queue{DeadLetters.Suffix}", token)) is not null ? $"{path}/queue"
                 : null;
             if (other is not null)

@@ -30,7 +30,7 @@ internal static class JobCommands
         Create("rerun", "Request another run of a tick that has ended.", Time("TICK", "the tick, as 'job results' shows it")),
         Create("force", "Run a tick without waiting for its dependencies.", Time("TICK", "a tick that waits or has ended")),
         Create(
-            "mark", "Mark a tick or a range as succeeded, without running it.", Time("TICK", "the tick, or the earliest time"),
+            "mark", "Mark a tick, or each tick in a range, as succeeded.", Time("TICK", "the tick, or the earliest time"),
             Time("TO", "the latest time or date of a range", ArgumentArity.ZeroOrOne)),
         Create(
             "fill", "Request a run of each tick in a past range.", Time("FROM", "the earliest time or date"),
@@ -79,6 +79,7 @@ internal static class JobCommands
             LocalZone = TimeZoneInfo.Local,
             SearchRoot = root ?? "/",
             BeforeFill = (status, from, to) => ConfirmFillAsync(scope, status, from, to),
+            AfterMark = scope.IsJson ? null : WriteMarked,
         };
         request.Check();
         var job = new DistributedJobController(await scope.ConnectAsync(), path) { ReadSchedule = ReadSchedule };
@@ -92,6 +93,27 @@ internal static class JobCommands
         using var output = StandardOutput.OpenText();
         foreach (var (name, range) in runs)
             output.WriteLine(SchedulingCommands.Describe(range) + (withDependents ? $" of {Printable.Line(name)}" : ""));
+        if (request.Action == "run" && await ExplainAsync(FindFailedTickAsync(job, scope.CancellationToken)) is { } failed)
+        {
+            Messages.Warning(
+                "this run does not replace the failed tick; if other jobs wait for that, use: "
+                + $"coordination job rerun {Printable.Line(path)} {SchedulingCommands.Time(failed)} --dependents");
+        }
+    }
+
+    private static async Task<DateTimeOffset?> FindFailedTickAsync(DistributedJobController job, CancellationToken token)
+    {
+        var tick = (await job.GetResultsAsync(token)).LastOrDefault(static result => result.Run == 0)?.Tick;
+        var periods = (await job.GetStatusAsync(token)).Periods;
+        return periods.Any(period => period.State == TickState.Failed && period.From <= tick && tick < period.Until) ? tick : null;
+    }
+
+    private static void WriteMarked(JobPeriod period)
+    {
+        string end = period.Until == DateTimeOffset.MaxValue ? "and all later time"
+            : $"until {SchedulingCommands.Time(period.Until)}";
+        using var output = StandardOutput.OpenText();
+        output.WriteLine($"marked {SchedulingCommands.Time(period.From)} {end}");
     }
 
     private static JobSchedule? ReadSchedule(string description) => CronSchedule.Parse("@every 1s").Read(description);

@@ -40,7 +40,7 @@ internal static class SchedulingCommands
     private static Command Create<TStatus, TJson>(
         string name, string description,
         Func<ICoordinationClient, IAsyncEnumerable<TreeZnode>, CancellationToken, Task<List<TStatus>>> read,
-        Func<TStatus, TJson> toJson, Action<IEnumerable<TJson>> writeTable,
+        Func<TStatus, TJson> toJson, Action<IEnumerable<TStatus>> writeTable,
         (Option<bool> Option, Func<TStatus, bool> IsProblem)? check = null)
         where TJson : JsonRecord
     {
@@ -60,7 +60,7 @@ internal static class SchedulingCommands
             if (scope.IsJson)
                 JsonOutput.WriteList(found.Select(toJson));
             else
-                writeTable(found.Select(toJson));
+                writeTable(found);
             int exitCode = unreadable.Report();
             return isChecked && found.Count > 0 ? ExitCode.ConditionFailed : exitCode;
         });
@@ -81,23 +81,30 @@ internal static class SchedulingCommands
         }
     }
 
-    private static void WriteTable(IEnumerable<JobJson> jobs)
+    private static void WriteTable(IEnumerable<DistributedJobStatus> jobs)
     {
         var table = new ConsoleTable("PATH", "SCHEDULE", "LAST", "OWNER", "NEXT", "RESULT");
-        foreach (var job in jobs)
+        foreach (var status in jobs)
         {
+            var job = ToJson(status);
             // A running tick is more recent than any result.
             var (tick, owner, result) = job.Running.LastOrDefault() is { } running
                 ? (running.Tick, running.Owner, Describe(running))
                 : (job.Last?.Tick, job.Last?.Owner,
                     job.Last?.Message is { } message ? $"{job.Last.Outcome}: {message}" : job.Last?.Outcome);
+            var skipped = status.Periods.Reverse().TakeWhile(static period => period.State == TickState.Skipped).LastOrDefault();
+            // An earlier success must not hide what has happened since.
+            bool isOutdated = status is { Running.Count: 0, Last.Outcome: JobOutcome.Succeeded }
+                && (job.IsOverdue || skipped is not null);
             string?[] states =
             [
-                result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
+                isOutdated ? null : result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
                 job.IsHanging ? "delays its next tick or exceeds its time limit" : null,
                 job.HasDroppedTick ? "a change of the schedule has dropped a tick" : null,
                 .. job.Waiting.Select(static wait => $"{wait.Tick} waits for {wait.Reason}"),
                 .. job.Requested.Take(1).Select(Describe),
+                skipped is null ? null : $"skipped the ticks since {Time(skipped.From)}",
+                isOutdated ? $"last run {result}" : null,
             ];
             table.Add(
                 job.Path, job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-",
@@ -106,10 +113,10 @@ internal static class SchedulingCommands
         table.Write();
     }
 
-    private static void WriteTable(IEnumerable<PartitionJson> partitions)
+    private static void WriteTable(IEnumerable<PartitionStatus> partitions)
     {
         var table = new ConsoleTable("PATH", "#PARTITION", "OWNER", "TOKEN", "ASSIGNED", "STANDBYS");
-        foreach (var partition in partitions)
+        foreach (var partition in partitions.Select(ToJson))
         {
             table.Add(
                 partition.Path, partition.Partition.ToString(CultureInfo.InvariantCulture), partition.Owner ?? "-",

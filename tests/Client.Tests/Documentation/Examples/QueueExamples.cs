@@ -49,6 +49,7 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
     // example: chargeworker
     public sealed record Order(string Customer, decimal Amount);
 
+    [JsonSourceGenerationOptions(RespectRequiredConstructorParameters = true)]
     [JsonSerializable(typeof(Order))]
     public sealed partial class ShopJson : JsonSerializerContext;
 

@@ -19,6 +19,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     private int _period;
     private int _next = Never;
     private int _passedOver;
+    private int? _lastEnded;
 
     public List<JobModel> Dependencies { get; } = [];
 
@@ -45,7 +46,12 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         _next = After(now);
         if (old != _next)
             Array.Clear(_cover, _next, Never - _next);
-        CoverUnknown(old, _next, old <= now ? new Run(TickState.Dropped) : _cover[old - 1]);
+        // The expected tick moves to the nearest new one. It is lost if that has passed since the last run.
+        int nearest = Enumerable.Range(1, Never - 1).Where(IsTick).MinBy(tick => Math.Abs(tick - old));
+        int? lastRun = _open.Where(static one => one.Value.TakesRoom).Select(static one => (int?)one.Key.Tick)
+            .Append(_lastEnded).Max();
+        bool isLost = old <= now || (lastRun < nearest && nearest <= now);
+        CoverUnknown(old, _next, isLost ? new Run(TickState.Dropped) : _cover[old - 1]);
         var kept = _owed.Where(one => !one.IsFill || IsTick(one.Tick)).ToList();
         _owed.Clear();
         _owed.AddRange(kept.Select(one => one with { Until = Math.Min(one.Until, After(one.Tick)) }));
@@ -81,6 +87,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         Require(until <= _next, "too early: future ticks were marked");
         _owed.RemoveAll(one => tick <= one.Tick && one.Tick < until);
         Array.Fill(_cover, new Run(TickState.Succeeded), tick, until - tick);
+        _lastEnded = _lastEnded >= until ? _lastEnded : tick;
     }
 
     /// <summary>An attempt starts. Only a rerun names the end of its time.</summary>
@@ -118,6 +125,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         Require(_results.Add((tick, number)), "two results for a run");
         Require(_open.Remove((tick, number), out var run), "two results: the run has not started");
         run!.State = hasSucceeded ? TickState.Succeeded : TickState.Failed;
+        _lastEnded = Math.Max(_lastEnded ?? tick, tick);
     }
 
     public void Skip(int first, int last, string reason, bool wasReady, int now)

@@ -317,8 +317,10 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
                 job.Model.Force(tick);
                 break;
             case "mark":
-                var mark = commands.Mark(time, Chance(50) ? null : time.AddMinutes(_random.Next(1, 10)), now);
-                job.Model.Mark(tick, MinuteOf(mark.Results[^1].NextTick!.Value));
+                var mark = commands.Mark(
+                    time, Chance(50) ? null : time.AddMinutes(_random.Next(1, 10)), new MinuteSchedule(job.Period), now);
+                JobModel.Require(mark.Results[^1].Tick >= time, "too early: a tick before the range was marked");
+                job.Model.Mark(MinuteOf(mark.Results[^1].Tick), MinuteOf(mark.Results[^1].NextTick!.Value));
                 job.Store(mark, now);
                 break;
             default:

@@ -39,15 +39,14 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
     internal RunRequest RerunOf(DateTimeOffset tick)
     {
         tick = Resolve(tick, results.Select(static result => result.Tick));
-        return FindRerun(tick) ?? throw new InvalidOperationException(
-            Invariant($"{path} has no result for {tick:u}; fill a range to run older ticks"));
+        return FindRerun(tick) ?? throw NoResult(Resolve(tick, OpenTicks));
     }
 
     internal JobChange Force(DateTimeOffset tick)
     {
         tick = Resolve(tick, OpenTicks.Concat(results.Select(static result => result.Tick)));
         if (job.HasStarted(tick))
-            throw new InvalidOperationException(Invariant($"tick {tick:u} of {path} has already started"));
+            throw AlreadyStarted(tick);
         List<DateTimeOffset> forced = [.. job.Record.Forced.Append(tick).Distinct()];
         if (forced.Count > TickRecord.MaxOpen)
             throw new InvalidOperationException(Invariant($"{path} has {TickRecord.MaxOpen} forced runs that have not started"));
@@ -60,11 +59,13 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
         return Change(Add(Withdraw(Control, tick, tick), run), record);
     }
 
-    internal JobChange Mark(DateTimeOffset tick, DateTimeOffset? until, DateTimeOffset now)
+    internal JobChange Mark(DateTimeOffset tick, DateTimeOffset? until, JobSchedule? schedule, DateTimeOffset now)
     {
         tick = Resolve(tick, OpenTicks.Concat(results.Select(static result => result.Tick)));
         if (tick < DateTimeOffset.UnixEpoch)
             throw new InvalidOperationException("the range begins before 1970");
+        if (until is { } limit)
+            (tick, until) = PeriodsIn(tick, limit, schedule);
         var state = State;
         var added = new List<JobResult>();
         const string Message = "marked as succeeded by an operator";
@@ -75,7 +76,7 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
             state = state.AdvancedTo(tick) with { Next = wait.NextTick };
             until = state.Frontier;
         }
-        if (tick >= state.Frontier || (tick > state.Cursor && tick > now))
+        if (tick >= state.Frontier || (tick > state.Cursor && tick > now && job.Record.At(tick)?.State != TickState.Dropped))
             throw NotReached();
         var end = until ?? EndOf(tick) ?? Control.WaitOf(tick)?.NextTick ?? job.Record.At(tick) switch
         {
@@ -137,6 +138,18 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
             .Append(range.Until).Min();
     }
 
+    // A part of a period would release the dependents of a tick outside the range, or hold those of a tick inside it.
+    private (DateTimeOffset From, DateTimeOffset Until) PeriodsIn(DateTimeOffset from, DateTimeOffset until, JobSchedule? schedule)
+    {
+        if (until <= from)
+            throw new InvalidOperationException("the range ends before it begins");
+        if (from > State.Frontier)
+            throw NotReached();
+        var first = TickBounds.AtOrAfter(this, schedule, from);
+        return first < until ? (first, TickBounds.AtOrAfter(this, schedule, until))
+            : throw new InvalidOperationException($"{path} has no tick in that range");
+    }
+
     private RunRequest? FindRerun(DateTimeOffset tick)
     {
         if (results.Any(result => !result.IsMark && (result.Tick == tick || result.FirstTick == tick)))
@@ -177,6 +190,21 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
         record ??= job.Record;
         return new JobChange(State, control.For(State, record), record.For(State, control), []);
     }
+
+    private InvalidOperationException NoResult(DateTimeOffset tick)
+    {
+        if (job.HasStarted(tick))
+            return AlreadyStarted(tick);
+        string problem = Invariant($"{path} has no result for {tick:u}");
+        if (tick >= State.Frontier)
+            return new(Invariant($"{problem}, which is in the future or has not started; its next tick is {State.Next:u}"));
+        if (results.Where(static result => !result.IsMark).MinBy(result => (result.Tick - tick).Duration()) is { } nearest)
+            problem += Invariant($"; the nearest tick with a result is {nearest.Tick:u}");
+        return new($"{problem}; fill a range to run ticks without one");
+    }
+
+    private InvalidOperationException AlreadyStarted(DateTimeOffset tick) => new(
+        Invariant($"tick {tick:u} of {path} still runs or waits for a retry; to start it again now, cancel it and then rerun it"));
 
     private InvalidOperationException NotReached() => new(
         Invariant($"{path} has reached only {State.Cursor:u}; later ticks start when they are due and the job is not paused"));

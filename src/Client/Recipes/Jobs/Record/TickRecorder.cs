@@ -89,11 +89,22 @@ internal sealed class TickRecorder
         return true;
     }
 
+    // The expected tick moves to the nearest tick of a new schedule. If that has passed and nothing has run since, a run is lost.
+    private bool MovesIntoPast(DateTimeOffset expected, DateTimeOffset next, DateTimeOffset now)
+    {
+        var old = _before.State!;
+        var lastRun = old.Running.Select(static entry => (DateTimeOffset?)entry.Tick).Append(old.Last?.Tick).Max();
+        if (old.Schedule == _write.State.Schedule || lastRun is null)
+            return false;
+        var passed = _job.Schedule.Latest(lastRun.Value, now);
+        return passed > lastRun && expected - passed <= next - expected;
+    }
+
     // The schedule or its dates have changed.
     private JobControl MoveNextTick(DateTimeOffset old, DateTimeOffset next, JobControl control, DateTimeOffset now)
     {
         _ranges.Clear(next, DateTimeOffset.MaxValue);
-        if (old <= now)
+        if (old <= now || MovesIntoPast(old, next, now))
         {
             _ranges.SetWhereUnknown(new TickRange(old, next, TickState.Dropped));
             return control;
