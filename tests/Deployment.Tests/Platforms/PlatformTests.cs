@@ -99,8 +99,10 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
     private async Task<string> ServeAndRunAsync(string platform, params string[] command)
     {
         int port = FreePort.Take();
+        // Under qemu, compiling the code of the first request outlasts the default timeout of a session.
+        string[] patient = platform == Arm ? ["--tick-time=60000"] : [];
         var serve = await tool.StartInfoAsync(
-            platform, tool.Assembly, "serve", $"--client-port={port}", "--http-port=0", "--gateway-port=0");
+            platform, tool.Assembly, ["serve", $"--client-port={port}", "--http-port=0", "--gateway-port=0", .. patient]);
         serve.WorkingDirectory = _folder.Path;
         await using var silo = new RunningProgram(serve);
         await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh") || silo.Exit.IsCompleted, MaxTime, () => silo.Output);
