@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Grains;
 using Coordination.Hosting;
 using Coordination.Hosting.Modes;
@@ -16,26 +17,29 @@ namespace Coordination.Gateway.Tests;
 public sealed class LogGrainPlacementTests
 {
     private readonly int _observerPort = FreePort.Take();
+    private readonly int _clientPort = FreePort.Take();
 
     [Fact]
     public async Task Log_grain_moves_to_a_participant_although_the_observer_has_less_load()
     {
         await using var database = await PostgresServer.StartAsync();
-        await using var observer = await StartAsync(database, "observer", _observerPort);
+        await using var observer = await StartAsync(database, "observer", _observerPort, FreePort.Take());
         await observer.Orleans.GetRequiredService<IGrainFactory>().GetGrain<ILogGrain>(0).ReadTailAsync();
 
-        await using var participant = await StartAsync(database, "participant", FreePort.Take());
+        await using var participant = await StartAsync(database, "participant", FreePort.Take(), _clientPort);
 
-        await Wait.UntilAsync(() => participant.Services.GetRequiredService<TermDriver>().IsWriter);
-        await Wait.UntilAsync(() => observer.Services.GetRequiredService<TermDriver>().IsForwarding);
+        await using var client = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _clientPort));
+        // A term begins with a write.
+        await Wait.UntilAsync(async () =>
+            (await client.SetDataAsync("/", [1])).IsOk && participant.Services.GetRequiredService<TermDriver>().IsWriter);
     }
 
-    private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort)
+    private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort, int clientPort)
     {
         string[] arguments =
         [
             "--database", database.ConnectionString, "--peer-type", role, "--log-grain", "true", "--silo-lease", "120000",
-            "--http-port", "0", "--client-port", $"{FreePort.Take()}", "--silo-port", $"{siloPort}", "--gateway-port", "0",
+            "--http-port", "0", "--client-port", $"{clientPort}", "--silo-port", $"{siloPort}", "--gateway-port", "0",
         ];
         var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
         var setup = new SiloSetup(SiloOptionsReader.Read(values))

@@ -36,6 +36,9 @@ public sealed class EnsembleCluster : ITestCluster
     /// <summary>Replaces <see cref="ClusterOptions.Environment"/>, for variables that name the folders of this ensemble.</summary>
     public Func<int, IReadOnlyDictionary<string, string>>? Environment { get; set; }
 
+    /// <summary>The options with which the tool changes the servers. It needs none on their machine.</summary>
+    public IReadOnlyList<string> Login { get; set; } = [];
+
     /// <inheritdoc cref="TestCluster.StartAsync"/>
     public static async Task<EnsembleCluster> StartAsync(ClusterOptions? options = null)
     {
@@ -65,7 +68,7 @@ public sealed class EnsembleCluster : ITestCluster
         var leader = Silos[await this.FindLeaderAsync()];
         var silo = Launch();
         await silo.ExpectOutputAsync("Add it with 'coordination ensemble add'");
-        var added = await ToolRun.RunAsync(leader.HostAndPort, "ensemble", "add", LineOf(Silos.Count - 1));
+        var added = await ToolRun.RunAsync(leader.HostAndPort, ["ensemble", "add", LineOf(Silos.Count - 1), .. Login]);
         Assert.True(added.ExitCode == 0, added.Error);
         await silo.WaitUntilReadyAsync();
         return silo;

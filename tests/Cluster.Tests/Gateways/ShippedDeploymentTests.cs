@@ -14,6 +14,7 @@ namespace Coordination.Cluster.Tests.Gateways;
 public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int MaxSilos = 5;
+    private const string SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=";
 
     private readonly Stack<IAsyncDisposable> _owned = [];
 
@@ -79,11 +80,13 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
         int port = int.Parse(Find(chart, @"--gateway-port=(\d+)").First(), CultureInfo.InvariantCulture);
         var networks = Own(await SiloNetworks.MakeAsync(MaxSilos));
         networks.JoinTestToSilos();
-        var cluster = Own(await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.Default with
+        var cluster = Own(await EnsembleCluster.StartAsync(ClusterOptions.Default with
         {
             Networks = networks,
-            Arguments = silo => ["--silo-address", $"{networks.SiloAddressOf(silo)}", .. arguments],
+            Arguments = silo => ["--silo-address", $"{networks.SiloAddressOf(silo)}", "--super-digest", SuperDigest, .. arguments],
         }));
+        // The chart, too, creates a superuser for its hooks.
+        cluster.Login = ["--digest", "super:test"];
         var service = Own(new TcpProxy(new IPEndPoint(networks.SiloAddressOf(0), port)));
 
         await ChangeSilosAsync(cluster, $"{service.EndPoint}");
@@ -128,7 +131,7 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
         for (int silo = MaxSilos - 1; silo >= first.Length; silo--)
         {
             if (cluster is EnsembleCluster ensemble)
-                await ensemble.OperateAsync(0, 0, "remove", $"{silo + 1}");
+                await ensemble.OperateAsync(0, 0, ["remove", $"{silo + 1}", .. ensemble.Login]);
             if (!cluster.Silos[silo].HasExited)
                 await cluster.Silos[silo].TerminateAsync(Wait.Timeout);
             await ExpectSilosAsync(silo, "removed");
