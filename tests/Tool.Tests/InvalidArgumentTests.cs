@@ -112,7 +112,7 @@ public sealed class InvalidArgumentTests
         foreach (string[] options in invalid)
         {
             var run = await ToolRun.RunAsync(_servers, ["ls", "/", .. options]);
-            Assert.StartsWith($"coordination: {options[1]} ", run.Error);
+            Assert.StartsWith($"coordination: {options[^1]} ", run.Error);
             Assert.Single(run.Error.TrimEnd().Split('\n'));
             Assert.Equal(2, run.ExitCode);
         }
