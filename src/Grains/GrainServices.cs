@@ -1,3 +1,4 @@
+using Coordination.Grains.Clients;
 using Coordination.Grains.Subscriptions;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
@@ -14,7 +15,7 @@ internal static class GrainServices
         return services.AddSingleton<ReplicaReader>().AddSingleton<TicketVerifier>().AddSingleton<SessionBackstop>()
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()
-            .AddSingleton<AbandonedRecords>().AddSingleton<GatewayList>()
+            .AddSingleton<AbandonedRecords>().AddSingleton<GatewayList>().AddSingleton<ResponseWindows>()
             .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 

@@ -3,6 +3,7 @@ using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
 using Coordination.Engine.Tree;
+using Coordination.Grains.Clients;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Subscriptions;
 using Coordination.Protocol;
@@ -19,13 +20,12 @@ namespace Coordination.Grains;
 /// <remarks>This project contains the grains that Orleans clients call. They read the silo's <see cref="Replica"/>, and write
 /// through its pipeline, as the gateway does for ZooKeeper clients.</remarks>
 [Reentrant]
-internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, SubscriptionHost host, IdleZnodes idle)
+internal sealed class ZnodeGrain(
+    GrainWriter writer, ActivityRecorder activity, SubscriptionHost host, IdleZnodes idle, ResponseWindows windows)
     : Grain, IZnodeGrain, IIncomingGrainCallFilter
 {
     // The length of a read's record without its path.
     private const int ReadLength = 5;
-    private const int MinSharedBytes = 4096;
-    private const int MinSharedChildren = 64;
 
     private static readonly TimeSpan _sweepPeriod = TimeSpan.FromSeconds(5);
 
@@ -33,8 +33,6 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     private string? _pathText;
     private ZnodeSubscriptions? _subscriptions;
     private IGrainTimer? _sweeps;
-    private SharedCopy<byte[]>? _data;
-    private SharedCopy<string[]>? _names;
     private int _calls;
     private bool _isCountedAsIdle;
 
@@ -88,8 +86,8 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     }
 
     public Task<ZnodeData> GetAsync(SessionTicket? ticket = null) => ReadAsync(
-        ticket, Permissions.Read,
-        (state, node, _) => new ZnodeData(node.HasData ? DataOf(node) : null, node.Stat, state.LastZxid));
+        ticket, Permissions.Read, static (_, node) => node.Data.Length,
+        static (state, node, _) => new ZnodeData(node.HasData ? node.Data.ToArray() : null, node.Stat, state.LastZxid));
 
     public Task<ZnodeStat> FindAsync(SessionTicket? ticket = null) => LookAsync(
         ticket,
@@ -104,12 +102,12 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
     public async Task<long> DeleteAsync(int expectedVersion = -1, SessionTicket? ticket = null) =>
         (await WriteAsync(new DeleteOperation(_path, expectedVersion), ticket)).Zxid;
 
-    public Task<Messages.ZnodeChildren> GetChildrenAsync(SessionTicket? ticket = null) =>
-        ReadAsync(
-            ticket, Permissions.Read, (state, node, _) => new Messages.ZnodeChildren(NamesOf(node), node.Stat, state.LastZxid));
+    public Task<Messages.ZnodeChildren> GetChildrenAsync(SessionTicket? ticket = null) => ReadAsync(
+        ticket, Permissions.Read, static (_, node) => node.Children.NameBytes + node.ChildCount,
+        static (state, node, _) => new Messages.ZnodeChildren(CopyNames(node), node.Stat, state.LastZxid));
 
     public Task<ZnodeAcl> GetAclAsync(SessionTicket? ticket = null) =>
-        ReadAsync(ticket, Permissions.Read | Permissions.Admin, static (state, node, identities) =>
+        ReadAsync(ticket, Permissions.Read | Permissions.Admin, SizeOfAcl, static (state, node, identities) =>
         {
             var acl = state.Tree.Acls[node.AclId];
             bool maySet = AccessRules.Allows(acl, Permissions.Admin, identities);
@@ -169,28 +167,15 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
         return await OpenSubscriptions().SubscribeAsync(observer, subscriber, ticket?.Seen ?? 0);
     }
 
+    private static long SizeOfAcl(CoordinationState state, Znode node) =>
+        state.Tree.Acls[node.AclId].ToArray().Sum(static entry => entry.Identity.Id?.Length ?? 0);
+
     private static string[] CopyNames(Znode node)
     {
         var names = new List<string>(node.ChildCount);
         foreach (var child in node.Children)
             names.Add(Encoding.UTF8.GetString(child.Name));
         return [.. names];
-    }
-
-    private string[] NamesOf(Znode node)
-    {
-        if (node.ChildCount < MinSharedChildren)
-            return CopyNames(node);
-        _names ??= new SharedCopy<string[]>(CopyNames);
-        return _names.Of(node);
-    }
-
-    private byte[] DataOf(Znode node)
-    {
-        if (node.Data.Length < MinSharedBytes)
-            return node.Data.ToArray();
-        _data ??= new SharedCopy<byte[]>(static large => large.Data.ToArray());
-        return _data.Of(node);
     }
 
     private ZnodeSubscriptions OpenSubscriptions()
@@ -230,30 +215,41 @@ internal sealed class ZnodeGrain(GrainWriter writer, ActivityRecorder activity, 
 
     // A missing znode may have been created on another silo, by a client that has notified this one. So it is looked up again after
     // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
-    private Task<T> ReadAsync<T>(SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, Identity[], T> read)
+    private Task<T> ReadAsync<T>(
+        SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, long> sizeOf,
+        Func<CoordinationState, Znode, Identity[], T> read)
     {
-        return LookAsync(ticket, Look, confirmsMissing: host.Reader.IsShared);
+        return LookAsync(
+            ticket, (state, identities) => read(state, Find(state, identities), identities),
+            (state, identities) => sizeOf(state, Find(state, identities)), confirmsMissing: host.Reader.IsShared);
 
-        T Look(CoordinationState state, Identity[] identities)
+        Znode Find(CoordinationState state, Identity[] identities)
         {
             var node = state.Tree.Find(_path) ?? throw new ZnodeException(ErrorCode.NoNode, Path, state.LastZxid);
-            return read(state, Checked(state, node, identities, needed), identities);
+            return Checked(state, node, identities, needed);
         }
     }
 
     private async Task<T> LookAsync<T>(
-        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look, bool confirmsMissing = false)
+        SessionTicket? ticket, Func<CoordinationState, Identity[], T> look,
+        Func<CoordinationState, Identity[], long>? measure = null, bool confirmsMissing = false)
     {
         var caller = await host.Verifier.VerifyAsync(Path, ticket);
+        long seen = ticket?.Seen ?? 0;
         T result;
         try
         {
-            result = await host.Reader.LookAsync(Path, ticket?.Seen ?? 0, state => look(state, caller.Identities));
+            if (measure is not null)
+            {
+                long size = await host.Reader.LookAsync(Path, seen, state => measure(state, caller.Identities));
+                await windows.ReserveAsync(Path, size);
+            }
+            result = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
         }
         catch (ZnodeException error) when (error.Code == ErrorCode.NoNode && confirmsMissing)
         {
             await host.Reader.TryCatchUpAsync(Path);
-            return await LookAsync(ticket, look);
+            return await LookAsync(ticket, look, measure);
         }
         catch (ZnodeException)
         {

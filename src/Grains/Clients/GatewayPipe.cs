@@ -7,12 +7,11 @@ namespace Coordination.Grains.Clients;
 /// <summary>The connection of an Orleans client as Orleans sees it: with checked headers, and in turns.</summary>
 /// <remarks>Orleans queues every message that it can read, and every response. Here, a flood waits in its sender's socket instead,
 /// and so do the calls of a client that does not read its responses.</remarks>
-internal sealed class GatewayPipe(IDuplexPipe transport, HeaderRewriter rewriter) : PipeReader, IDuplexPipe
+internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, HeaderRewriter rewriter) : PipeReader, IDuplexPipe
 {
     public const int MessagesPerTurn = 16;
 
     private readonly Pipe _checked = new(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
-    private readonly WatchedOutput _output = new(transport.Output);
     private readonly byte[] _start = new byte[HeaderRewriter.MaxStart];
     // The bytes of the current message that are still to be copied.
     private long _remaining;
@@ -21,14 +20,14 @@ internal sealed class GatewayPipe(IDuplexPipe transport, HeaderRewriter rewriter
 
     public PipeReader Input => this;
 
-    public PipeWriter Output => _output;
+    public PipeWriter Output => output;
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         ReadResult result;
         while (!TryRead(out result))
         {
-            if (_output.Flushing is { IsCompleted: false } flushing)
+            if (output.Flushing is { IsCompleted: false } flushing)
             {
                 await flushing.WaitAsync(cancellationToken);
                 _turn = 1;
@@ -38,10 +37,10 @@ internal sealed class GatewayPipe(IDuplexPipe transport, HeaderRewriter rewriter
                 await Task.Yield();
                 _turn = MessagesPerTurn;
             }
-            var input = await transport.Input.ReadAsync(cancellationToken);
+            var input = await socket.ReadAsync(cancellationToken);
             var rest = Copy(input.Buffer);
             bool needsMore = _turn > 0;
-            transport.Input.AdvanceTo(rest.Start, needsMore ? rest.End : rest.Start);
+            socket.AdvanceTo(rest.Start, needsMore ? rest.End : rest.Start);
             if (input.IsCanceled || (input.IsCompleted && needsMore))
                 await _checked.Writer.CompleteAsync();
             else
@@ -57,13 +56,13 @@ internal sealed class GatewayPipe(IDuplexPipe transport, HeaderRewriter rewriter
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) =>
         _checked.Reader.AdvanceTo(consumed, examined);
 
-    public override void CancelPendingRead() => transport.Input.CancelPendingRead();
+    public override void CancelPendingRead() => socket.CancelPendingRead();
 
     public override void Complete(Exception? exception = null)
     {
         _checked.Writer.Complete();
         _checked.Reader.Complete();
-        transport.Input.Complete(exception);
+        socket.Complete(exception);
     }
 
     // Returns what is left for later.
@@ -105,32 +104,5 @@ internal sealed class GatewayPipe(IDuplexPipe transport, HeaderRewriter rewriter
         _remaining = HeaderRewriter.FramingLength + header + body - replaced;
         _turn--;
         return true;
-    }
-
-    private sealed class WatchedOutput(PipeWriter output) : PipeWriter
-    {
-        private volatile Task<FlushResult>? _flushing;
-
-        /// <summary>The last flush that had to wait for the client.</summary>
-        public Task? Flushing => _flushing;
-
-        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
-        {
-            var flush = output.FlushAsync(cancellationToken);
-            if (flush.IsCompleted)
-                return flush;
-            _flushing = flush.AsTask();
-            return new ValueTask<FlushResult>(_flushing);
-        }
-
-        public override void Advance(int bytes) => output.Advance(bytes);
-
-        public override Memory<byte> GetMemory(int sizeHint = 0) => output.GetMemory(sizeHint);
-
-        public override Span<byte> GetSpan(int sizeHint = 0) => output.GetSpan(sizeHint);
-
-        public override void CancelPendingFlush() => output.CancelPendingFlush();
-
-        public override void Complete(Exception? exception = null) => output.Complete(exception);
     }
 }

@@ -14,7 +14,10 @@ namespace Coordination.Grains.Clients;
 /// <para>The layout is that of Orleans' <c>MessageSerializer</c>: two lengths, flags, an id, the sending and the target grain, and
 /// the sending and the target silo.</para>
 /// </remarks>
-internal sealed class HeaderRewriter(SiloAddress gateway, string address, string? subject)
+/// <param name="gateway">The address of this gateway.</param>
+/// <param name="origin">From <see cref="CallingClient.OriginOf"/>.</param>
+/// <param name="onNamed">Receives the client's name before its first message is delivered.</param>
+internal sealed class HeaderRewriter(SiloAddress gateway, string origin, Action<IdSpan> onNamed)
 {
     public const int FramingLength = 8;
 
@@ -115,9 +118,10 @@ internal sealed class HeaderRewriter(SiloAddress gateway, string address, string
             throw new InvalidDataException("an Orleans client has changed its name");
         var bytes = new ArrayBufferWriter<byte>();
         var writer = Writer.Create(bytes, null!);
-        IdSpanCodec.WriteRaw(ref writer, CallingClient.KeyOf(name, address, subject));
+        IdSpanCodec.WriteRaw(ref writer, CallingClient.KeyOf(name, origin));
         writer.Commit();
         _name = name.ToArray();
         _sender = bytes.WrittenSpan.ToArray();
+        onNamed(new IdSpan(_name));
     }
 }

@@ -17,6 +17,7 @@ internal static class GatewayPort
     // A fatal "unexpected message", from which a client learns that the port expects TLS.
     private static readonly byte[] s_tlsAlert = [0x15, 3, 3, 0, 2, 2, 10];
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_maxLinger = TimeSpan.FromSeconds(3);
 
     /// <summary>Call this after all other middleware was added.</summary>
     public static void Install(IServiceCollection services, bool usesTls)
@@ -24,10 +25,32 @@ internal static class GatewayPort
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>>(
             new ConfigureOptions<SiloConnectionOptions>(connections => connections.ConfigureGatewayInboundConnection(
                 gateway => gateway.Use(next => connection => ScreenAsync(connection, usesTls, next))))));
-        services.AddOptions<SiloConnectionOptions>().Configure<ILocalSiloDetails>(
-            static (connections, self) => connections.ConfigureGatewayInboundConnection(
-                gateway => gateway.Use(next => connection => ServeAsync(connection, self.GatewayAddress, next))));
+        services.AddOptions<SiloConnectionOptions>().Configure<ILocalSiloDetails, ResponseWindows>(
+            static (connections, self, windows) =>
+            {
+                connections.ConfigureSiloInboundConnection(static silo => silo.Use(LingerAfterRejection));
+                connections.ConfigureGatewayInboundConnection(gateway => gateway.Use(LingerAfterRejection)
+                    .Use(next => connection => ServeAsync(connection, self, windows, next)));
+            });
     }
+
+    // Orleans throws this exception for a peer of another cluster, and for a client at the silo port.
+    private static ConnectionDelegate LingerAfterRejection(ConnectionDelegate next) => async connection =>
+    {
+        try
+        {
+            await next(connection);
+        }
+        catch (InvalidOperationException)
+        {
+            await LingerAsync(connection);
+            throw;
+        }
+    };
+
+    // Orleans resets a connection that it rejects. That discards the bytes from which the client would learn the cause.
+    private static async Task LingerAsync(ConnectionContext connection) =>
+        await Task.Delay(s_maxLinger, connection.ConnectionClosed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     // Clients and load balancers connect only to see whether the port is open. That is no failed handshake for the log.
     private static async Task ScreenAsync(ConnectionContext connection, bool usesTls, ConnectionDelegate next)
@@ -35,7 +58,10 @@ internal static class GatewayPort
         if (await PeekAsync(connection) is not { } first)
             return;
         if (usesTls && first != TlsHandshake)
+        {
             await connection.Transport.Output.WriteAsync(s_tlsAlert);
+            await LingerAsync(connection);
+        }
         await next(connection);
     }
 
@@ -48,21 +74,31 @@ internal static class GatewayPort
         return first;
     }
 
-    private static async Task ServeAsync(ConnectionContext connection, SiloAddress gateway, ConnectionDelegate next)
+    private static async Task ServeAsync(
+        ConnectionContext connection, ILocalSiloDetails self, ResponseWindows windows, ConnectionDelegate next)
     {
         var address = ((IPEndPoint)connection.RemoteEndPoint!).Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate;
-        var rewriter = new HeaderRewriter(
-            gateway, (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString(),
+        string origin = CallingClient.OriginOf(
+            self.SiloAddress, (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString(),
             certificate is null ? null : SubjectName.Of(certificate));
         var transport = connection.Transport;
-        connection.Transport = new GatewayPipe(transport, rewriter);
+        var window = new ResponseWindow(transport.Output, TimeProvider.System);
+        IdSpan client = default;
+        var rewriter = new HeaderRewriter(self.GatewayAddress, origin, name =>
+        {
+            client = name;
+            windows.Add(name, window);
+        });
+        connection.Transport = new GatewayPipe(transport.Input, window, rewriter);
         try
         {
             await next(connection);
         }
         finally
         {
+            windows.Remove(client, window);
+            window.Close();
             connection.Transport = transport;
         }
     }

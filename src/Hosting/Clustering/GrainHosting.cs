@@ -111,6 +111,7 @@ internal static class GrainHosting
         silo.Services.AddGrainService<IServingService, ServingService>();
         // The console of another silo asks this one, even if it has no console itself.
         silo.Services.AddGrainService<IReportService, ReportService>();
+        ResponseWindowService.Install(silo.Services);
     }
 
     private static void ConfigureGateway(ISiloBuilder silo, SiloOptions options)

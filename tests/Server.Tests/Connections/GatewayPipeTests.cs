@@ -15,8 +15,14 @@ public sealed class GatewayPipeTests
     private readonly Pipe _fromClient = new(new PipeOptions(pauseWriterThreshold: 0));
     private readonly Pipe _toClient = new();
     private readonly GatewayPipe _pipe;
+    private readonly ManualTimeProvider _time = new();
+    private readonly ResponseWindow _window;
 
-    public GatewayPipeTests() => _pipe = new GatewayPipe(new Transport(_fromClient.Reader, _toClient.Writer), CreateRewriter());
+    public GatewayPipeTests()
+    {
+        _window = new ResponseWindow(_toClient.Writer, _time);
+        _pipe = new GatewayPipe(_fromClient.Reader, _window, CreateRewriter());
+    }
 
     [Theory]
     [InlineData(1)]
@@ -25,7 +31,7 @@ public sealed class GatewayPipeTests
     public async Task Sender_gets_the_real_address_however_the_bytes_arrive(int partLength)
     {
         string target = $"znode/{new string('x', 2000)}";
-        byte[] sent = [.. s_introduction, .. Message("sys.client/a", target), .. Message("sys.client/a+10.9.9.9+CN=admin")];
+        byte[] sent = [.. s_introduction, .. Message("sys.client/a", target), .. Message("sys.client/a+silo+10.9.9.9+CN=admin")];
         var reading = ReadAllAsync();
 
         foreach (byte[] part in sent.Chunk(partLength))
@@ -35,7 +41,7 @@ public sealed class GatewayPipeTests
         }
         await _fromClient.Writer.CompleteAsync();
 
-        const string sender = "sys.client/a+10.0.0.1+CN=a+b";
+        const string sender = "sys.client/a+silo+10.0.0.1+CN=a+b";
         Assert.Equal((byte[])[.. s_introduction, .. Message(sender, target), .. Message(sender)], await reading);
         Assert.Equal([new("ip", "10.0.0.1"), new("x509", "CN=a+b")], CallingClient.PeerOf(GrainId.Parse(sender)));
     }
@@ -57,7 +63,7 @@ public sealed class GatewayPipeTests
     [Fact]
     public async Task Calls_are_read_in_turns_and_not_while_responses_wait()
     {
-        int length = Message("sys.client/a+10.0.0.1+CN=a+b").Length;
+        int length = Message("sys.client/a+silo+10.0.0.1+CN=a+b").Length;
         await _fromClient.Writer.WriteAsync(
             (byte[])[.. s_introduction, .. Enumerable.Range(0, 100).SelectMany(static _ => Message("sys.client/a"))]);
         var turn = (await _pipe.ReadAsync()).Buffer;
@@ -70,6 +76,42 @@ public sealed class GatewayPipeTests
         _toClient.Reader.AdvanceTo((await _toClient.Reader.ReadAsync()).Buffer.End);
 
         Assert.Equal(length, (await Wait.ForAsync(reading)).Buffer.Length);
+    }
+
+    [Fact]
+    public async Task Large_reads_wait_in_order_until_the_client_has_taken_earlier_responses()
+    {
+        var reads = Enumerable.Range(0, 3).Select(_ => _window.ReserveAsync(ResponseWindow.Size)).ToArray();
+        var responding = _window.WriteAsync(new byte[ResponseWindow.Size]);
+        _time.Advance(ResponseWindow.MaxWait / 2);
+        Assert.Equal([true, false, false], reads.Select(static read => read.IsCompleted));
+
+        _toClient.Reader.AdvanceTo((await _toClient.Reader.ReadAsync()).Buffer.End);
+        await responding;
+        Assert.Equal([true, true, false], reads.Select(static read => read.IsCompleted));
+
+        // The second response never comes.
+        _time.Advance(ResponseWindow.MaxIdle);
+        Assert.All(await Wait.ForAsync(Task.WhenAll(reads)), Assert.True);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Reads_of_a_client_that_takes_nothing_are_limited_and_end(bool closes)
+    {
+        Assert.True(await _window.ReserveAsync(ResponseWindow.Size));
+        _ = _window.WriteAsync(new byte[ResponseWindow.Size]).AsTask();
+        var reads = Enumerable.Range(0, ResponseWindow.MaxWaiting).Select(_ => _window.ReserveAsync(1)).ToArray();
+        Assert.False(await Wait.ForAsync(_window.ReserveAsync(1)));
+        Assert.DoesNotContain(reads, static read => read.IsCompleted);
+
+        if (closes)
+            _window.Close();
+        else
+            _time.Advance(ResponseWindow.MaxWait);
+
+        Assert.All(await Wait.ForAsync(Task.WhenAll(reads)), Assert.False);
     }
 
     [Fact]
@@ -89,7 +131,8 @@ public sealed class GatewayPipeTests
         }
     }
 
-    private static HeaderRewriter CreateRewriter() => new(SiloAddress.New(IPAddress.Loopback, 30_000, 0), "10.0.0.1", "CN=a+b");
+    private static HeaderRewriter CreateRewriter() =>
+        new(SiloAddress.New(IPAddress.Loopback, 30_000, 0), "silo+10.0.0.1+CN=a+b", static _ => { });
 
     private static byte[] Message(string sender, string target = "znode/a", byte direction = 1)
     {
@@ -111,6 +154,4 @@ public sealed class GatewayPipeTests
         await Wait.ForAsync(_pipe.CopyToAsync(all));
         return all.ToArray();
     }
-
-    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
