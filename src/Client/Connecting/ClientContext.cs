@@ -31,6 +31,8 @@ internal sealed class ClientContext(
 
     internal ReadWindow Reads { get; } = new(options.TimeProvider);
 
+    internal RequestWindow Window { get; } = new(options.MaxInFlight);
+
     internal ConnectFailures Failures { get; } = new(target.Servers);
 
     internal ClientLog Log => log;

@@ -4,8 +4,7 @@ namespace Coordination.Client.Connecting;
 /// <remarks>As in ZooKeeper's clients, a ping is sent after a third of the session timeout without a request, and after 10 seconds
 /// at the latest. The connection is closed after two thirds of the timeout without a response. With an
 /// <see cref="IClusterTransport"/>, these times are a sixth and two fifths.</remarks>
-internal sealed class Heartbeat(
-    ServerConnection connection, ClientSession session, ReadWindow reads, TimeProvider time, bool isImpatient)
+internal sealed class Heartbeat(ServerConnection connection, ClientSession session, TimeProvider time, bool isImpatient)
 {
     private long _lastSent = time.GetTimestamp();
     private long _lastReceived = time.GetTimestamp();
@@ -47,9 +46,9 @@ internal sealed class Heartbeat(
         // Late responses keep the connection busy, but do not keep the session alive.
         else if (!connection.IsReadOnly && session.Remaining < Period)
             connection.Abort(new TimeoutException($"no response within the session timeout of {session.Timeout}"));
-        // Only a new connection overtakes those responses. It renews the session, and repeats the reads a few at a time.
-        else if (!connection.IsReadOnly && reads.IsExceeded && session.Remaining < session.Timeout / 3)
-            connection.Abort(new TimeoutException("the responses to the reads in flight would outlast the session"));
+        // Only a new connection overtakes those responses. It renews the session, and repeats the requests a few at a time.
+        else if (!connection.IsReadOnly && connection.IsOverloaded && session.Remaining < session.Timeout / 3)
+            connection.Abort(new TimeoutException("the responses to the requests in flight would outlast the session"));
         else if (IsPingDue())
             Ping();
     }

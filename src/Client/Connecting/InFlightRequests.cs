@@ -12,7 +12,9 @@ internal sealed class InFlightRequests(int max)
     private readonly ConcurrentQueue<PendingRequest> _others = new();
     private int _count;
 
-    internal bool HasRoom => Volatile.Read(ref _count) < max;
+    internal int Count => Volatile.Read(ref _count);
+
+    internal bool HasRoom => Count < max;
 
     internal void Add(PendingRequest request)
     {

@@ -41,12 +41,11 @@ internal sealed class ReadWindow(TimeProvider time)
             _expectedLength = LongestValue;
     }
 
-    internal void OnAnswered(PendingRequest request, int length, TimeSpan sessionTimeout)
+    internal void OnAnswered(PendingRequest request, int length, long now, bool isLate)
     {
         if (!Counts(request))
             return;
-        _lastAnswered = time.GetTimestamp();
-        bool isLate = time.GetElapsedTime(request.Timestamp, _lastAnswered) > sessionTimeout / 4;
+        _lastAnswered = now;
         _bytes = Math.Clamp(isLate ? _bytes / 2 : _bytes + BytesPerTimelyResponse, LongestValue, MaxBytes);
         _expectedLength = Math.Max(length, _expectedLength - (_expectedLength / 8));
         Interlocked.Decrement(ref _inFlight);

@@ -141,7 +141,10 @@ internal sealed class ResponseReader(
         // Read-only servers do not keep the session alive.
         if (!connection.IsReadOnly)
             connection.Session.Renew(request.Timestamp);
-        context.Reads.OnAnswered(request, length, connection.Session.Timeout);
+        long now = _time.GetTimestamp();
+        bool isLate = _time.GetElapsedTime(request.Timestamp, now) > connection.Session.Timeout / 4;
+        context.Reads.OnAnswered(request, length, now, isLate);
+        context.Window.OnAnswered(isLate);
         context.LastZxid.Advance(header.Zxid);
         request.Zxid = header.Zxid;
         ClientDiagnostics.Answered(request, header.Error, _time);

@@ -23,6 +23,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     private readonly int _maxRequestLength;
     private readonly InFlightRequests _inFlight;
     private readonly ReadWindow _reads;
+    private readonly RequestWindow _window;
     private readonly Heartbeat _heartbeat;
     private readonly ResponseReader _reader;
     private readonly CancellationTokenSource _closing = new();
@@ -47,7 +48,8 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         _maxRequestLength = context.Options.LongestRequest;
         _inFlight = new InFlightRequests(context.Options.MaxInFlight);
         _reads = context.Reads;
-        _heartbeat = new Heartbeat(this, session, _reads, _time, isImpatient: context.Options.Transport is IClusterTransport);
+        _window = context.Window;
+        _heartbeat = new Heartbeat(this, session, _time, isImpatient: context.Options.Transport is IClusterTransport);
         // Another transport is user code, which must not run on the thread of all clients' timers.
         var tcp = _transport as TcpConnection;
         tcp?.ReportTo(_heartbeat);
@@ -71,9 +73,12 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     /// <summary>Whether another request can be written. Under the gate.</summary>
     internal bool HasRoom => _buffered.Length < MaxBufferedBytes && _inFlight.HasRoom && _reason is null;
 
+    /// <summary>Whether too many responses are still to come, and another connection could repeat their requests.</summary>
+    internal bool IsOverloaded => _reads.IsExceeded || (Session.Extensions.HasOnce && _inFlight.Count > _window.Limit);
+
     /// <summary>Whether this request can be written. Under the gate.</summary>
     internal bool HasRoomFor(PendingRequest request) =>
-        HasRoom && _reads.HasRoomFor(request) && (!NeedsNumber(request) || Session.Writes.HasRoom);
+        HasRoom && _inFlight.Count < _window.Limit && _reads.HasRoomFor(request) && (!NeedsNumber(request) || Session.Writes.HasRoom);
 
     /// <summary>Writes a request, which the next flush sends. Under the gate.</summary>
     /// <returns>Null, or why the request cannot be sent on any connection.</returns>

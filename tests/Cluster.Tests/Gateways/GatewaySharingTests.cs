@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Coordination.Client;
 using Coordination.Grains;
+using Orleans.Runtime;
+using Orleans.Runtime.Placement;
 using ErrorCode = Coordination.Protocol.ErrorCode;
 
 namespace Coordination.Cluster.Tests.Gateways;
@@ -9,6 +11,9 @@ namespace Coordination.Cluster.Tests.Gateways;
 [Trait("Length", "long")]
 public sealed class GatewaySharingTests
 {
+    private const int LargeSize = 900_000;
+    private const int LargeZnodes = 12;
+
 #pragma warning disable CA5350 // ZooKeeper's digests use SHA-1.
     private static readonly string s_superuser =
         $"super:{Convert.ToBase64String(System.Security.Cryptography.SHA1.HashData("super:pw"u8))}";
@@ -19,6 +24,11 @@ public sealed class GatewaySharingTests
         Name = "coordination",
         NeedsNewProcesses = true,
         Arguments = static _ => ["--gateway-address", "::", "--super-digest", s_superuser],
+    };
+
+    private static readonly ClusterOptions s_smallSilos = s_silos with
+    {
+        Environment = static _ => new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x10000000" },
     };
 
     [Fact]
@@ -62,35 +72,55 @@ public sealed class GatewaySharingTests
         }
     }
 
-    [Fact]
-    [Trait("Runs", "alone")]
-    public async Task Flood_of_direct_calls_at_one_silo_harms_no_other_scheduler()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Limited_client_keeps_its_session_during_a_burst_that_outlasts_its_timeout(bool usesOrleans)
     {
-        await using var cluster = await StandaloneCluster.StartAsync(s_silos with
+        await using var cluster = await StandaloneCluster.StartAsync(
+            ClusterOptions.Default with { UsesDefaults = false, Arguments = s_silos.Arguments });
+        string server = cluster.Silos[0].HostAndPort;
+        await using var scheduler = await Scheduler.StartAsync($"{cluster.Gateways[0]}");
+        await using var plain = await CoordinationClient.ConnectAsync(server);
+        var client = usesOrleans ? scheduler.Session.Client : plain;
+        await client.CreateAsync("/own", CreateOptions.Ephemeral);
+        var run = await ToolRun.RunAsync(server, "restrict", "127.0.0.1", "--rate", "50", "--for", "1h", "--digest", "super:pw");
+        Assert.True(run.ExitCode == 0, run.Error);
+
+        await Wait.ForAsync(Task.WhenAll(Enumerable.Range(0, 350).Select(_ =>
+            Task.WhenAll(client.GetDataAsync("/own").AsTask(), client.SetDataAsync("/own", new byte[1]).AsTask()))));
+
+        Assert.Equal(350, (await client.GetDataAsync("/own")).Version);
+    }
+
+    // The noisy client reaches one silo. With three, most of its responses come from the others, and pass through that one.
+    [Theory]
+    [InlineData(ClusterMode.Standalone)]
+    [InlineData(ClusterMode.Ensemble)]
+    [Trait("Runs", "alone")]
+    public async Task Flood_of_direct_calls_harms_no_other_scheduler(ClusterMode mode)
+    {
+        await using var cluster = await TestCluster.StartAsync(mode, s_smallSilos with
         {
-            Environment = static _ => new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x10000000" },
+            Arguments = static _ => ["--gateway-address", "::", "--advertised-gateway-address", $"127.0.0.1:{FreePort.Take()}"],
         });
         await using var link = new TcpProxy(cluster.Gateways[0]);
         await using var quiet = await Scheduler.StartAsync($"[::1]:{cluster.Gateways[0].Port}");
         await using var noisy = await Scheduler.StartAsync($"{link.EndPoint}");
-        var large = noisy.Grains.GetGrain<IZnodeGrain>("/large");
-        await large.CreateAsync(new(new byte[900_000]));
+        await CreateLargeAsync(cluster, noisy);
         await quiet.ExpectLeadingAsync();
 
         var root = noisy.Grains.GetGrain<IZnodeGrain>("/");
         await ExpectLeadingDuringAsync(Task.WhenAll(Enumerable.Range(0, 20_000).Select(_ => root.SetAsync([1]))));
         // Ten times the silo's heap, which the client does not receive.
         link.SilenceAnswers();
-        var reads = Task.WhenAll(Enumerable.Range(0, 3000).Select(_ => large.GetAsync()));
-        await ExpectLeadingDuringAsync(reads.WaitAsync(TimeSpan.FromSeconds(5)));
+        await ExpectLeadingDuringAsync(ReadLargeAsync(noisy, 3000).WaitAsync(TimeSpan.FromSeconds(5)));
 
-        var values = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => quiet.Session.Znode("/large").GetAsync()));
-        Assert.All(values, static value => Assert.Equal(900_000, value.Data!.Length));
+        var values = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => quiet.Session.Znode("/large-0").GetAsync()));
+        Assert.All(values, static value => Assert.Equal(LargeSize, value.Data!.Length));
+        await ReadLargeAsync(quiet, 300);
+        await quiet.ExpectLeadingAsync();
         Assert.DoesNotContain("OutOfMemory", cluster.Output);
-        // The unsent responses still share the earlier value.
-        var direct = quiet.Grains.GetGrain<IZnodeGrain>("/large");
-        await direct.SetAsync(new byte[800_000]);
-        Assert.Equal(800_000, (await direct.GetAsync()).Data!.Length);
 
         async Task ExpectLeadingDuringAsync(Task flood)
         {
@@ -101,6 +131,21 @@ public sealed class GatewaySharingTests
             }
             while (!flood.IsCompleted);
         }
+    }
+
+    [Fact]
+    [Trait("Runs", "alone")]
+    public async Task Burst_of_direct_reads_beyond_the_heaps_of_all_silos_succeeds()
+    {
+        await using var cluster = await EnsembleCluster.StartAsync(s_smallSilos);
+        await using var scheduler = await Scheduler.StartAsync(string.Join(',', cluster.Gateways));
+        await CreateLargeAsync(cluster, scheduler);
+        await scheduler.ExpectLeadingAsync();
+
+        await ReadLargeAsync(scheduler, 900);
+
+        await scheduler.ExpectLeadingAsync();
+        Assert.DoesNotContain("OutOfMemory", cluster.Output);
     }
 
     [Fact]
@@ -122,4 +167,24 @@ public sealed class GatewaySharingTests
         Assert.Equal(1, (await direct.TakeNumbersAsync("jobs", 1)).First);
         Assert.Equal("0000000002", await sequencer.TakeSuffixAsync("jobs", direct.Ticket));
     }
+
+    // Each silo gets the grains of some.
+    private static async Task CreateLargeAsync(ITestCluster cluster, Scheduler scheduler)
+    {
+        var management = scheduler.Grains.GetGrain<IManagementGrain>(0);
+        await Wait.UntilAsync(async () => (await management.GetHosts(onlyActive: true)).Count == cluster.Silos.Count);
+        SiloAddress[] silos = [.. (await management.GetHosts(onlyActive: true)).Keys];
+        for (int index = 0; index < LargeZnodes; index++)
+        {
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, silos[index % silos.Length]);
+            await scheduler.Grains.GetGrain<IZnodeGrain>($"/large-{index}").CreateAsync(new(new byte[LargeSize]));
+        }
+    }
+
+    private static Task ReadLargeAsync(Scheduler scheduler, int count) =>
+        Task.WhenAll(Enumerable.Range(0, count).Select(async index =>
+        {
+            var value = await scheduler.Grains.GetGrain<IZnodeGrain>($"/large-{index % LargeZnodes}").GetAsync();
+            Assert.Equal(LargeSize, value.Data!.Length);
+        }));
 }
