@@ -7,6 +7,7 @@ namespace Aspire.Hosting;
 public static class CoordinationBuilderExtensions
 {
     private const string ClientEndpoint = "client";
+    private const string GatewayEndpoint = "gateway";
     private const string HttpEndpoint = "http";
     private const string Image = "coordination";
 
@@ -78,8 +79,29 @@ public static class CoordinationBuilderExtensions
         return silo.WithVolume(VolumeNameGenerator.Generate(silo, "data"), "/data");
     }
 
+    /// <summary>Opens the silo's gateway, and adds its address as a connection string for <c>AddCoordinationOrleansClient</c>.
+    /// </summary>
+    /// <param name="silo">The silo.</param>
+    /// <param name="name">The name of the connection string.</param>
+    public static IResourceBuilder<IResourceWithConnectionString> AddGateway(
+        this IResourceBuilder<CoordinationResource> silo, [ResourceName] string name) => silo.AddGateway(name, targetPort: null);
+
+    /// <inheritdoc cref="AddGateway(IResourceBuilder{CoordinationResource}, string)"/>
+    public static IResourceBuilder<IResourceWithConnectionString> AddGateway(
+        this IResourceBuilder<CoordinationContainerResource> silo, [ResourceName] string name) =>
+        silo.WithEnvironment("COORDINATION_GATEWAY_ADDRESS", "0.0.0.0").AddGateway(name, targetPort: 30_000);
+
     internal static ReferenceExpression ConnectionStringOf(IResourceWithEndpoints silo) =>
         ReferenceExpression.Create($"{new EndpointReference(silo, ClientEndpoint).Property(EndpointProperty.HostAndPort)}");
+
+    private static IResourceBuilder<ConnectionStringResource> AddGateway<T>(
+        this IResourceBuilder<T> silo, string name, int? targetPort)
+        where T : IResourceWithEndpoints, IResourceWithEnvironment
+    {
+        silo.WithEndpoint(targetPort: targetPort, scheme: "tcp", name: GatewayEndpoint, env: "COORDINATION_GATEWAY_PORT");
+        var address = silo.GetEndpoint(GatewayEndpoint).Property(EndpointProperty.HostAndPort);
+        return silo.ApplicationBuilder.AddConnectionString(name, ReferenceExpression.Create($"{address}"));
+    }
 
     private static void AddToolArguments(CommandLineArgsCallbackContext context, CoordinationResource silo, string? ownFolder)
     {

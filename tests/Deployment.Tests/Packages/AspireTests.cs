@@ -12,6 +12,7 @@ public sealed class AspireTests(PackedLibraries packages)
         if (builder.ExecutionContext.IsPublishMode)
         {
             var container = builder.AddCoordinationContainer("container");
+            container.AddGateway("gateway");
             builder.AddContainer("other", "other").WithReference(builder.AddOrleans("others").WithClustering(container));
             builder.AddCoordinationContainer("registry").WithImageRegistry("registry.example.org");
             builder.AddCoordinationContainer("image").WithImage("shop/coordination");
@@ -26,11 +27,25 @@ public sealed class AspireTests(PackedLibraries packages)
         await using var app = builder.Build();
         await app.StartAsync();
         await app.ResourceNotifications.WaitForResourceAsync("shop", KnownResourceStates.TerminalStates);
+        await app.ResourceNotifications.WaitForResourceAsync("scheduler", KnownResourceStates.TerminalStates);
         var silo = await app.ResourceNotifications.WaitForResourceHealthyAsync("coordination");
         string console = silo.Snapshot.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url;
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         Console.WriteLine(await browser.GetStringAsync($"{console}/api/v1/children/"));
         await app.StopAsync();
+        """;
+
+    private const string Scheduler = """
+        using Coordination.Client;
+        using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Hosting;
+
+        var builder = Host.CreateApplicationBuilder(args);
+        builder.AddCoordinationOrleansClient("silos");
+        using var host = builder.Build();
+        await host.StartAsync();
+        await host.Services.GetRequiredService<ICoordinationClient>().EnsurePathAsync("/scheduled");
+        await host.StopAsync();
         """;
 
     private const string Shop = """
@@ -77,10 +92,12 @@ public sealed class AspireTests(PackedLibraries packages)
         string[] code = [.. (await DocumentationPage.ReadCodeAsync("src/Aspire.Hosting/README.md"))["csharp"]];
         await new ReadmeProgram("Shop", ["Coordination.Orleans", "Microsoft.Orleans.Server"], Shop.Replace("README", code[1]), "")
             .WriteAsync(folder, isClone: false, "2181", "30000");
+        await new ReadmeProgram("Scheduler", ["Coordination.Client.Orleans"], Scheduler, "")
+            .WriteAsync(folder, isClone: false, "2181", "30000");
         string appHost = Directory.CreateDirectory(Path.Combine(folder, "AppHost")).FullName;
         await File.WriteAllTextAsync(Path.Combine(appHost, "appsettings.json"), """{"UseRedis": true, "Database": "shop"}""");
         await File.WriteAllTextAsync(Path.Combine(appHost, "users"), "anna:secret");
-        string program = PackedLibraries.Replace(code[0], "builder.Build().Run();", RunUntilShopEnds);
+        string program = PackedLibraries.Replace(code[0], "builder.Build().Run();", $"{code[2]}\n{RunUntilShopEnds}");
         await File.WriteAllTextAsync(Path.Combine(appHost, "Program.cs"), PackedLibraries.Replace(
             program, "(args)", "(new DistributedApplicationOptions { Args = args, DisableDashboard = true })"));
         string aspire = ReadmeProgram.VersionOf("Aspire.Hosting"), own = ReadmeProgram.VersionOf("Coordination.Aspire.Hosting");
@@ -94,14 +111,15 @@ public sealed class AspireTests(PackedLibraries packages)
               <ItemGroup>
                 <PackageReference Include="Aspire.Hosting.Orleans" Version="{aspire}" />
                 <PackageReference Include="Coordination.Aspire.Hosting" Version="{own}" />
+                <ProjectReference Include="../Scheduler/Scheduler.csproj" />
                 <ProjectReference Include="../Shop/Shop.csproj" />
               </ItemGroup>
             </Project>
             """);
-        await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build AppHost");
+        await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build Scheduler\ndotnet build AppHost");
 
         const string Run = "dotnet bin/Debug/net10.0/AppHost.dll";
-        Assert.Contains("runs-1-reminders-1", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
+        Assert.Matches("runs-1-reminders-1.*scheduled", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
         Assert.Contains("runs-2-reminders-2", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
         Assert.True(Directory.Exists(Path.Combine(appHost, "backups")));
         string sources = await UserMachine.RunAsync(appHost, "cd .coordination/*.run; dotnet nuget list source --format short");
@@ -113,6 +131,7 @@ public sealed class AspireTests(PackedLibraries packages)
         var resources = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(appHost, "manifest.json")))!["resources"]!;
         var container = resources["container"]!;
         Assert.Equal($"coordination:{own} /data", $"{container["image"]} {container["volumes"]![0]!["target"]}");
+        Assert.Equal("30000", $"{container["bindings"]!["gateway"]!["targetPort"]}");
         Assert.Null(container["env"]!["COORDINATION_CONSOLE"]);
         Assert.Equal("CoordinationContainer", $"{resources["other"]!["env"]!["Orleans__Clustering__ProviderType"]}");
     }
