@@ -7,37 +7,39 @@ namespace Coordination.Inspection.Scheduling;
 /// <summary>Finds jobs by the data of their znodes. Their periods lack what released instances have added.</summary>
 internal static class JobReader
 {
-    /// <param name="client">Reads the claims and the controls.</param>
-    /// <param name="tree">The znodes to search, with their data.</param>
+    /// <param name="client">Reads the claims.</param>
+    /// <param name="tree">The znodes to search, with their data. Parents precede their children.</param>
     /// <param name="cancellationToken">Cancels the search.</param>
     public static async Task<List<DistributedJobStatus>> ReadAsync(
         ICoordinationClient client, IAsyncEnumerable<TreeZnode> tree, CancellationToken cancellationToken)
     {
-        var found = new List<(TreeZnode Znode, JobState State)>();
+        var found = new OrderedDictionary<string, FoundJob>();
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
+            if (IsPart(znode) && found.TryGetValue(Paths.Parent(znode.Path)!, out var parent) && parent.TryAdd(znode))
+                continue;
             if (JobState.TryParse(znode.Data.Span) is { } state)
-                found.Add((znode, state));
+                found[znode.Path] = new FoundJob(znode, state);
         }
-        return await ReadAhead.SelectAsync(found, job => ReadStatusAsync(client, job.Znode, job.State, cancellationToken))
+        return await ReadAhead.SelectAsync(found.Values, job => ReadStatusAsync(client, job, cancellationToken))
             .Select(static read => read.Result).ToListAsync(cancellationToken);
     }
 
+    /// <summary>Whether a znode has the name of a job's control or record.</summary>
+    public static bool IsPart(TreeZnode znode) => znode.Name is JobZnodes.ControlName or JobZnodes.RecordName;
+
     private static async Task<DistributedJobStatus> ReadStatusAsync(
-        ICoordinationClient client, TreeZnode job, JobState state, CancellationToken cancellationToken)
+        ICoordinationClient client, FoundJob found, CancellationToken cancellationToken)
     {
-        var children = await Task.WhenAll(ReadChildAsync(JobZnodes.ControlName), ReadChildAsync(JobZnodes.RecordName));
+        var (job, state) = found;
         var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, job, cancellationToken);
         var snapshot = new JobSnapshot(
-            state, new Znode(job.Data, job.Stat.GetValueOrDefault()), JobControl.TryParse(children[0].Span),
+            state, new Znode(job.Data, job.Stat.GetValueOrDefault()), found.Control,
             claims ?? [.. state.Running.Select(static entry => entry.Claim).OfType<string>()])
         {
-            Record = TickRecord.TryParse(children[1].Span) ?? TickRecord.Empty,
+            Record = found.Record ?? TickRecord.Empty,
         };
         return new DistributedJobStatus(job.Path, snapshot, DateTimeOffset.UtcNow);
-
-        async Task<ReadOnlyMemory<byte>> ReadChildAsync(string name) =>
-            (await PermittedReads.DataAsync(client, Paths.Child(job.Path, name), cancellationToken)).GetValueOrDefault().Data;
     }
 
     // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.
@@ -52,6 +54,24 @@ internal static class JobReader
         catch (CoordinationException exception) when (exception is NoNodeException or AccessDeniedException)
         {
             return null;
+        }
+    }
+
+    private sealed record FoundJob(TreeZnode Znode, JobState State)
+    {
+        public JobControl? Control { get; private set; }
+
+        public TickRecord? Record { get; private set; }
+
+        public bool TryAdd(TreeZnode part)
+        {
+            if (part.Name == JobZnodes.ControlName)
+            {
+                Control = JobControl.TryParse(part.Data.Span);
+                return Control is not null;
+            }
+            Record = TickRecord.TryParse(part.Data.Span);
+            return Record is not null;
         }
     }
 }

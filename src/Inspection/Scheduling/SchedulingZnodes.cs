@@ -5,7 +5,7 @@ using Coordination.Inspection.Trees;
 
 namespace Coordination.Inspection.Scheduling;
 
-/// <summary>Finds the znodes that can be jobs or groups of partitions in a tree that is listed without data.</summary>
+/// <summary>Finds the znodes that can be jobs, their parts, or groups of partitions, in a tree without data.</summary>
 internal static class SchedulingZnodes
 {
     // That of an assignment without members. The state of a job is longer.
@@ -20,9 +20,8 @@ internal static class SchedulingZnodes
         long bytes = 0;
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
-            if (znode.Stat is not { EphemeralOwner: 0, DataLength: >= MinDataLength } stat
-                || ResultName.TryParse(znode.Name) is not null
-                || (stat is { Version: 0, NumChildren: 0 } && znode.Name is JobZnodes.RecordName or JobZnodes.ControlName))
+            if (znode.Stat is not { EphemeralOwner: 0 } stat || (stat.DataLength < MinDataLength && !JobReader.IsPart(znode))
+                || ResultName.TryParse(znode.Name) is not null)
             {
                 continue;
             }
@@ -43,7 +42,7 @@ internal static class SchedulingZnodes
     private static async Task<TreeZnode?> ReadAsync(
         ICoordinationClient client, TreeZnode znode, CancellationToken cancellationToken) =>
         await PermittedReads.DataAsync(client, znode.Path, cancellationToken) is { } read
-        && (read.Data.Span.IndexOf("\"job\""u8) >= 0 || read.Data.Span.IndexOf("\"partitions\""u8) >= 0)
+        && (JobReader.IsPart(znode) || read.Data.Span.IndexOf("\"job\""u8) >= 0 || read.Data.Span.IndexOf("\"partitions\""u8) >= 0)
             ? znode with { Stat = read.Stat, Data = read.Data }
             : null;
 }

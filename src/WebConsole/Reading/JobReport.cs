@@ -49,6 +49,9 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
 
         TreeZnode CollectGroup(TreeZnode znode)
         {
+            // Parsing anything else would cost an exception.
+            if (znode.Data.Span.IndexOf("\"partitions\""u8) < 0)
+                return znode;
             if (PartitionAssignment.TryParse(znode.Data.Span) is not { Partitions.Count: > 0 and var count })
                 return znode;
             if (++foundGroups <= MaxGroups && (foundPartitions += count) <= MaxPartitions)
