@@ -12,6 +12,8 @@ namespace Coordination.Client;
 /// <summary>Connects an application to Coordination's silos through Orleans.</summary>
 public static class OrleansHostApplicationBuilderExtensions
 {
+    private const string NamePrefix = "Name=";
+
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Adds an Orleans client that finds all silos, one <see cref="OrleansSession"/>, and its
@@ -38,7 +40,9 @@ public static class OrleansHostApplicationBuilderExtensions
                 "the application has an Orleans client or a silo already, and Orleans allows only one. Use AddOrleansSession "
                 + "with a client of Coordination's cluster, and otherwise the client port");
         }
-        string? name = connection.AsSpan().ContainsAny(':', ';') ? null : connection;
+        string? name = connection.AsSpan().ContainsAny(':', ';') ? null
+            : connection.StartsWith(NamePrefix, StringComparison.OrdinalIgnoreCase) ? connection[NamePrefix.Length..]
+            : connection;
         var target = GatewayConnectionString.Parse(name is null ? connection : builder.Configuration.GetConnectionString(name)
             ?? throw new InvalidOperationException(
                 $"ConnectionStrings:{name} is missing; an address needs a port, as in {name}:30000"));
@@ -59,6 +63,9 @@ public static class OrleansHostApplicationBuilderExtensions
         builder.Services.AddSingleton<IClientConnectionRetryFilter>(provider => new GatewayWait(
             provider.GetRequiredService<GatewayDiscovery>().Routes, target.Cluster, options.InitialConnectTimeout,
             provider.GetRequiredService<ILogger<GatewayDiscovery>>()));
+        // Orleans warns at each call during an outage, which the discovery reports once. Later rules override this one.
+        builder.Services.Configure<LoggerFilterOptions>(static logging =>
+            logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans.Messaging.GatewayManager", LogLevel.Error, null)));
         builder.Services.AddOrleansSession(
             defaults => options with { LoggerFactory = options.LoggerFactory ?? defaults.LoggerFactory });
     }

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Net;
+using Coordination.Client.Connecting;
 
 namespace Coordination.Client.Gateways;
 
@@ -11,9 +12,11 @@ internal sealed record GatewayConnectionString(EndPoint[] Gateways, string Root,
     /// <exception cref="FormatException">The text is invalid. The message does not contain the password.</exception>
     public static GatewayConnectionString Parse(string text)
     {
+        if (KeyStoreFile.IsContent(text))
+            throw new FormatException("the connection string has the content of a PEM file, but needs its path");
         string[] parts = text.Split(';', 2);
-        string[] hosts = parts[0].Split('/')[0].Split(',', StringSplitOptions.TrimEntries);
-        if (!hosts.All(HasPort))
+        string[] hosts = parts[0].Split('/')[0].Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (hosts.Length == 0 || !hosts.All(HasPort))
             throw new FormatException("the connection string must begin with HOST:PORT of each gateway, such as silo1:30000");
         var target = ConnectionTarget.Parse(parts[0]);
         var settings = ParseSettings(parts.ElementAtOrDefault(1));

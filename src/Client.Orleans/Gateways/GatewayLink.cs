@@ -41,7 +41,7 @@ internal sealed class GatewayLink(ConnectionContext connection, Serializer seria
     {
         var transport = connection.Transport;
         Problem = transport == Socket
-            ? "no Orleans gateway responds there; check that this is a --gateway-port, and not the client port or the silo port"
+            ? "no Orleans gateway responds there yet; check that this is a --gateway-port, and not the client port or the silo port"
             : "the connection ended after the TLS handshake; the silo's log says whether it rejects the client's certificate";
         connection.Transport = new ObservedPipe(transport, this);
         try

@@ -7,6 +7,8 @@ internal sealed class LinkWatchdog(GatewayRoutes routes)
     // Early enough for several attempts within the default timeout of a session.
     private const int MaxSilentBehindProxy = 5;
     private const int MaxFailures = 2;
+    // A firewall or a NAT can forget all connections, and accept new ones. A session gives up its own connection after this time.
+    private const int MaxSilentAtFirst = 8;
     // As long as the calls of a connection wait. The same address can lead to a new host by then.
     private const int MaxSilent = 40;
 
@@ -26,7 +28,8 @@ internal sealed class LinkWatchdog(GatewayRoutes routes)
             _failures = 0;
         // Later attempts get more time, in case all silos are only slow.
         bool isUseless = _silentTicks is >= MaxSilentBehindProxy and < MaxSilent / 2 || _failures >= MaxFailures;
-        if ((isUseless && routes.DependsOnProxy) || (_silentTicks > 0 && _silentTicks % MaxSilent == 0))
+        bool isForgotten = _silentTicks == MaxSilentAtFirst || (_silentTicks > 0 && _silentTicks % MaxSilent == 0);
+        if ((isUseless && routes.DependsOnProxy) || isForgotten)
         {
             foreach (var link in links.Intersect(_previous))
                 link.Abort("the silo does not serve this client");

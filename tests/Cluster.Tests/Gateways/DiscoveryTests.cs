@@ -62,6 +62,23 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    public async Task Scheduler_keeps_leading_when_a_firewall_forgets_its_connections()
+    {
+        await using var firewall = new TcpProxy(new IPEndPoint(IPAddress.Loopback, FreePort.Take()));
+        await using var cluster = await StandaloneCluster.StartAsync(
+            s_silos with { Arguments = _ => ["--advertised-gateway-address", $"{firewall.EndPoint}"] });
+        await using var known = new TcpProxy(cluster.Gateways[0]);
+        firewall.Redirect(known.EndPoint);
+        await using var scheduler = await Scheduler.StartAsync($"{firewall.EndPoint}");
+        await scheduler.ExpectLeadingAsync();
+
+        firewall.Redirect(cluster.Gateways[0]);
+        known.Silence();
+
+        await scheduler.ExpectLeadingAsync();
+    }
+
+    [Fact]
     public async Task Mapped_port_works_and_an_advertised_address_of_another_cluster_is_not_used()
     {
         await using var other = await StandaloneCluster.StartAsync(s_silos);

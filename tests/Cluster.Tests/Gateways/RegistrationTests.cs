@@ -16,6 +16,8 @@ public sealed class RegistrationTests
     [InlineData("silo1:1;Clustr=a;Password=secret", "'clustr'")]
     [InlineData("silo1:1;Password=a;secret=b", "an unknown setting after Password")]
     [InlineData("silo1:1;Cluster", ";Name=value")]
+    [InlineData("silo1:1;Certificate=-----BEGIN PRIVATE KEY-----secret", "needs its path")]
+    [InlineData("Name=silos", "ConnectionStrings:silos is missing")]
     [InlineData("silo1:1;Trust=a.pem", "needs a Certificate")]
     [InlineData("silo1:1;Certificate=missing.pem;Password=secret", "Certificate missing.pem")]
     public void Invalid_connection_string_is_explained(string connection, string expected)
@@ -94,7 +96,7 @@ public sealed class RegistrationTests
         await ExpectFailureAsync($"{cluster.Gateways[0]}", "the silo requires TLS");
         await ExpectFailureAsync($"{connection};Cluster=other", "not for silo.other");
         await ExpectFailureAsync($"{connection};Trust={folder}/other.pem", "check Trust");
-        await ExpectFailureAsync($"{connection};Certificate={folder}/other.pfx;Password='a;b'", "the client's certificate");
+        await ExpectFailureAsync($"{connection};Certificate={folder}/other.pfx;Key='';Password='a;b'", "the client's certificate");
         await ExpectFailureAsync(cluster.Silos[0].HostAndPort + certificates.Settings, "the TLS handshake failed");
     }
 
