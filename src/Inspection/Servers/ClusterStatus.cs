@@ -87,8 +87,8 @@ internal sealed class ClusterStatus
         {
             Add(
                 server, Causes.NotServing,
-                $"{server.Server} is read-only: it has lost contact to the ensemble or waits for a takeover",
-                "Check its network, and that a majority of the servers runs.");
+                $"{server.Server} is read-only: it has lost contact to its ensemble or database, or waits for a takeover",
+                "Check its log and its network, and that the database or a majority of the servers runs.");
         }
         if (server.Lag > maxLag)
         {
