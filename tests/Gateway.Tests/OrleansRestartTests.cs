@@ -33,7 +33,8 @@ public sealed class OrleansRestartTests : IDisposable
             await using var client = await RawZooKeeperClient.ConnectAsync(_clientPort);
             client.KeepAlive(TimeSpan.FromSeconds(1));
             var (grains, observer) = (silo.Orleans.GetRequiredService<IGrainFactory>(), new Observer());
-            await grains.GetGrain<IZnodeGrain>("/node").SubscribeAsync(grains.CreateObjectReference<IZnodeObserver>(observer));
+            var subscriber = grains.CreateObjectReference<IZnodeObserver>(observer);
+            await grains.GetGrain<IZnodeGrain>("/node").SubscribeAsync(subscriber);
             Assert.NotEqual(0, WatchCount(silo));
 
             var dead = AddressOf(silo);
@@ -44,9 +45,11 @@ public sealed class OrleansRestartTests : IDisposable
 
             generation = AddressOf(silo).Generation;
             Assert.True(generation > dead.Generation);
+            // The new run restores the stored subscriber. Only a watch that the dead run has left would outlast this call.
+            grains = silo.Orleans.GetRequiredService<IGrainFactory>();
+            await grains.GetGrain<IZnodeGrain>("/node").UnsubscribeAsync(subscriber);
             Assert.Equal(0, WatchCount(silo));
             Assert.True((await client.SetDataAsync("/node", [2])).IsOk);
-            grains = silo.Orleans.GetRequiredService<IGrainFactory>();
             Assert.Equal([2], (await grains.GetGrain<IZnodeGrain>("/node").GetAsync()).Data);
             // Its generation is not the number of its registration, by which the table knows that it is alive.
             long read = DateTime.UtcNow.Ticks;
