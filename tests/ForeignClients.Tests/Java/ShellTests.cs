@@ -61,7 +61,8 @@ public sealed partial class ShellTests(ShellServers servers, ITestOutputHelper o
     [GeneratedRegex("^(ctime = |mtime = ).*$", RegexOptions.Multiline)]
     private static partial Regex Time();
 
-    [GeneratedRegex("^([cmp]Zxid = ).*$", RegexOptions.Multiline)]
+    // From 3.9 on, the shell prints the zxid of an event. A missing one is -1, and stays.
+    [GeneratedRegex("^([cmp]Zxid = |WatchedEvent .* zxid: (?=[1-9])).*$", RegexOptions.Multiline)]
     private static partial Regex Zxid();
 
     // The znode that ZooKeeper has not: in a line of its own, or in a list.
