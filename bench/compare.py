@@ -11,10 +11,8 @@ import tempfile
 
 from comparison.loads import CLIENT, DEFAULT_LOADS, Series, group_by_servers, parse_loads
 from comparison.machine import PROFILES, ROOT, Failure, Machine, compile_tools
-from comparison.report import Result, print_report
-from comparison.servers import JARS, SERVER_COUNTS, SILO, Silos, ZooKeepers, find_postgres
-
-ZOOKEEPER = "ZooKeeper"
+from comparison.report import ZOOKEEPER, Result, print_report
+from comparison.servers import JARS, SERVER_COUNTS, SILO, Silos, ZooKeepers, find_other_zookeeper, find_postgres
 
 
 def list_of(choices):
@@ -31,6 +29,12 @@ def positive(text):
     return int(text)
 
 
+def other_zookeeper(folder):
+    if not (found := find_other_zookeeper(folder)):
+        raise argparse.ArgumentTypeError(f"{folder} has no zookeeper-VERSION.jar")
+    return f"{ZOOKEEPER} {found[0]}", found[1]
+
+
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--modes", **list_of(SERVER_COUNTS), help="default: all")
@@ -38,15 +42,17 @@ def parse_options():
     parser.add_argument("--loads", type=parse_loads, default=DEFAULT_LOADS, help="default: %(default)s")
     parser.add_argument("--runs", type=positive, default=3, help="default: 3")
     parser.add_argument("--seconds", type=positive, default=4, help="the measured time of a load; default: 4")
-    parser.add_argument("--warm-up", type=positive, default=12, metavar="SECONDS", help="the warm-up of new servers; default: 12")
-    parser.add_argument("--quick", action="store_true", help="one run of 2 s, a warm-up of 3 s, and no wait for idle servers")
+    parser.add_argument("--quick", action="store_true", help="one run of 2 s, one round of warm-up, and no wait for idle servers")
     parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="a built checkout instead of this one; can be repeated")
+    parser.add_argument("--zookeeper", type=other_zookeeper, action="append", default=[], metavar="FOLDER",
+                        help="the libraries of a further ZooKeeper; ratios refer to the fastest")
     parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
     parser.add_argument("--record", type=argparse.FileType("a"), metavar="FILE", help="appends each measurement as a line of JSON")
     if parser.parse_args().quick:
-        parser.set_defaults(runs=1, seconds=2, warm_up=3)
+        parser.set_defaults(runs=1, seconds=2)
     options = parser.parse_args()
     options.silos = {name: pathlib.Path(name, SILO).resolve() for name in options.silo or ()} or {"silos": ROOT / SILO}
+    options.zookeepers = {} if options.no_zookeeper else {ZOOKEEPER: JARS, **dict(options.zookeeper)}
     return options
 
 
@@ -63,6 +69,11 @@ def check_prerequisites(options):
             sys.exit(f"A package is missing: run apt-get install {what}")
 
 
+def record(options, line):
+    if options.record:
+        print(json.dumps(line), file=options.record, flush=True)
+
+
 def measure_series(options, tools, mode, profile, name, loads):
     """Starts new servers, and yields the row, the transport and the figures of each measurement. None stands for a failure."""
     remaining = [*loads]
@@ -70,12 +81,13 @@ def measure_series(options, tools, mode, profile, name, loads):
         with Machine(tools, PROFILES[profile]) as machine:
             is_measuring = False
             try:
-                servers = (ZooKeepers(machine, mode, loads[0].znodes) if name == ZOOKEEPER
+                servers = (ZooKeepers(machine, mode, loads[0].znodes, options.zookeepers[name]) if name in options.zookeepers
                            else Silos(machine, mode, options.silos[name]))
                 servers.start()
                 servers.wait_for_log_grain()
                 series = Series(servers, options)
-                series.warm_up(remaining)
+                rates = series.warm_up(remaining)
+                record(options, {"mode": mode, "profile": profile, "servers": name, "warm-up": rates})
                 is_measuring = True
                 while remaining:
                     yield from series.measure(remaining[0])
@@ -88,24 +100,37 @@ def measure_series(options, tools, mode, profile, name, loads):
                 del remaining[:len(failed)]
 
 
-def compare(options, tools, mode, profile):
-    """Prints the tables of a mode and a profile, and returns whether all measurements have succeeded."""
-    results = []
-    loads = [load for load in options.loads if not (load.is_at_leader and mode == "standalone")]
-    for run, group in itertools.product(range(1, options.runs + 1), group_by_servers(loads)):
-        names = [*options.silos] if options.no_zookeeper or group[0].is_orleans else [ZOOKEEPER, *options.silos]
+def plan_run(options, group):
+    """Returns the mode and the name of the servers to start, each with the modes in whose tables they appear."""
+    plan = {}
+    for mode in options.modes:
+        for name in () if group[0].is_orleans else options.zookeepers:
+            plan.setdefault(("ensemble" if mode == "postgres" else mode, name), []).append(mode)
+        for name in options.silos:
+            plan[mode, name] = [mode]
+    return [*plan.items()]
+
+
+def compare(options, tools, profile):
+    """Prints the tables of a profile, and returns whether all measurements have succeeded."""
+    results = {mode: [] for mode in options.modes}
+    for run, group in itertools.product(range(1, options.runs + 1), group_by_servers(options.loads)):
+        plan = plan_run(options, group)
         # Alternates, so that no side always follows the other.
-        for name in names if run % 2 else reversed(names):
+        for (mode, name), tables in plan if run % 2 else reversed(plan):
             print(f"{mode}, {profile}, run {run}: {name}", file=sys.stderr)
-            for row, transport, figures in measure_series(options, tools, mode, profile, name, group):
-                results.append(Result(row, f"{name}, {transport}" if transport else name, run, figures))
-                if options.record:
-                    print(json.dumps({"mode": mode, "profile": profile, **results[-1]._asdict()}), file=options.record, flush=True)
+            loads = [load for load in group if not (load.is_at_leader and mode == "standalone")]
+            for row, transport, figures in measure_series(options, tools, mode, profile, name, loads):
+                result = Result(row, f"{name}, {transport}" if transport else name, run, figures)
+                for table in tables:
+                    results[table].append(result)
+                    record(options, {"mode": table, "profile": profile, **result._asdict()})
     flush, round_trip = (microseconds / 1000 for microseconds in PROFILES[profile])
-    title = f"{mode}, {profile} (flush +{flush:g} ms, round trip +{round_trip:g} ms), "
+    title = f"{profile} (flush +{flush:g} ms, round trip +{round_trip:g} ms), "
     title += f"median of {options.runs} runs" if options.runs > 1 else "one run"
-    print_report(title + (", quick" if options.quick else ""), results, options.runs)
-    return all(result.figures for result in results)
+    for mode, of_mode in results.items():
+        print_report(f"{mode}, {title}{', quick' if options.quick else ''}", of_mode, options.runs)
+    return all(result.figures for of_mode in results.values() for result in of_mode)
 
 
 def main():
@@ -116,7 +141,7 @@ def main():
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     with tempfile.TemporaryDirectory(prefix="coordination-bench-") as folder:
         compile_tools(pathlib.Path(folder))
-        successes = [compare(options, pathlib.Path(folder), *pair) for pair in itertools.product(options.modes, options.profiles)]
+        successes = [compare(options, pathlib.Path(folder), profile) for profile in options.profiles]
     sys.exit(0 if all(successes) else 1)
 
 

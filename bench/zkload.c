@@ -215,8 +215,7 @@ static const char *parse_options(int count, char **arguments) {
 
 int main(int count, char **arguments) {
   const char *name = parse_options(count, arguments);
-  value = malloc(value_size + 1);
-  for (int i = 0; i < value_size; i++) value[i] = (char)random();
+  create_values();
   uint64_t start = now();
   // The preparation has up to 17 requests in flight.
   open_sessions(2 * depth + 17);

@@ -8,6 +8,7 @@ import threading
 import time
 
 from .machine import ROOT, Failure
+from .warming import ROUND_SECONDS, warm_until_steady
 
 CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.dll"
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
@@ -25,6 +26,7 @@ FORMS = (
 )
 # Lets all workers get into their rhythm before the measured seconds.
 RAMP_SECONDS = 0.5
+FANOUT_ROUNDS = 200
 # In addition to the length of a load.
 MAX_EXTRA_SECONDS = 180
 MIN_CREATES_PER_SECOND = 1000
@@ -70,15 +72,24 @@ class Series:
         self.options = options
 
     def warm_up(self, loads):
-        """Lets both runtimes compile the code of the loads."""
-        for kind, share in (("get", 1 / 3), ("set", 2 / 3)):
-            self.run(self.zkload(kind, 50, 16, "warm-up", "-w", 0, "-t", max(1, share * self.options.warm_up)))
+        """Lets both runtimes compile the code of the loads. Returns the rates of the rounds of each kind."""
         # `delete` runs the code of creates without growing the tree.
         kinds = {"delete" if load.kind == "create" or load.znodes else load.kind for load in loads if not load.is_orleans}
-        for kind in sorted(kinds - {"get", "set", "idle"}):
-            self.run(self.zkload(kind, 10, 4, f"warm-up-{kind}", "-w", 0, "-t", max(1, self.options.warm_up / 6)))
+        rates = {kind: self.warm_with(kind, 50, 4) for kind in ("set", *sorted(kinds - {"set", "idle"}))}
+        for kind in sorted({"get" if load.kind == "get" else "set" for load in loads if load.value_bytes}):
+            rates[f"large {kind}"] = self.warm_with(kind, 10, 2, "-s", 100_000, "-k", 1)
         if not self.options.quick:
             self.servers.wait_until_idle()
+        return rates
+
+    def warm_with(self, kind, sessions, depth, *options):
+        rounds = ("-n", FANOUT_ROUNDS) if kind == "fanout" else ("-w", 0, "-t", ROUND_SECONDS)
+        command = self.zkload(kind, sessions, depth, f"warm-up-{kind}-{sessions}", *rounds, *options)
+
+        def run_round():
+            result, _ = self.run(command)
+            return 1000 / result["mean_ms"] if kind == "fanout" else result["ops_per_s"]
+        return [run_round()] if self.options.quick else warm_until_steady(self.servers, run_round)
 
     def measure(self, load):
         """Yields the name of a row, the transport if the load compares two, and the figures."""
@@ -107,7 +118,7 @@ class Series:
     def run(self, command, extra_seconds=0):
         """Returns the result of a load generator, and the CPU time that the servers had used when its load began."""
         process = self.servers.machine.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        timeout = threading.Timer(self.options.seconds + self.options.warm_up + MAX_EXTRA_SECONDS + extra_seconds, process.kill)
+        timeout = threading.Timer(self.options.seconds + MAX_EXTRA_SECONDS + extra_seconds, process.kill)
         timeout.start()
         try:
             lines, cpu = [], None

@@ -7,6 +7,8 @@ import statistics
 Result = collections.namedtuple("Result", "row servers run figures")
 # It includes a fixed wait.
 WITHOUT_RATIO = "idle after s"
+ZOOKEEPER = "ZooKeeper"
+RATE = "per second"
 
 
 def format_number(number):
@@ -20,14 +22,23 @@ def format_ratio(runs, baseline_runs, figure):
     return f"{statistics.median(run[figure] / baseline[figure] for run, baseline in zip(runs, baseline_runs)):.2f}"
 
 
+def find_baseline(series):
+    """Returns the runs of the fastest ZooKeeper by the first figure, which is a rate or a cost. Without one, the first runs."""
+    def cost_of(runs):
+        figure = next(iter(runs[0]))
+        return statistics.median(run[figure] for run in runs) * (-1 if figure == RATE else 1)
+    zookeepers = [runs for servers, runs in series.items() if servers.startswith(ZOOKEEPER) and runs]
+    return min(zookeepers, key=cost_of) if zookeepers else next(iter(series.values()))
+
+
 def lines_of_row(row, results, run_count):
-    """Returns the heading and the lines of a row. The first servers of the first run are the baseline of the ratios."""
+    """Returns the heading and the lines of a row."""
     series = {}
     for result in results:
         series.setdefault(result.servers, []).append(result.figures)
     # A median of only the successful runs would hide a failure.
     series = {servers: runs if len(runs) == run_count and all(runs) else None for servers, runs in series.items()}
-    baseline = next(iter(series.values()))
+    baseline = find_baseline(series)
     figures = next((runs[0] for runs in series.values() if runs), {})
     heading = ["load", "servers", *(cell for figure in figures for cell in (figure, "" if figure == WITHOUT_RATIO else "ratio"))]
     lines = []

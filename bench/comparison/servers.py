@@ -1,6 +1,7 @@
 """Starts ZooKeeper servers or silos, and observes them."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -25,6 +26,13 @@ CHECKPOINT_DELAY_SECONDS = 1.5
 # In one second, for each server. The bytes reveal a checkpoint that gets little CPU time because it waits for the disk.
 MAX_IDLE_CPU_SECONDS = 0.15
 MAX_IDLE_WRITTEN_BYTES = 1 << 20
+
+
+def find_other_zookeeper(folder):
+    """Returns the version and the class path of the ZooKeeper in a folder of libraries, or None if it has none."""
+    own = [jar for name in ("zookeeper", "commons-io") for jar in sorted(pathlib.Path(folder).resolve().glob(f"{name}-*.jar"))]
+    versions = [match[1] for jar in own if (match := re.fullmatch(r"zookeeper-([0-9.]+)", jar.stem))]
+    return (versions[0], own + [jar for jar in JARS if not jar.name.startswith("zookeeper")]) if versions else None
 
 
 def find_postgres():
@@ -132,7 +140,7 @@ class Servers:
 
 
 class ZooKeepers(Servers):
-    def __init__(self, machine, mode, znodes):
+    def __init__(self, machine, mode, znodes, jars=JARS):
         super().__init__(machine, mode)
         # Followers need up to five minutes to load ten million znodes. But servers also wait this long after a split election.
         init_limit = max(5, znodes * 150 // 10_000_000)
@@ -149,7 +157,7 @@ class ZooKeepers(Servers):
             (folder / "zoo.cfg").write_text("\n".join(settings + own))
             self.commands.append([
                 "java", f"-Xmx{max(2048, znodes // 1000)}m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-                "-cp", ":".join(map(str, JARS)), "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder / "zoo.cfg"])
+                "-cp", ":".join(map(str, jars)), "org.apache.zookeeper.server.quorum.QuorumPeerMain", folder / "zoo.cfg"])
 
 
 class Silos(Servers):

@@ -19,8 +19,10 @@ typedef struct {
   const uint8_t *next, *end;
 } Reader;
 
-// The data of every znode.
-static uint8_t *value;
+// Each value is another part of these random bytes, because a server could skip or compress what repeats. A value of four bytes or
+// more begins with its offset instead, so that a reader can verify it.
+static uint8_t *random_bytes;
+static uint32_t offset_count, next_offset;
 static int value_size = 128;
 
 __attribute__((noreturn, format(printf, 1, 2))) static void fail(const char *format, ...) {
@@ -42,10 +44,24 @@ static uint8_t *put_bytes(uint8_t *p, const void *bytes, int length) {
   return (uint8_t *)memcpy(put_int(p, length), bytes, length) + length;
 }
 
+static void create_values(void) {
+  offset_count = 65537 + 16 * value_size;
+  random_bytes = malloc(offset_count + value_size);
+  for (uint32_t i = 0; i < offset_count + value_size; i++) random_bytes[i] = (uint8_t)random();
+}
+
+static uint8_t *put_value(uint8_t *p) {
+  if (value_size < 4) return put_bytes(p, random_bytes, value_size);
+  uint8_t *end = put_bytes(p, random_bytes + next_offset, value_size);
+  put_int(p + 4, next_offset);
+  next_offset = (next_offset + value_size) % offset_count;
+  return end;
+}
+
 // option: the mode of a create, or whether a read sets a watch.
 static uint8_t *put_operation(uint8_t *p, int type, const char *path, int option) {
   p = put_bytes(p, path, strlen(path));
-  if (type == OP_CREATE || type == OP_SET) p = put_bytes(p, value, value_size);
+  if (type == OP_CREATE || type == OP_SET) p = put_value(p);
   if (type == OP_SET || type == OP_DELETE || type == OP_CHECK) p = put_int(p, -1);
   if (type == OP_GET || type == OP_EXISTS || type == OP_CHILDREN) *p++ = option;
   if (type == OP_CREATE) {
@@ -88,7 +104,15 @@ static int take_suffix(Reader *reader) {
 }
 
 static void verify_bytes(Reader *reader, const void *expected, int length) {
-  if (take_int(reader) != length || memcmp(take(reader, length), expected, length)) fail("a response has the wrong data or path");
+  if (take_int(reader) != length || memcmp(take(reader, length), expected, length)) fail("a response has the wrong path");
+}
+
+static void verify_value(Reader *reader) {
+  if (take_int(reader) != value_size) fail("a response has data of the wrong length");
+  int prefix = value_size < 4 ? 0 : 4;
+  uint32_t offset = prefix ? take_int(reader) : 0;
+  if (offset >= offset_count || memcmp(take(reader, value_size - prefix), random_bytes + offset + prefix, value_size - prefix))
+    fail("a response has the wrong data");
 }
 
 static void verify_stat(Reader *reader) {
@@ -100,6 +124,6 @@ static void verify_stat(Reader *reader) {
 // Verifies the body of a successful response, except of a list of children or a sequential create.
 static void verify_result(Reader *reader, int type, const char *path) {
   if (type == OP_CREATE) verify_bytes(reader, path, strlen(path));
-  if (type == OP_GET) verify_bytes(reader, value, value_size);
+  if (type == OP_GET) verify_value(reader);
   if (type == OP_GET || type == OP_SET || type == OP_EXISTS) verify_stat(reader);
 }
