@@ -38,8 +38,8 @@ internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, Ac
     // Orleans does not reveal the sizes of messages, so the counted bytes are those of paths and data.
     private static int PayloadOf(WriteOperation operation) => operation switch
     {
-        CreateOperation create => create.Path.Length + (create.Data?.Length ?? 0),
-        SetDataOperation set => set.Path.Length + (set.Data?.Length ?? 0),
+        CreateOperation create => create.Path.Length + create.Data.Length,
+        SetDataOperation set => set.Path.Length + set.Data.Length,
         DeleteOperation delete => delete.Path.Length,
         SetAclOperation setAcl => setAcl.Path.Length,
         CheckOperation check => check.Path.Length,

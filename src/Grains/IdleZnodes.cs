@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Coordination.Server.Background;
 using Coordination.Server.Memory;
 using Microsoft.Extensions.Hosting;
 
@@ -34,7 +35,8 @@ internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Polling.PauseAsync(TimeSpan.FromSeconds(1), time, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             int maxIdle = IsUnderPressure ? 0 : MaxIdleSeconds;
             Check(_oldestFirst.Count, grain => !grain.IsBusy && grain.IdleSeconds++ >= maxIdle);
         }

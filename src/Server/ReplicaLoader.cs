@@ -28,7 +28,7 @@ internal static class ReplicaLoader
             tail = row.AsTail();
         }
         state.Tree.EndLoad();
-        return new Replica(identity, state, tail);
+        return new Replica(identity, state, tail) { CheckpointedLevel = loaded.FormatLevel };
     }
 
     private static async ValueTask<CheckpointState> LoadAsync(

@@ -52,6 +52,9 @@ internal interface ILog : ILogSource, IAsyncDisposable
     {
     }
 
+    /// <summary>Like <see cref="ILogSource.ReadAsync"/>, but each body is valid only until the next row is read.</summary>
+    IAsyncEnumerable<LogRow> ScanAsync(LogTail after, CancellationToken cancellationToken) => ReadAsync(after, cancellationToken);
+
     /// <summary>Reads the first position that was not trimmed.</summary>
     ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken);
 

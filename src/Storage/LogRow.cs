@@ -27,8 +27,12 @@ internal readonly record struct LogTail(long Position, long LastZxid, UInt128 Ch
 {
     /// <summary>Creates the next row. The body must not change afterwards.</summary>
     public LogRow Next(long firstZxid, long lastZxid, ReadOnlyMemory<byte> body) =>
+        NextWithDigest(firstZxid, lastZxid, body, LogChecksum.DigestOf(body.Span));
+
+    /// <summary>Creates the next row from a body and its <see cref="LogChecksum.DigestOf"/>.</summary>
+    public LogRow NextWithDigest(long firstZxid, long lastZxid, ReadOnlyMemory<byte> body, byte[]? digest) =>
         new(Position + 1, firstZxid, lastZxid, body,
-            LogChecksum.Compute(Checksum, Position + 1, firstZxid, lastZxid, body.Span));
+            LogChecksum.Chain(Checksum, Position + 1, firstZxid, lastZxid, digest is null ? body.Span : digest));
 }
 
 /// <summary>Consecutive rows of the log.</summary>

@@ -50,11 +50,11 @@ public sealed class FormatLevelTests(ITestOutputHelper output)
     {
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions { Silos = 1 });
         await cluster.Silos[0].TerminateAsync(TimeSpan.FromSeconds(30));
-        await ExecuteAsync(cluster, "UPDATE checkpoint_state SET format_level = 7");
+        await ExecuteAsync(cluster, "UPDATE checkpoint_state SET format_level = 8");
         cluster.Silos[0].LaunchAgain();
         Assert.Equal(1, await cluster.Silos[0].WaitForExitAsync(s_maxWait));
         string line = Assert.Single(cluster.Silos[0].StandardError.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains("the log has format level 7; this version supports levels up to 6", line, StringComparison.Ordinal);
+        Assert.Contains("the log has format level 8; this version supports levels up to 7", line, StringComparison.Ordinal);
         Assert.Equal(0, await DatabaseQuery.CountSilosAsync(cluster));
     }
 

@@ -76,8 +76,7 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
         await ReplaceAsync(cluster.Silos[0], SiloVersion.Current, load);
         await VersionReports.ExpectToolAsync(cluster);
         foreach (var silo in cluster.Silos.Skip(1))
-            await ReplaceAsync(silo, SiloVersion.Current, load);
-        // Both versions support the same format levels, so the way back stays open.
+            await ReplaceAsync(silo, SiloVersion.Reversible, load);
         await ReplaceAsync(cluster.Silos[0], released, load);
         output.WriteLine(await load.VerifyAsync());
     }
@@ -86,7 +85,7 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
     public async Task Third_release_is_upgraded_to_the_log_grain_and_can_return()
     {
         var released = (await ReleasedVersion.ThirdAsync()).Silo;
-        var forwarding = SiloVersion.Current with { Arguments = ["--forward-writes", "true"] };
+        var forwarding = SiloVersion.Current with { Arguments = ["--forward-writes", "true", .. SiloVersion.Reversible.Arguments] };
         await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
         await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(20) });
         foreach (var silo in cluster.Silos)

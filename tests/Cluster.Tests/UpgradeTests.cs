@@ -25,7 +25,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var released = (await ReleasedVersion.LatestAsync()).Silo;
         await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
         await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
-        await ReplaceAsync(cluster.Silos[0], SiloVersion.Current, load);
+        await ReplaceAsync(cluster.Silos[0], SiloVersion.Reversible, load);
+        await LargeRows.WriteAsync(cluster.EndPoints[0]);
         await ReplaceAsync(cluster.Silos[0], released, load);
         output.WriteLine(await load.VerifyAsync());
     }
@@ -38,6 +39,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         var released = (await ReleasedVersion.LatestAsync()).Silo;
         // On PostgreSQL, the silos take turns until the upgrade has enabled the log grain on all of them.
         var current = mode.HasDatabase ? new SiloVersion(null, ["--forward-writes", "true"]) : SiloVersion.Current;
+        current = current with { Arguments = [.. current.Arguments, .. SiloVersion.Reversible.Arguments] };
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
         {
@@ -60,8 +62,35 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await ExpectEventAsync(cluster, "/subscribed", recorder);
         if (mode.HasDatabase)
             await LogGrainTerms.FindWriterAsync(cluster.Silos);
-        // Both versions support the same format levels, so the way back stays open.
         await ReplaceAsync(cluster.Silos[0], released, load);
+        output.WriteLine(await load.VerifyAsync());
+    }
+
+    [Theory]
+    [InlineData(ClusterMode.Standalone, "has format 2 of a newer version")]
+    [InlineData(ClusterMode.Ensemble, "has format 2 of a newer version")]
+    [InlineData(ClusterMode.LogGrain, "the log has format level 7")]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Upgrade_begins_digests_which_the_release_rejects_without_harm(ClusterMode mode, string error)
+    {
+        var released = (await ReleasedVersion.LatestAsync()).Silo;
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
+        foreach (var each in cluster.Silos)
+            await ReplaceAsync(each, SiloVersion.Current, load);
+        await LargeRows.WriteUntilDigestedAsync(cluster);
+
+        var silo = cluster.Silos[0];
+        await silo.KillAsync();
+        silo.Version = released;
+        silo.LaunchAgain();
+
+        Assert.NotEqual(0, await silo.WaitForExitAsync(s_maxStop));
+        Assert.Contains(error, silo.StandardError);
+        silo.Version = SiloVersion.Current;
+        await silo.StartAgainAsync();
+        Assert.DoesNotContain("damaged", silo.Output);
         output.WriteLine(await load.VerifyAsync());
     }
 

@@ -11,6 +11,17 @@ public class LogChecksumTests
             LogChecksum.Compute(1, 2, 3, 4, "body"u8));
     }
 
+    // The lengths end at and after BLAKE3's chunks, and need each width of its vectors. The result is from b3sum and SHA-256.
+    [Fact]
+    public void Checksums_with_digests_match_the_reference_implementation()
+    {
+        byte[] bytes = [.. Enumerable.Range(7, 1_100_000).Select(static number => (byte)(number % 251))];
+        LogTail tail = default;
+        for (int length = 1; length <= bytes.Length; length += length % 1024 == 0 ? 1 : 1023 + (length / 50_000 * 10_240))
+            tail = tail.Next(tail.Position + 1, tail.Position + 1, bytes.AsMemory(0, length)).AsTail();
+        Assert.Equal("af7876f0a3fa12838490f36066346f24", $"{tail.Checksum:x32}");
+    }
+
     [Fact]
     public void Checksum_depends_on_every_field()
     {

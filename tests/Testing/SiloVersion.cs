@@ -12,6 +12,9 @@ public sealed record SiloVersion(string? Assembly, IReadOnlyList<string> Argumen
     /// <summary>The silo that was built with the tests.</summary>
     public static SiloVersion Current { get; } = new(null, []);
 
+    /// <summary>The same, with the option that keeps the way back to the latest release.</summary>
+    public static SiloVersion Reversible { get; } = new(null, ["--format-level", "6"]);
+
     /// <summary>The silo that COORDINATION_OLDER_SILO names. By default, the current version with the first format level.</summary>
     public static SiloVersion Older { get; } = Environment.GetEnvironmentVariable(OlderVariable) is { Length: > 0 } assembly
         ? new SiloVersion(assembly, [])

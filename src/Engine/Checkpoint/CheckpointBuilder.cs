@@ -112,11 +112,7 @@ internal sealed class CheckpointBuilder
                 var node = Patch(change.Path.Span);
                 node.DataSet = true;
                 Bytes += change.Data.Length - (node.Data?.Length ?? 0);
-                // A busy znode is set many times in one delta, usually with data of the same length.
-                if (change.HasData && node.Data is { } copy && copy.Length == change.Data.Length)
-                    change.Data.CopyTo(MemoryMarshal.AsMemory(copy));
-                else
-                    node.Data = DataOf(change);
+                node.Data = change.HasData && node.Data is { } copy ? Overwrite(copy, change.Data.Span) : DataOf(change);
                 node.Version = change.Number;
                 node.Mzxid = header.Zxid;
                 node.Mtime = header.Time;
@@ -169,6 +165,16 @@ internal sealed class CheckpointBuilder
     // Without the cast, null would become empty memory.
     private static ReadOnlyMemory<byte>? DataOf(in Change change) =>
         change.HasData ? change.Data.ToArray() : (ReadOnlyMemory<byte>?)null;
+
+    // A busy znode is set many times in one delta, usually with data of about the same length.
+    private static ReadOnlyMemory<byte> Overwrite(ReadOnlyMemory<byte> copy, ReadOnlySpan<byte> data)
+    {
+        byte[] array = MemoryMarshal.TryGetArray(copy, out var segment) ? segment.Array! : [];
+        if (array.Length < data.Length || array.Length > data.Length + (data.Length / 4))
+            array = new byte[data.Length + (data.Length / 8)];
+        data.CopyTo(array);
+        return array.AsMemory(0, data.Length);
+    }
 
     private void Create(in EntryHeader header, in Change change)
     {

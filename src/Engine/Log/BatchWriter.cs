@@ -7,6 +7,8 @@ internal sealed class BatchWriter : IDisposable
 {
     private const int LevelPosition = 0;
     private const int CountPosition = 1;
+    // BLAKE3 is fast because it hashes several parts of 1 kB side by side.
+    private const int MinDigestedLength = 8 << 10;
 
     private readonly JuteBuffer _buffer;
     private int _entryStart;
@@ -39,14 +41,7 @@ internal sealed class BatchWriter : IDisposable
     public int EntryLength => _buffer.Length - _entryStart;
 
     /// <summary>The encoded batch; valid until the next write.</summary>
-    public ReadOnlyMemory<byte> Body
-    {
-        get
-        {
-            _buffer.WriteIntAt(CountPosition, Count);
-            return _buffer.WrittenMemory;
-        }
-    }
+    public ReadOnlyMemory<byte> Body => _buffer.WrittenMemory;
 
     public void Clear()
     {
@@ -57,6 +52,19 @@ internal sealed class BatchWriter : IDisposable
         _origin = _entryOrigin = null;
         Count = 0;
         FirstZxid = LastZxid = 0;
+    }
+
+    /// <summary>Gives a large batch the <see cref="LogFormat.DigestLevel"/>, if the level of the log permits that. Nothing may be
+    /// written afterwards.</summary>
+    public void End(int logLevel)
+    {
+        if (logLevel < LogFormat.DigestLevel || Length < MinDigestedLength)
+            return;
+        // The length of no decisions.
+        if (_level < LogFormat.ForwardingLevel)
+            _buffer.WriteInt(0);
+        _level = LogFormat.DigestLevel;
+        _buffer.WriteByteAt(LevelPosition, _level);
     }
 
     public void Dispose() => _buffer.Dispose();
@@ -75,6 +83,7 @@ internal sealed class BatchWriter : IDisposable
     {
         if (Count++ == 0)
             FirstZxid = zxid;
+        _buffer.WriteIntAt(CountPosition, Count);
         LastZxid = zxid;
         _entryStart = _buffer.Length;
         _origin = _entryOrigin;
@@ -117,12 +126,15 @@ internal sealed class BatchWriter : IDisposable
         WriteVariableLong(once.Number - once.FirstOpen);
     }
 
+    internal void WriteCreate(ReadOnlySpan<byte> path, byte[]? data, ReadOnlySpan<byte> acl, long owner, int parentCreated) =>
+        WriteCreate(path, new Payload(data), acl, owner, parentCreated);
+
     internal void WriteCreate(
-        ReadOnlySpan<byte> path, byte[]? data, ReadOnlySpan<byte> acl, long owner, int parentCreated)
+        ReadOnlySpan<byte> path, Payload data, ReadOnlySpan<byte> acl, long owner, int parentCreated)
     {
         _buffer.WriteByte((byte)EntryKind.Create);
         _buffer.WriteBuffer(path);
-        _buffer.WriteBuffer(data);
+        data.Write(_buffer);
         _buffer.WriteBuffer(acl);
         _buffer.WriteLong(owner);
         _buffer.WriteInt(parentCreated);
@@ -134,11 +146,14 @@ internal sealed class BatchWriter : IDisposable
         _buffer.WriteBuffer(path);
     }
 
-    internal void WriteSetData(ReadOnlySpan<byte> path, byte[]? data, int version)
+    internal void WriteSetData(ReadOnlySpan<byte> path, byte[]? data, int version) =>
+        WriteSetData(path, new Payload(data), version);
+
+    internal void WriteSetData(ReadOnlySpan<byte> path, Payload data, int version)
     {
         _buffer.WriteByte((byte)EntryKind.SetData);
         _buffer.WriteBuffer(path);
-        _buffer.WriteBuffer(data);
+        data.Write(_buffer);
         _buffer.WriteInt(version);
     }
 

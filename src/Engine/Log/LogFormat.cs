@@ -9,12 +9,15 @@ internal static class LogFormat
 {
     public const int FirstLevel = 1;
 
-    /// <summary>The level of a new log. Only forwarding needs a higher one, so other logs stay readable for more
-    /// versions.</summary>
+    /// <summary>The level of a new log of several silos, and of imports and backups. Higher levels only change rows.</summary>
     public const int InitialLevel = 5;
 
     /// <summary>The highest level that this version supports.</summary>
-    public const int MaxLevel = ForwardingLevel;
+    public const int MaxLevel = DigestLevel;
+
+    /// <summary>The level from which on the checksum of a large row covers a digest of its body. A batch of this level is encoded
+    /// like one of <see cref="ForwardingLevel"/>.</summary>
+    public const int DigestLevel = 7;
 
     /// <summary>The level from which on silos can forward their writes to a single writer. A batch of this level ends
     /// with its <see cref="Decision"/>s.</summary>
@@ -32,6 +35,8 @@ internal static class LogFormat
 
     /// <summary>The level from which on the log records the clients of writes: see <see cref="EntryKind.Origin"/>.</summary>
     public const int OriginLevel = 5;
+
+    public static bool HasDigest(ReadOnlySpan<byte> batch) => batch is [DigestLevel, ..];
 
     /// <exception cref="MalformedRecordException">This version does not support the level.</exception>
     internal static void Check(int level)

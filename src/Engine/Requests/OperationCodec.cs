@@ -34,12 +34,12 @@ internal static class OperationCodec
         {
             case SetDataOperation set:
                 Begin(buffer, Kind.SetData, set.Path);
-                buffer.WriteBuffer(set.Data);
+                set.Data.Write(buffer);
                 buffer.WriteInt(set.Version);
                 break;
             case CreateOperation create:
                 Begin(buffer, Kind.Create, create.Path);
-                buffer.WriteBuffer(create.Data);
+                create.Data.Write(buffer);
                 WriteAcls(buffer, create.Acls);
                 buffer.WriteInt(create.Flags);
                 buffer.WriteBool(create.ReturnsStat);
@@ -121,9 +121,9 @@ internal static class OperationCodec
 
     private static WriteOperation Read(ref JuteReader body, bool isInMulti) => (Kind)body.ReadByte() switch
     {
-        Kind.SetData => new SetDataOperation(ReadPath(ref body), body.ReadBufferAsArray(), body.ReadInt()),
+        Kind.SetData => new SetDataOperation(ReadPath(ref body), Payload.Read(ref body), body.ReadInt()),
         Kind.Create => new CreateOperation(
-            ReadPath(ref body), body.ReadBufferAsArray(), ReadAcls(ref body), body.ReadInt(), body.ReadBool())
+            ReadPath(ref body), Payload.Read(ref body), ReadAcls(ref body), body.ReadInt(), body.ReadBool())
         {
             IsContainer = body.ReadBool(),
             TimeToLive = ReadOptional(ref body),

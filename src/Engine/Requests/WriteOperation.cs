@@ -13,10 +13,15 @@ internal abstract class WriteOperation
     /// <summary>Represents a null path, for which ZooKeeper has other errors than for an empty one. Compare it by
     /// reference.</summary>
     public static byte[] NullPath { get; } = new byte[0];
+
+    /// <summary>Releases its <see cref="Payload"/>s. It cannot be validated or encoded afterwards.</summary>
+    public virtual void ReleaseData()
+    {
+    }
 }
 
 /// <summary>create, create2, createContainer or createTTL.</summary>
-internal sealed class CreateOperation(byte[] path, byte[]? data, Acl[] acls, int flags, bool returnsStat) : WriteOperation
+internal sealed class CreateOperation(byte[] path, Payload data, Acl[] acls, int flags, bool returnsStat) : WriteOperation
 {
     /// <summary>The <see cref="Flags"/> of a claim of a queue's first free element; not in a multi.</summary>
     public const int ClaimMode = 7000;
@@ -24,10 +29,15 @@ internal sealed class CreateOperation(byte[] path, byte[]? data, Acl[] acls, int
     /// <summary>Elements with longer names are not claimed, so that the response has a limit.</summary>
     public const int MaxClaimedName = 255;
 
+    public CreateOperation(byte[] path, byte[]? data, Acl[] acls, int flags, bool returnsStat)
+        : this(path, new Payload(data), acls, flags, returnsStat)
+    {
+    }
+
     /// <summary>The path, without the suffix of a sequential znode.</summary>
     public byte[] Path { get; } = path;
 
-    public byte[]? Data { get; } = data;
+    public Payload Data => data;
 
     public Acl[] Acls { get; } = acls;
 
@@ -42,15 +52,24 @@ internal sealed class CreateOperation(byte[] path, byte[]? data, Acl[] acls, int
 
     /// <summary>The time to live in milliseconds, not validated; null if the operation is not createTTL.</summary>
     public long? TimeToLive { get; init; }
+
+    public override void ReleaseData() => Payload.Release(ref data);
 }
 
-internal sealed class SetDataOperation(byte[] path, byte[]? data, int version) : WriteOperation
+internal sealed class SetDataOperation(byte[] path, Payload data, int version) : WriteOperation
 {
+    public SetDataOperation(byte[] path, byte[]? data, int version)
+        : this(path, new Payload(data), version)
+    {
+    }
+
     public byte[] Path { get; } = path;
 
-    public byte[]? Data { get; } = data;
+    public Payload Data => data;
 
     public int Version { get; } = version;
+
+    public override void ReleaseData() => Payload.Release(ref data);
 }
 
 internal sealed class SetAclOperation(byte[] path, Acl[] acls, int version) : WriteOperation
@@ -103,6 +122,12 @@ internal sealed class CheckOperation(byte[] path, int version) : WriteOperation
 internal sealed class MultiOperation(WriteOperation[] operations) : WriteOperation
 {
     public WriteOperation[] Operations { get; } = operations;
+
+    public override void ReleaseData()
+    {
+        foreach (var operation in Operations)
+            operation.ReleaseData();
+    }
 }
 
 /// <summary>Opens a session that the silo owns.</summary>

@@ -38,7 +38,7 @@ internal sealed class ClaimValidator(ValidationContext context, CreateValidator 
             return null;
         try
         {
-            var reader = new JuteReader(claim.Data);
+            var reader = new JuteReader(claim.Data.Span);
             ReadOnlySpan<byte> ancestor = ZnodePath.IsRoot(claim.Path) ? [] : claim.Path;
             int levels = reader.ReadInt();
             for (; levels > 0 && !ZnodePath.IsRoot(ancestor); levels--)

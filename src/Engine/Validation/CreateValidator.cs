@@ -45,7 +45,7 @@ internal sealed class CreateValidator(ValidationContext context)
             return ErrorCode.NoAuth;
         if (parent.EphemeralOwner != 0)
             return ErrorCode.NoChildrenForEphemerals;
-        int length = create.Data?.Length ?? 0;
+        int length = create.Data.Length;
         byte[] encodedAcl = AclTable.Encode(acls);
         if (!context.MayGrow(caller, path, length, encodedAcl.Length, IsEphemeral(create)))
             return ErrorCode.SystemError;
@@ -63,7 +63,7 @@ internal sealed class CreateValidator(ValidationContext context)
         {
             if (!_quotas.Allow(path, 1, length))
                 return ErrorCode.QuotaExceeded;
-            _quotas.Create(path, create.Data, context.Zxid);
+            _quotas.Create(path, create.Data.Span, context.Zxid);
         }
         parent.CreatedChildren = unchecked(parent.CreatedChildren + 1);
         parent.ChildCount++;

@@ -18,7 +18,7 @@ internal sealed class SetValidator(ValidationContext context)
             return ErrorCode.NoNode;
         if (!context.Allows(znode.Acls, Permissions.Write, caller))
             return ErrorCode.NoAuth;
-        int length = set.Data?.Length ?? 0;
+        int length = set.Data.Length;
         if ((length > znode.DataLength && !context.MayGrow(caller, set.Path, length, 0, znode.EphemeralOwner != 0))
             || !context.HasRoomFor((long)set.Path.Length + length))
         {
@@ -31,7 +31,7 @@ internal sealed class SetValidator(ValidationContext context)
             return ErrorCode.BadVersion;
 
         if (affectsQuotas)
-            _quotas.SetData(set.Path, znode.DataLength, set.Data, context.Zxid);
+            _quotas.SetData(set.Path, znode.DataLength, set.Data.Span, context.Zxid);
         znode.Version = unchecked(znode.Version + 1);
         znode.DataLength = length;
         znode.Zxid = context.Zxid;

@@ -42,18 +42,11 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
         return tail;
     }
 
-    public async IAsyncEnumerable<LogRow> ReadAsync(LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        using var usage = files.Use();
-        var (durable, unflushed) = Call(member => (member.DurableCommitIndex, TryReadUnflushed(member, after)));
-        if (unflushed is null)
-            throw new LogHistoryChangedException($"row {after.Position} is not part of this server's log");
-        foreach (var row in after.Position > durable ? unflushed : Local.Read(after, durable, cancellationToken).Concat(unflushed))
-        {
-            files.ThrowIfClosed();
-            yield return row;
-        }
-    }
+    public IAsyncEnumerable<LogRow> ReadAsync(LogTail after, CancellationToken cancellationToken) =>
+        ReadAsync(after, lendsBodies: false, cancellationToken);
+
+    public IAsyncEnumerable<LogRow> ScanAsync(LogTail after, CancellationToken cancellationToken) =>
+        ReadAsync(after, lendsBodies: true, cancellationToken);
 
     public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken)
     {
@@ -146,6 +139,21 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
             return [];
         var previous = after.Position > member.DurableCommitIndex ? after : member.Log.FindTail(member.DurableCommitIndex);
         return previous?.Position <= member.CommitIndex ? member.Log.TryReadRecent(previous.Value, member.CommitIndex) : null;
+    }
+
+    private async IAsyncEnumerable<LogRow> ReadAsync(
+        LogTail after, bool lendsBodies, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var usage = files.Use();
+        var (durable, unflushed) = Call(member => (member.DurableCommitIndex, TryReadUnflushed(member, after)));
+        if (unflushed is null)
+            throw new LogHistoryChangedException($"row {after.Position} is not part of this server's log");
+        var flushed = after.Position > durable ? [] : Local.Read(after, durable, cancellationToken, lendsBodies);
+        foreach (var row in flushed.Concat(unflushed))
+        {
+            files.ThrowIfClosed();
+            yield return row;
+        }
     }
 
     private LogRange ReadCommitted(LogTail after)

@@ -14,6 +14,7 @@ internal sealed class MessageReader(FrameStream frames, MemberId from, MemberId 
     public const int ChunkVersion = 3;
 
     private const int ChunkHeaderLength = 2;
+    private const int UsualJoinedLength = 1 << 20;
 
     private JuteBuffer? _joined;
     // How many bytes of the incomplete message had arrived at the last call, and when it began or was last noticed.
@@ -46,7 +47,7 @@ internal sealed class MessageReader(FrameStream frames, MemberId from, MemberId 
 
     private void Join(ReadOnlySpan<byte> bytes, bool isLast, List<Message> messages)
     {
-        _joined ??= new JuteBuffer();
+        _joined ??= new JuteBuffer(UsualJoinedLength);
         if (_joined.Length + bytes.Length > FrameStream.MaxLength)
             throw new MalformedRecordException($"the chunks of a message exceed {FrameStream.MaxLength} bytes");
         _joined.WriteRaw(bytes);

@@ -90,6 +90,7 @@ internal sealed class ConnectionWrites(
     {
         if (write.LargeBytes > 0)
             largeRequests.Leave(write.LargeBytes);
+        write.Operation.ReleaseData();
         write.Grant.Complete(outcome);
         Interlocked.CompareExchange(ref _last, null, write);
         using (_outbox.BeginFrames())

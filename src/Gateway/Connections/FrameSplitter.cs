@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Coordination.Engine;
 
 namespace Coordination.Gateway.Connections;
 
@@ -63,7 +64,7 @@ internal ref struct FrameSplitter
     public void Dispose()
     {
         if (_copy is not null)
-            ArrayPool<byte>.Shared.Return(_copy);
+            BufferPool.Return(_copy);
         _copy = null;
     }
 
@@ -84,7 +85,7 @@ internal ref struct FrameSplitter
             return false;
         }
         Dispose();
-        _copy = ArrayPool<byte>.Shared.Rent(length);
+        _copy = BufferPool.Rent(length);
         rest.Slice(LengthBytes, length).CopyTo(_copy);
         frame = _copy.AsSpan(0, length);
         return true;

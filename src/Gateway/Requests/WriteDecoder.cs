@@ -1,3 +1,4 @@
+using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
@@ -48,7 +49,7 @@ internal static class WriteDecoder
         OperationCode.CreateTtl => ReadCreateTtl(ref reader),
         OperationCode.Delete => new DeleteOperation(ReadPath(ref reader), reader.ReadInt()),
         OperationCode.SetData =>
-            new SetDataOperation(ReadPath(ref reader), reader.ReadBufferAsArray(), reader.ReadInt()),
+            new SetDataOperation(ReadPath(ref reader), Payload.Read(ref reader), reader.ReadInt()),
         OperationCode.SetAcl => new SetAclOperation(ReadPath(ref reader), AclVector.Read(ref reader), reader.ReadInt()),
         OperationCode.Check => new CheckOperation(ReadPath(ref reader), reader.ReadInt()),
         OperationCode.CheckHeld => new CheckOperation(ReadPath(ref reader), -1) { Czxid = reader.ReadLong() },
@@ -67,13 +68,13 @@ internal static class WriteDecoder
         new($"operation {(int)operation} is not allowed in a multi");
 
     private static CreateOperation ReadCreate(ref JuteReader reader, bool returnsStat, bool isContainer = false) => new(
-        ReadPath(ref reader), reader.ReadBufferAsArray(), AclVector.Read(ref reader), reader.ReadInt(), returnsStat)
+        ReadPath(ref reader), Payload.Read(ref reader), AclVector.Read(ref reader), reader.ReadInt(), returnsStat)
     {
         IsContainer = isContainer,
     };
 
     private static CreateOperation ReadCreateTtl(ref JuteReader reader) => new(
-        ReadPath(ref reader), reader.ReadBufferAsArray(), AclVector.Read(ref reader), reader.ReadInt(), returnsStat: true)
+        ReadPath(ref reader), Payload.Read(ref reader), AclVector.Read(ref reader), reader.ReadInt(), returnsStat: true)
     {
         TimeToLive = reader.ReadLong(),
     };
@@ -83,7 +84,7 @@ internal static class WriteDecoder
     private static CreateOperation ReadCreateInMulti(OperationCode operation, ref JuteReader reader)
     {
         byte[] path = ReadPath(ref reader);
-        byte[]? data = reader.ReadBufferAsArray();
+        var data = Payload.Read(ref reader);
         var acls = AclVector.Read(ref reader);
         int flags = reader.ReadInt();
         long? timeToLive = operation == OperationCode.CreateTtl ? reader.ReadLong() : null;

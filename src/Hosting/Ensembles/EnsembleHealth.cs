@@ -49,7 +49,8 @@ internal sealed class EnsembleHealth(
         while (!cancellationToken.IsCancellationRequested)
         {
             store.MeasureRoundTrips();
-            await Task.Delay(_roundTripInterval, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Polling.PauseAsync(_roundTripInterval, TimeProvider.System, cancellationToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         store.ReportServing(null);
     }

@@ -42,8 +42,8 @@ internal static class ServiceSettings
         services.AddSingleton(new CheckpointOptions { LogRetention = options[KnownOptions.LogRetention] });
         services.AddSingleton(
             new TicketSigner(state.Store.TicketKey) { UsesZooKeeperPasswords = options[KnownOptions.ZooKeeperPasswords] });
-        bool canForward = state.Store.Log.LeaderLink is not null || mode.UsesLogGrain;
-        int maxLevel = canForward ? options[KnownOptions.FormatLevel] : options.FirstFormatLevel;
+        bool takesTurns = state.Store.Log is { IsShared: true, LeaderLink: null } && !mode.UsesLogGrain;
+        int maxLevel = takesTurns ? options.FirstFormatLevel : options[KnownOptions.FormatLevel];
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<FormatLevelKeeper>(provider, maxLevel));
         services.AddSingleton(provider => new CommitMetrics(provider.GetRequiredService<IMeterFactory>())
         {
@@ -70,7 +70,7 @@ internal static class ServiceSettings
             };
             return new WritePipeline(
                 state.Replica, TimeProvider.System, validator, options[KnownOptions.GlobalOutstandingLimit],
-                provider.GetRequiredService<ILogger<WritePipeline>>());
+                provider.GetRequiredService<ILogger<WritePipeline>>(), options.Memory);
         });
         if (options[KnownOptions.BackupDir] is { } backups)
         {

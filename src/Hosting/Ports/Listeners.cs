@@ -27,6 +27,7 @@ internal static class Listeners
         });
         // Kestrel uses the last factory that was registered.
         host.ConfigureServices(services => services
+            .AddSingleton<IMemoryPoolFactory<byte>>(new SocketBuffers(options.Memory))
             .AddSingleton<DescriptorLimit>()
             .AddSingleton<IConnectionListenerFactory>(provider => new LimitedListeners(
                 ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider), endpoints,

@@ -121,6 +121,7 @@ internal sealed partial class Checkpointer(
     private async Task<bool> AdvanceIfDueAsync(CancellationToken cancellationToken)
     {
         var state = _state ??= await checkpoint.ReadStateAsync(cancellationToken);
+        replica.CheckpointedLevel = state.FormatLevel;
         var target = replica.Tail;
         Volatile.Write(ref _position, state.Position);
         Volatile.Write(ref _lag, target.Position - state.Position);
@@ -236,7 +237,7 @@ internal sealed partial class Checkpointer(
         builder.Reset(state);
         int maxCreated = checkpoint.CreatesPerAdvance;
         long bytes = 0;
-        await foreach (var row in log.ReadAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
+        await foreach (var row in log.ScanAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
         {
             builder.Fold(row.Position, row.Checksum, row.Body);
             bytes += row.Body.Length;
@@ -315,7 +316,11 @@ internal sealed partial class Checkpointer(
             var durable = await checkpoint.FlushAsync(cancellationToken);
             firstKept = Math.Min(durable.Position, firstKept);
             while (await log.TrimAsync(firstKept, cancellationToken))
-                await Task.Delay(options.TrimPause, time, cancellationToken);
+            {
+                // With full pauses, a fast disk would append more than is trimmed.
+                bool isLate = replica.AppliedBytes - applied > retention / 4;
+                await Task.Delay(options.TrimPause / (isLate ? 10 : 1), time, cancellationToken);
+            }
             LogTrimmed(firstKept);
             if (!isEarly)
                 _shortenedReach = null;

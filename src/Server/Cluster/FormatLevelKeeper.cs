@@ -13,6 +13,10 @@ internal sealed partial class FormatLevelKeeper(
     ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, int maxLevel, TimeProvider time,
     ILogger<FormatLevelKeeper> logger, BackgroundTasks? tasks = null)
 {
+    // A standalone silo gains only speed from the levels above the initial one. So a start writes nothing for them: that would
+    // change the zxid of imported data, and close the way back before the new version has done any work.
+    private const long StandaloneBytes = 16 << 20;
+
     // A new ensemble writes in turns until the level is raised, which is several times slower.
     private static readonly TimeSpan _untilForwarding = TimeSpan.FromMilliseconds(100);
 
@@ -25,18 +29,23 @@ internal sealed partial class FormatLevelKeeper(
         }
     }
 
+    private int MaxLevel =>
+        cluster is StandaloneView && (maxLevel < LogFormat.DigestLevel || replica.AppliedBytes < StandaloneBytes)
+            ? Math.Min(maxLevel, LogFormat.InitialLevel)
+            : maxLevel;
+
     public Task RunAsync(CancellationToken cancellationToken) =>
         new LeaderTask(cluster, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("format level"))
         {
             Interval = () =>
-                maxLevel >= LogFormat.ForwardingLevel && Current < maxLevel ? _untilForwarding : lease.HeartbeatInterval,
+                MaxLevel >= LogFormat.ForwardingLevel && Current < MaxLevel ? _untilForwarding : lease.HeartbeatInterval,
         }.RunAsync(Due, raise => LogRaised(raise.Level), cancellationToken);
 
     private RaiseFormatLevelOperation? Due()
     {
         // The servers of an ensemble count also while they are down, because the ensemble needs them back.
         int supported = cluster.Silos.Select(silo => silo.Entry.FormatLevel)
-            .Concat(cluster.Members.Select(member => member.FormatLevel)).Append(maxLevel).Min();
+            .Concat(cluster.Members.Select(member => member.FormatLevel)).Append(MaxLevel).Min();
         return supported > Current ? new RaiseFormatLevelOperation(supported) : null;
     }
 

@@ -1,3 +1,5 @@
+using Coordination.Server.Background;
+
 namespace Coordination.Server.Cluster;
 
 /// <summary>Stops this silo if it is the only one that cannot reach the database.</summary>
@@ -13,7 +15,7 @@ internal sealed class IsolationDetector(ServingPermission permission, SiloLease 
         long? isolatedSince = null;
         while (true)
         {
-            await Task.Delay(lease.HeartbeatInterval, time, cancellationToken).ConfigureAwait(
+            await Polling.PauseAsync(lease.HeartbeatInterval, time, cancellationToken).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (cancellationToken.IsCancellationRequested)
                 return;

@@ -1,3 +1,4 @@
+using Coordination.Server.Background;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;
 
@@ -15,7 +16,7 @@ internal sealed partial class LeaseGuard(
         {
             try
             {
-                await Task.Delay(lease.HeartbeatInterval, time, cancellationToken);
+                await Polling.PauseAsync(lease.HeartbeatInterval, time, cancellationToken);
             }
             catch (OperationCanceledException)
             {

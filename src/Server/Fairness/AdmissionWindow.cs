@@ -6,6 +6,9 @@ namespace Coordination.Server.Fairness;
 /// <remarks>
 /// <para>The rule is that of FAST TCP. Of the cost in flight, the fraction <c>shortest latency / latency</c> is in service, and the
 /// rest is queued. After each round trip, the window becomes the part in service and <see cref="Queued"/>.</para>
+/// <para>That queue holds a thousand small writes, but not one of the largest. So the window also has room for the large writes
+/// that the pipeline completes in a fixed time. They then share flushes on a fast disk, and a quiet client waits no longer for them
+/// on a narrow link.</para>
 /// <para>In an ensemble, all silos feed the queue of one leader. Each keeps the same amount in it, so the leader serves busy silos
 /// equally, and needs no scheduler of its own. Not thread-safe.</para>
 /// </remarks>
@@ -15,6 +18,12 @@ internal sealed class AdmissionWindow(TimeProvider time, long maxSize = Admissio
     public const long Queued = 384 << 10;
 
     public const long MaxSize = 32 << 20;
+
+    private const int MinLargeCost = 4 << 10;
+    // One fast round trip says little about the rate.
+    private const int MaxGrowthForLarge = 128 << 10;
+
+    private static readonly TimeSpan _queueOfLarge = TimeSpan.FromMilliseconds(20);
 
     // Disks and links change, so the shortest latency is measured again. That needs an almost empty queue: with a full one, the
     // queue would count as a part of the link, and the window would grow with each period.
@@ -26,6 +35,11 @@ internal sealed class AdmissionWindow(TimeProvider time, long maxSize = Admissio
     private long? _mark;
     private long _markedAt;
     private long _peak;
+    // The cost of the large writes that were released since the last round trip has ended.
+    private long _large;
+    private long _lastEnd = time.GetTimestamp();
+    private long _roomForLarge;
+    private bool _staysShort;
     private long _shortest = long.MaxValue;
     private long _periodBegan = time.GetTimestamp();
 
@@ -43,6 +57,9 @@ internal sealed class AdmissionWindow(TimeProvider time, long maxSize = Admissio
         _peak = Math.Max(_peak, InFlight);
     }
 
+    /// <summary>Removes the room for large writes at the end of this round trip.</summary>
+    public void KeepShort() => _staysShort = true;
+
     /// <summary>Takes back what was admitted, but never entered the pipeline.</summary>
     public void Refund(long cost)
     {
@@ -55,10 +72,12 @@ internal sealed class AdmissionWindow(TimeProvider time, long maxSize = Admissio
     {
         Invariant.Check(cost <= InFlight, "the window has released more than it has admitted");
         _released += cost;
+        _large += cost >= MinLargeCost ? cost : 0;
         if (_mark is null || _released < _mark)
             return;
         _mark = null;
         long now = time.GetTimestamp();
+        UpdateRoomForLarge(now);
         if (time.GetElapsedTime(_periodBegan, now) > _period)
         {
             (Size, _shortest, _periodBegan) = (Queued, long.MaxValue, now);
@@ -66,6 +85,16 @@ internal sealed class AdmissionWindow(TimeProvider time, long maxSize = Admissio
         }
         long latency = Math.Max(1, now - _markedAt);
         _shortest = Math.Min(_shortest, latency);
-        Size = Math.Min(maxSize, Queued + (long)((double)Math.Min(_peak, Size) * _shortest / latency));
+        double inService = (double)Math.Min(_peak, Size) * _shortest / latency;
+        Size = Math.Min(maxSize, Queued + (long)inService + _roomForLarge);
+    }
+
+    private void UpdateRoomForLarge(long now)
+    {
+        double rate = (double)_large * time.TimestampFrequency / Math.Max(1, now - _lastEnd);
+        _roomForLarge = _staysShort ? 0 : (long)Math.Min(rate * _queueOfLarge.TotalSeconds, _roomForLarge + MaxGrowthForLarge);
+        _large = 0;
+        _lastEnd = now;
+        _staysShort = false;
     }
 }

@@ -96,6 +96,9 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
             principal.Waiting.Charge(flow.Tag, cost);
             flow.Waiting++;
             _waitingWrites++;
+            // A long flush frees much room at once. The principal with the most waiting flows would get most of that.
+            if (_waiting.Count > 1 && _waitingWrites > _waiting.Count)
+                _window.KeepShort();
             GrantWaiting();
             return write;
         }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 
@@ -13,6 +14,8 @@ internal readonly record struct WriteSettings(bool HasRoomToGrow, bool IsTimeToL
 /// <param name="Requests">Encoded by <see cref="RequestCodec"/>. An empty one was withdrawn, and only takes its number.</param>
 internal sealed record ForwardMessage(Guid Silo, long FirstNumber, WriteSettings Settings, List<ReadOnlyMemory<byte>> Requests)
 {
+    private const int HeaderLength = 16 + sizeof(long) + (2 * sizeof(bool));
+
     /// <exception cref="MalformedRecordException">The message is malformed.</exception>
     public static ForwardMessage Decode(byte[] encoded)
     {
@@ -28,13 +31,20 @@ internal sealed record ForwardMessage(Guid Silo, long FirstNumber, WriteSettings
 
     public byte[] Encode()
     {
-        using var buffer = new JuteBuffer();
-        Silo.TryWriteBytes(buffer.Append(16));
-        buffer.WriteLong(FirstNumber);
-        buffer.WriteBool(Settings.HasRoomToGrow);
-        buffer.WriteBool(Settings.IsTimeToLiveEnabled);
+        byte[] encoded = GC.AllocateUninitializedArray<byte>(HeaderLength + Requests.Sum(static each => sizeof(int) + each.Length));
+        using var header = new JuteBuffer();
+        Silo.TryWriteBytes(header.Append(16));
+        header.WriteLong(FirstNumber);
+        header.WriteBool(Settings.HasRoomToGrow);
+        header.WriteBool(Settings.IsTimeToLiveEnabled);
+        header.WrittenSpan.CopyTo(encoded);
+        var rest = encoded.AsSpan(HeaderLength);
         foreach (var request in Requests)
-            buffer.WriteBuffer(request.Span);
-        return buffer.WrittenSpan.ToArray();
+        {
+            BinaryPrimitives.WriteInt32BigEndian(rest, request.Length);
+            request.Span.CopyTo(rest[sizeof(int)..]);
+            rest = rest[(sizeof(int) + request.Length)..];
+        }
+        return encoded;
     }
 }

@@ -1,3 +1,4 @@
+using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Storage;
@@ -5,11 +6,11 @@ using Coordination.Storage;
 namespace Coordination.Server.Forwarding;
 
 /// <summary>A request of this silo, from its submission until a row decides it.</summary>
-internal sealed class ForwardedWrite(WriteRequest request, byte[] encoded)
+internal sealed class ForwardedWrite(WriteRequest request, Payload encoded)
 {
     public WriteRequest Request => request;
 
-    public byte[] Encoded => encoded;
+    public Payload Encoded => encoded;
 
     /// <summary>When the first of the requests that were taken with it was submitted, for metrics.</summary>
     public long SubmittedAt { get; set; }
@@ -30,8 +31,11 @@ internal sealed class ForwardedWrite(WriteRequest request, byte[] encoded)
             RequestCodec.Write(buffer, requests[i]);
             // No message could carry it. The leader rejects its first byte as malformed, at its place in the order.
             int length = buffer.Length > LogRow.MaxBodyLength ? 1 : buffer.Length;
-            writes[i] = new ForwardedWrite(requests[i], buffer.WrittenSpan[..length].ToArray());
+            writes[i] = new ForwardedWrite(requests[i], Payload.Copy(buffer.WrittenSpan[..length]));
         }
         return writes;
     }
+
+    /// <summary>Releases <see cref="Encoded"/>, of which each message has its own copy.</summary>
+    public void Release() => Payload.Release(ref encoded);
 }

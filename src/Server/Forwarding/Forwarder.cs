@@ -103,6 +103,7 @@ internal sealed partial class Forwarder(
         if (_decided++ == 0)
             (_firstSubmittedAt, _firstSentAt) = (write.SubmittedAt, write.SentAt);
         _decidedBytes += write.Encoded.Length;
+        write.Release();
         bool isApplied = decision.Kind == DecisionKind.Applied;
         long firstNumber = isApplied && write.Request.Operation is TakeNumbersOperation take ? change.LongNumber - take.Count : 0;
         var result = new ValidationResult(

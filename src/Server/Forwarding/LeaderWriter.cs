@@ -106,7 +106,9 @@ internal sealed partial class LeaderWriter(
             {
                 validator.HasRoomToGrow = hasRoomToGrow && request.Settings.HasRoomToGrow;
                 validator.IsTimeToLiveEnabled = request.Settings.IsTimeToLiveEnabled;
-                result = validator.Validate(_codec.Read(request.Encoded.Span), now, _row);
+                var decoded = _codec.Read(request.Encoded.Span);
+                result = validator.Validate(decoded, now, _row);
+                decoded.Operation.ReleaseData();
             }
         }
         catch (MalformedRecordException e)
@@ -149,6 +151,7 @@ internal sealed partial class LeaderWriter(
         if (_mark is { } mark)
             _decisions.Runs.Insert(0, (Decision.MarkOf(mark), 1));
         _row.WriteDecisions(_decisions);
+        _row.End(replica.CheckpointedLevel);
         var row = tail.Next(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());
         if (!link.TryAppend(row, tail))
         {

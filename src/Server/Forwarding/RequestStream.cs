@@ -154,7 +154,7 @@ internal sealed class RequestStream(Guid silo, ILeaderLink link, ForwardingRules
                 link.Forward(_term, message.Encode());
                 (message, bytes) = (new ForwardMessage(silo, message.FirstNumber + message.Requests.Count, settings, []), 0);
             }
-            message.Requests.Add(rules.IsWithdrawn(write) ? default(ReadOnlyMemory<byte>) : write.Encoded);
+            message.Requests.Add(rules.IsWithdrawn(write) ? default : write.Encoded.Memory);
             bytes += write.Encoded.Length;
         }
         link.Forward(_term, message.Encode());

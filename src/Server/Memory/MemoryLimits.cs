@@ -50,8 +50,11 @@ internal sealed record MemoryLimits(long Heap)
     /// <summary>The room for requests that wait for the log, at a silo or at the log grain.</summary>
     public long Log => Math.Clamp(PercentOfHeap(5), 8 * Megabyte, 128 * Megabyte);
 
+    /// <summary>The large blocks with which the sockets of clients receive and send.</summary>
+    public long Sockets => Math.Min(Heap / 128, 6 * Megabyte);
+
     /// <summary>The most that all limits together admit to the heap. <see cref="Base"/> is outside it.</summary>
-    public long Total => Hard - Base + Reserve + MinClients + Log;
+    public long Total => Hard - Base + Reserve + MinClients + Log + Sockets;
 
     /// <summary>Returns what clients may hold: their own part, and half of what the tree leaves unused. The other half lets the
     /// tree grow without taking memory back from clients at once.</summary>

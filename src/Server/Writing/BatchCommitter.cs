@@ -116,9 +116,9 @@ internal sealed partial class BatchCommitter(
         _rows.Clear();
         foreach (var batch in _batches)
         {
-            if (batch.Writer is not { Count: > 0 } writer)
+            if (batch.Writer.Count == 0)
                 continue;
-            _rows.Add(tail.Next(writer.FirstZxid, writer.LastZxid, writer.Body));
+            _rows.Add(batch.CreateRow(tail));
             tail = _rows[^1].AsTail();
         }
         return _rows;

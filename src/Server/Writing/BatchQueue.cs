@@ -62,11 +62,15 @@ internal sealed partial class BatchQueue(
     private bool HasManyBatches => _full.Count >= ManyBatches;
 
     /// <remarks>The caller holds the gate.</remarks>
-    public void Add(ReadOnlySpan<WriteRequest> requests)
+    /// <returns>The batches that the requests have filled.</returns>
+    public PipelineBatch[] Add(ReadOnlySpan<WriteRequest> requests)
     {
+        int waiting = _full.Count;
         Validate(requests);
+        CloseOpenIfFull();
         if (capacity.Requests >= _awaitedRequests || HasManyBatches)
             Monitor.Pulse(gate);
+        return _full.Count == waiting ? [] : [.. _full.Skip(waiting)];
     }
 
     /// <summary>Requests that the rows of other writers are applied before anything else.</summary>
@@ -194,7 +198,7 @@ internal sealed partial class BatchQueue(
     {
         lock (gate)
         {
-            capacity.Remove(batch.Items.Count, batch.Writer.Length);
+            capacity.Remove(batch.Items.Count, batch.Bytes);
             batch.Clear();
             if (_free.Count < MaxFree)
                 _free.Push(batch);
@@ -227,8 +231,7 @@ internal sealed partial class BatchQueue(
 
     private bool TryAdd(WriteRequest request, long now)
     {
-        if (!_needsRestart && (_open.Writer.Length >= FullLength || _open.Items.Count >= MaxRowRequests))
-            _full.Enqueue(CloseOpen());
+        CloseOpenIfFull();
         bool isLong = capacity.IsOpen && IsLong(request.Operation);
         if (isLong)
             capacity.Close();
@@ -278,9 +281,16 @@ internal sealed partial class BatchQueue(
         _ => false,
     };
 
+    private void CloseOpenIfFull()
+    {
+        if (!_needsRestart && _open.Items.Count > 0 && (_open.Writer.Length >= FullLength || _open.Items.Count >= MaxRowRequests))
+            _full.Enqueue(CloseOpen());
+    }
+
     private PipelineBatch CloseOpen()
     {
         var closed = _open;
+        closed.Close(replica.CheckpointedLevel);
         _open = _free.TryPop(out var free) ? free : new PipelineBatch();
         return closed;
     }

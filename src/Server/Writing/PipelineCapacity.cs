@@ -5,11 +5,9 @@ namespace Coordination.Server.Writing;
 /// bypass it, and with a low <c>--global-outstanding-limit</c>. The pipeline's gate guards all changes; reading needs no lock.
 /// Once full, the pipeline accepts no requests until half of its capacity is free, so that callers do not alternate between waiting
 /// and continuing.</remarks>
-internal sealed class PipelineCapacity(int maxRequests)
+internal sealed class PipelineCapacity(int maxRequests, long maxBytes)
 {
     public const int DefaultMaxRequests = 16 * 1024;
-
-    private const long MaxBytes = 64 << 20;
 
     private int _requests;
     private long _bytes;
@@ -31,7 +29,7 @@ internal sealed class PipelineCapacity(int maxRequests)
     {
         _requests++;
         _bytes += bytes;
-        if (_requests < maxRequests && _bytes < MaxBytes)
+        if (_requests < maxRequests && _bytes < maxBytes)
             return true;
         Close();
         return false;
@@ -58,7 +56,7 @@ internal sealed class PipelineCapacity(int maxRequests)
     /// <summary>Accepts requests again if half of the capacity is free.</summary>
     public void OpenIfHalfFree()
     {
-        if (_requests <= maxRequests / 2 && _bytes < MaxBytes / 2)
+        if (_requests <= maxRequests / 2 && _bytes < maxBytes / 2)
             Open();
     }
 

@@ -1,6 +1,7 @@
 using Coordination.Engine.Requests;
 using Coordination.Engine.Validation;
 using Coordination.Server.Forwarding;
+using Coordination.Server.Memory;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Writing;
@@ -22,10 +23,10 @@ internal sealed class WritePipeline : IDisposable
 
     public WritePipeline(
         Replica replica, TimeProvider time, WriteValidator? validator = null, int maxRequests = PipelineCapacity.DefaultMaxRequests,
-        ILogger? logger = null)
+        ILogger? logger = null, MemoryLimits? limits = null)
     {
         _replica = replica;
-        _capacity = new PipelineCapacity(maxRequests);
+        _capacity = new PipelineCapacity(maxRequests, (limits ?? MemoryLimits.Default).Log);
         _validator = validator ?? new WriteValidator(replica.State, replica.Identity);
         Batches = new BatchQueue(_gate, _capacity, replica, _validator, time, logger);
         Forwarded = new ForwardQueue(_gate, _capacity, _validator);
@@ -66,18 +67,12 @@ internal sealed class WritePipeline : IDisposable
     /// <summary>Submits requests in order. Each is completed exactly once.</summary>
     public void Submit(ReadOnlySpan<WriteRequest> requests)
     {
-        // Outside the gate, unless forwarding begins just now.
-        var encoded = _role == WriteRole.Forwarding ? ForwardedWrite.Encode(requests) : null;
-        lock (_gate)
+        if (TryAdd(requests, out var filled))
         {
-            if (!_gate.IsStopped)
-            {
-                if (_role == WriteRole.Forwarding)
-                    Forwarded.Add(encoded ?? ForwardedWrite.Encode(requests));
-                else
-                    Batches.Add(requests);
-                return;
-            }
+            // Outside the gate, while the commit thread flushes earlier rows.
+            foreach (var batch in filled)
+                batch.ComputeDigest();
+            return;
         }
         foreach (var request in requests)
             request.Complete(new WriteOutcome { Error = ErrorCode.ConnectionLoss, Zxid = _replica.LastZxid });
@@ -125,6 +120,23 @@ internal sealed class WritePipeline : IDisposable
     {
         Stop();
         Batches.Dispose();
+    }
+
+    private bool TryAdd(ReadOnlySpan<WriteRequest> requests, out PipelineBatch[] filled)
+    {
+        filled = [];
+        // Outside the gate, unless forwarding begins just now.
+        var encoded = _role == WriteRole.Forwarding ? ForwardedWrite.Encode(requests) : null;
+        lock (_gate)
+        {
+            if (_gate.IsStopped)
+                return false;
+            if (_role == WriteRole.Forwarding)
+                Forwarded.Add(encoded ?? ForwardedWrite.Encode(requests));
+            else
+                filled = Batches.Add(requests);
+            return true;
+        }
     }
 }
 

@@ -33,8 +33,9 @@ internal sealed class BackupWriter : IDisposable
         var state = header.State;
         _block.WriteLong(state.Zxid);
         _block.WriteInt(state.Epoch);
-        // The higher level of an ensemble concerns only its rows, so earlier versions can restore its backups.
-        _block.WriteInt(state.FormatLevel == LogFormat.ForwardingLevel ? LogFormat.InitialLevel : state.FormatLevel);
+        // These levels concern only the rows of the log, so earlier versions can restore the backup.
+        bool isOfRows = state.FormatLevel is LogFormat.ForwardingLevel or LogFormat.DigestLevel;
+        _block.WriteInt(isOfRows ? LogFormat.InitialLevel : state.FormatLevel);
         _block.WriteLong(state.Position);
         _block.WriteLong((long)(state.Checksum >> 64));
         _block.WriteLong((long)(ulong)state.Checksum);

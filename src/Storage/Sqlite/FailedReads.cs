@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using SQLitePCL;
 
 namespace Coordination.Storage.Sqlite;
@@ -8,33 +7,19 @@ namespace Coordination.Storage.Sqlite;
 /// the database and of its WAL remember the error.</remarks>
 internal static class FailedReads
 {
-    // SQLITE_FCNTL_LAST_ERRNO, SQLITE_FCNTL_FILE_POINTER and SQLITE_FCNTL_JOURNAL_POINTER.
+    // SQLITE_FCNTL_LAST_ERRNO.
     private const int LastError = 4;
-    private const int DatabaseFile = 7;
-    private const int WalFile = 28;
 
-    // The index of xFileControl in sqlite3_io_methods.
-    private const int FileControlSlot = 10;
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
-    private delegate int FileMethod(nint file, int operation, out int value);
-
-    // SQLite treats these as corruption: EIO, ENXIO and ERANGE. On Windows, a failed read has its own result code.
+    // On Windows, a failed read has its own result code.
     public static bool HaveOccurred(sqlite3 database) => !OperatingSystem.IsWindows()
-        && (ReadLastError(database, DatabaseFile) is 5 or 6 or 34 || ReadLastError(database, WalFile) is 5 or 6 or 34);
+        && (HasFailed(SqliteFile.FindDatabase(database)) || HasFailed(SqliteFile.FindWal(database)));
 
-    private static int ReadLastError(sqlite3 database, int kind)
+    private static bool HasFailed(SqliteFile? file)
     {
-        // A file that is not open has no methods.
-        if (FileControl(database, schema: 0, kind, out nint file) != raw.SQLITE_OK || file == 0
-            || Marshal.ReadIntPtr(file) is not (not 0 and var methods))
-        {
-            return 0;
-        }
-        var control = Marshal.GetDelegateForFunctionPointer<FileMethod>(Marshal.ReadIntPtr(methods, FileControlSlot * nint.Size));
-        return control(file, LastError, out int error) == raw.SQLITE_OK ? error : 0;
+        if (file is not { } open)
+            return false;
+        var control = open.GetMethod<SqliteFile.ControlMethod>(SqliteFile.Slot.Control);
+        // SQLite treats these as corruption: EIO, ENXIO and ERANGE.
+        return control(open.Handle, LastError, out int error) == raw.SQLITE_OK && error is 5 or 6 or 34;
     }
-
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_file_control")]
-    private static extern int FileControl(sqlite3 database, nint schema, int operation, out nint file);
 }

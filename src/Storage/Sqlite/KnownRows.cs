@@ -1,8 +1,10 @@
+using System.IO.Hashing;
+
 namespace Coordination.Storage.Sqlite;
 
-/// <summary>Recognizes the large rows that this process has recently written, so that reading one needs no SHA-256.</summary>
-/// <remarks>The checkpoint reads every row soon after its append. Without the CPU's SHA instructions, that checksum is the largest
-/// cost of a large value. Only the disk can have changed such a row, and a CRC detects that.</remarks>
+/// <summary>Recognizes the large rows that this process has recently written, so that reading one needs no checksum.</summary>
+/// <remarks>The checkpoint reads every row soon after its append. Only the disk can have changed such a row. A hash that is not
+/// cryptographic detects that, and is several times faster.</remarks>
 internal sealed class KnownRows
 {
     private const int MinBodyLength = 4 << 10;
@@ -27,7 +29,7 @@ internal sealed class KnownRows
     private static int ChecksumOf(in LogRow row, in LogTail previous) => RowChecksum.Of(row.Position)
         .With((long)(previous.Checksum >> 64)).With((long)(ulong)previous.Checksum)
         .With((long)(row.Checksum >> 64)).With((long)(ulong)row.Checksum)
-        .With(row.FirstZxid).With(row.LastZxid).With(row.Body.Span).Value;
+        .With(row.FirstZxid).With(row.LastZxid).With((long)XxHash3.HashToUInt64(row.Body.Span)).Value;
 
     private ref int SlotOf(in LogRow row) => ref _checksums[row.Position % _checksums.Length];
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Coordination.Engine.Log;
 using static SQLitePCL.raw;
 
 namespace Coordination.Storage.Sqlite;
@@ -27,7 +28,9 @@ internal sealed class LogAppender : IDisposable
     private readonly SqliteStatement _delete;
     private readonly SqliteStatement _confirm;
     private readonly WalCheckpointer _walCheckpointer;
+    private readonly GatheredWrites _gathered;
     private SqliteStatement? _writeRaft;
+    private bool _allowsDigests;
 
     public LogAppender(string path, FailureLatch latch, int walLimitPages)
     {
@@ -36,6 +39,8 @@ internal sealed class LogAppender : IDisposable
         try
         {
             LogFile.Format.Check(_database);
+            _allowsDigests = SqliteFormat.VersionOf(_database) >= LogFile.DigestVersion;
+            _gathered = new GatheredWrites(_database);
             _database.Execute($"PRAGMA cache_spill = {MaxUnwrittenPages}");
             _reader = new LogReader(_database);
             // Without the predecessor the checksum is null, so the row is ignored, as it is at a position that is taken. With
@@ -71,7 +76,11 @@ internal sealed class LogAppender : IDisposable
     public Guid Incarnation { get; }
 
     /// <inheritdoc cref="ILog.AppendAsync"/>
-    public bool Append(IReadOnlyList<LogRow> rows, in LogTail expected) => TryInsert(rows, expected) || IsCommitted(rows, expected);
+    public bool Append(IReadOnlyList<LogRow> rows, in LogTail expected)
+    {
+        RaiseVersionFor(rows);
+        return TryInsert(rows, expected) || IsCommitted(rows, expected);
+    }
 
     /// <summary>Writes the rows of an ensemble's member in one transaction. After any failure the file cannot be used.</summary>
     /// <param name="rows">Consecutive rows. They replace all rows from the first position on.</param>
@@ -81,6 +90,7 @@ internal sealed class LogAppender : IDisposable
     {
         try
         {
+            RaiseVersionFor(rows);
             // A single statement is a transaction, and a faster one.
             if (raft is null && rows is [var only] && TryInsert(only, previous))
                 return;
@@ -93,7 +103,7 @@ internal sealed class LogAppender : IDisposable
             }
             if (raft is not null)
                 RaftTable.Write(_writeRaft ??= RaftTable.Prepare(_database), raft);
-            _commit.Run();
+            _commit.Finish(_gathered.Commit(_commit));
         }
         catch (Exception failure)
         {
@@ -213,6 +223,21 @@ internal sealed class LogAppender : IDisposable
         _database.Dispose();
     }
 
+    private void RaiseVersionFor(IReadOnlyList<LogRow> rows)
+    {
+        if (_allowsDigests || !rows.Any(static row => LogFormat.HasDigest(row.Body.Span)))
+            return;
+        try
+        {
+            LogFile.AllowDigests(_database);
+            _allowsDigests = true;
+        }
+        catch (Exception failure) when (failure is not LogUnavailableException)
+        {
+            _latch.Fail(failure);
+        }
+    }
+
     private bool TryInsert(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         // A single statement is a transaction, and a faster one.
@@ -256,7 +281,8 @@ internal sealed class LogAppender : IDisposable
 
     private void Run(SqliteStatement statement, in LogRow appended)
     {
-        int result = sqlite3_step(statement.Handle);
+        bool commits = statement == _commit || (statement != _begin && !_database.IsInTransaction);
+        int result = commits ? _gathered.Commit(statement) : sqlite3_step(statement.Handle);
         if (result != SQLITE_DONE)
             throw AppendFailure(result, statement, appended);
         statement.Reset();

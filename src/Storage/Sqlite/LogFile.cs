@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Coordination.Engine.Log;
 using Coordination.Storage.Backups;
 
 namespace Coordination.Storage.Sqlite;
@@ -8,6 +9,11 @@ internal static class LogFile
 {
     public const string Name = "log.db";
 
+    /// <summary>The format of a file from its first row of <see cref="LogFormat.DigestLevel"/> on.</summary>
+    /// <remarks>An earlier version checks the last rows before it knows the level of the log. It would take them for damaged, and
+    /// a server of an ensemble would give up its folder.</remarks>
+    public const int DigestVersion = 2;
+
     // state.forgotten_*: the last trimmed row. The checksum of the first remaining row is chained to it.
     // state.confirmed_position: a position that the log has reached. Invariant: confirmed_position <= position of the last row,
     // unless the end of the log was lost.
@@ -16,6 +22,7 @@ internal static class LogFile
         Purpose = "the log of a coordination service",
         ApplicationId = 0x436f4c67, // "CoLg"
         Version = 1,
+        MaxVersion = DigestVersion,
         Tables = new Dictionary<string, string>
         {
             ["log"] = """
@@ -87,8 +94,12 @@ internal static class LogFile
         return FindTicketKey(database)!;
     }
 
+    public static void AllowDigests(SqliteDatabase database) => database.Execute($"PRAGMA user_version = {DigestVersion}");
+
     private static void Insert(SqliteDatabase database, in LogRow row)
     {
+        if (LogFormat.HasDigest(row.Body.Span))
+            AllowDigests(database);
         using var insert = database.Prepare("INSERT INTO log VALUES (?1, ?2, ?3, ?4, ?5)");
         insert.Bind(1, row.Position);
         insert.Bind(2, row.FirstZxid);

@@ -1,3 +1,5 @@
+using Coordination.Engine;
+
 namespace Coordination.Storage.Sqlite;
 
 /// <summary>Reads the log over one connection. It is not thread-safe.</summary>
@@ -110,17 +112,21 @@ internal sealed class LogReader : IDisposable
 
     /// <summary>Reads the rows after a prefix in chunks, up to the tail or an earlier position.</summary>
     /// <inheritdoc cref="ILogSource.ReadAsync" path="/exception"/>
-    public IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken)
+    /// <remarks>With <paramref name="lendsBodies"/>, each body is valid only until the next row is read.</remarks>
+    public IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken, bool lendsBodies = false)
     {
         through = Math.Min(through, CheckPrefix(after).Position);
         var chunk = new List<LogRow>();
+        var lent = lendsBodies ? new List<Payload>() : null;
         while (after.Position < through)
         {
             cancellationToken.ThrowIfCancellationRequested();
             chunk.Clear();
-            ReadChunk(after, through, chunk);
+            ReadChunk(after, through, chunk, lent);
             foreach (var row in chunk)
                 yield return row;
+            lent?.ForEach(static body => Payload.Release(ref body));
+            lent?.Clear();
             after = chunk[^1].AsTail();
         }
     }
@@ -129,7 +135,8 @@ internal sealed class LogReader : IDisposable
     /// <param name="after">The last row of the prefix.</param>
     /// <param name="through">The last position to read. The log must reach it.</param>
     /// <param name="rows">Receives the rows.</param>
-    private void ReadChunk(LogTail after, long through, List<LogRow> rows) => InReadTransaction(() =>
+    /// <param name="lent">Receives their pooled bodies; null to allocate them.</param>
+    private void ReadChunk(LogTail after, long through, List<LogRow> rows, List<Payload>? lent) => InReadTransaction(() =>
     {
         var trimmed = ReadState().Trimmed;
         if (after.Position < trimmed.Position)
@@ -143,7 +150,8 @@ internal sealed class LogReader : IDisposable
             {
                 if (!Step(after.Position + 1) || _rows.Number(0) != after.Position + 1)
                     throw Missing(after.Position + 1);
-                byte[] body = _rows.Bytes(4).ToArray();
+                lent?.Add(Payload.Copy(_rows.Bytes(4)));
+                var body = lent is null ? _rows.Bytes(4).ToArray() : lent[^1].Memory;
                 var row = new LogRow(after.Position + 1, _rows.Number(1), _rows.Number(2), body, _rows.Checksum(3));
                 bool isIntact = _known?.Contains(row, after) == true
                     || after.Next(row.FirstZxid, row.LastZxid, body).Checksum == row.Checksum;

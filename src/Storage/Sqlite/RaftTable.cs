@@ -59,7 +59,7 @@ internal static class RaftTable
         statement.Run();
     }
 
-    private static UInt128 ChecksumOf(RaftRow row) => LogChecksum.Compute(
+    private static UInt128 ChecksumOf(RaftRow row) => LogChecksum.Chain(
         new UInt128((ulong)row.Folder, (ulong)row.Vote.Folder), ((long)row.Server << 32) | (uint)row.Vote.Server, row.Term,
         row.Commit, Encoding.UTF8.GetBytes(row.Ensemble));
 }

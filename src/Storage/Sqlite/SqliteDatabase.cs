@@ -136,7 +136,7 @@ internal sealed class SqliteDatabase : IDisposable
         return written;
     }
 
-    /// <summary>Copies the WAL into the database and syncs both, up to the first page that a reader still needs.</summary>
+    /// <summary>Copies the WAL into the database, up to the first page that a reader still needs.</summary>
     /// <returns>The length of the WAL in pages, and how many of them were copied.</returns>
     /// <remarks>SQLite before 3.51.3 can lose a commit that resets the WAL while a WAL checkpoint starts on a completely copied WAL
     /// (sqlite.org/wal.html#walresetbug). So either no write may run during this call, or at least one must have been committed
@@ -148,6 +148,15 @@ internal sealed class SqliteDatabase : IDisposable
         if (result != SQLITE_OK)
             throw Failure(result, "copying the WAL into it");
         return (length, copied);
+    }
+
+    /// <summary>Syncs the database file. <see cref="CheckpointWal"/> leaves that to its next call if a commit has arrived
+    /// meanwhile.</summary>
+    public void Sync()
+    {
+        int result = SqliteFile.FindDatabase(Handle)?.Sync() ?? SQLITE_IOERR;
+        if (result != SQLITE_OK)
+            throw new LogCorruptException($"{Path}: its sync failed: disk I/O error (SQLite {result})") { IsSystemFailure = true };
     }
 
     /// <summary>Copies one state of the database, page by page, to a new file, which is not flushed.</summary>

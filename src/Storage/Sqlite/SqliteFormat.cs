@@ -22,6 +22,13 @@ internal sealed class SqliteFormat
     /// <summary>The version, from 1. It is the user version in SQLite's header.</summary>
     public required int Version { get; init; }
 
+    /// <summary>The highest version that is accepted. Those above <see cref="Version"/> have the same tables.</summary>
+    public int MaxVersion
+    {
+        get => Math.Max(field, Version);
+        init;
+    }
+
     /// <summary>The CREATE statements by table name.</summary>
     public required IReadOnlyDictionary<string, string> Tables { get; init; }
 
@@ -135,10 +142,10 @@ internal sealed class SqliteFormat
     {
         if (applicationId != ApplicationId)
             throw new DataFolderException($"{path} is not {Purpose}: it belongs to another program") { MayBeDamage = true };
-        if (version > Version)
+        if (version > MaxVersion)
         {
             throw new DataFolderException(
-                $"{path} has format {version} of a newer version; this version supports formats up to {Version}");
+                $"{path} has format {version} of a newer version; this version supports formats up to {MaxVersion}");
         }
         if (version < 1)
             throw new DataFolderException($"{path} has the unknown format {version}") { MayBeDamage = true };

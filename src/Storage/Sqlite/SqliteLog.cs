@@ -108,6 +108,9 @@ internal sealed class SqliteLog : ILog
     public IAsyncEnumerable<LogRow> ReadAsync(LogTail after, CancellationToken cancellationToken) =>
         Read(after, long.MaxValue, cancellationToken).ToAsyncEnumerable();
 
+    public IAsyncEnumerable<LogRow> ScanAsync(LogTail after, CancellationToken cancellationToken) =>
+        Read(after, long.MaxValue, cancellationToken, lendsBodies: true).ToAsyncEnumerable();
+
     public ValueTask<long> FindFirstOfLastAsync(long bytes, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -151,12 +154,12 @@ internal sealed class SqliteLog : ILog
     }
 
     /// <inheritdoc cref="LogReader.Read"/>
-    internal IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken)
+    internal IEnumerable<LogRow> Read(LogTail after, long through, CancellationToken cancellationToken, bool lendsBodies = false)
     {
         var reader = RentReader();
         try
         {
-            foreach (var row in reader.Read(after, through, cancellationToken))
+            foreach (var row in reader.Read(after, through, cancellationToken, lendsBodies))
             {
                 ThrowIfUnusable();
                 yield return row;

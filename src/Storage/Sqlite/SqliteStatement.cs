@@ -33,22 +33,15 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt hand
 
     /// <summary>Reads the next row.</summary>
     /// <returns>False if there are no more rows.</returns>
-    public bool Step()
-    {
-        int result = sqlite3_step(handle);
-        if (result == SQLITE_ROW)
-            return true;
-        if (result == SQLITE_DONE)
-            return false;
-        var failure = database.Failure(result, "a statement");
-        sqlite3_reset(handle);
-        throw failure;
-    }
+    public bool Step() => HasRow(sqlite3_step(handle));
 
     /// <summary>Executes a statement that returns no rows.</summary>
-    public void Run()
+    public void Run() => Finish(sqlite3_step(handle));
+
+    /// <summary>Checks the result of a step that returns no rows, and resets the statement.</summary>
+    public void Finish(int result)
     {
-        Step();
+        HasRow(result);
         Reset();
     }
 
@@ -91,6 +84,15 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt hand
         new($"{database.Path}: the row of the {row} is damaged: it does not match its checksum");
 
     public void Dispose() => handle.Dispose();
+
+    private bool HasRow(int result)
+    {
+        if (result is SQLITE_ROW or SQLITE_DONE)
+            return result == SQLITE_ROW;
+        var failure = database.Failure(result, "a statement");
+        sqlite3_reset(handle);
+        throw failure;
+    }
 
     private void Check(int result)
     {

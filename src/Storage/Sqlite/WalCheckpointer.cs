@@ -101,6 +101,8 @@ internal sealed class WalCheckpointer : IDisposable
             try
             {
                 _database.CheckpointWal();
+                // Otherwise commits would wait for the sync of all these pages, with the remainder.
+                _database.Sync();
             }
             catch (LogUnavailableException)
             {

@@ -15,7 +15,7 @@ public sealed class ListVersionTests
             ClusterOptions.LongTimeouts with { Silos = 1, Version = released, Arguments = static _ => ["--skip-acl", "true"] });
         long version = 0;
         await AddObserverAsync();
-        await RestartAsync(0, SiloVersion.Current);
+        await RestartAsync(0, SiloVersion.Reversible);
 
         // The admission of its folder changes only the internal version.
         long before = version;
@@ -32,7 +32,7 @@ public sealed class ListVersionTests
             int silo = ensemble.Silos.Count;
             await ensemble.Launch(":observer").KillAsync();
             long listed = (await ReconfigureAsync(ensemble, 0, $"{ensemble.LineOf(silo)}:observer", -1)).Value;
-            await RestartAsync(silo, SiloVersion.Current);
+            await RestartAsync(silo, SiloVersion.Reversible);
             return listed;
         }
 

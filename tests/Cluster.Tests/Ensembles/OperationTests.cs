@@ -141,8 +141,10 @@ public sealed class OperationTests(ITestOutputHelper output)
         Assert.Empty(ensemble.Silos.SelectMany(static silo => Directory.GetDirectories(silo.DataDirectory)));
     }
 
-    [Fact]
-    public async Task Standalone_folder_founds_an_ensemble_and_is_recovered()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Standalone_folder_founds_an_ensemble_and_is_recovered(bool hasRaisedLevel)
     {
         await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
         string folder = ensemble.FolderOf(1);
@@ -151,6 +153,11 @@ public sealed class OperationTests(ITestOutputHelper output)
         {
             await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
             await client.CreateAsync("/standalone", []);
+            if (hasRaisedLevel)
+            {
+                await LargeRows.WriteAsync(silo.ClientEndPoint);
+                await silo.ExpectOutputAsync("Raised the format level of the log to 7");
+            }
         }
         await ensemble.StartAllAsync();
         await ensemble.CreateAsync(1, "/ensemble");

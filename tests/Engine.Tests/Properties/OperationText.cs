@@ -30,6 +30,8 @@ internal static class OperationText
 
     private static string Path(byte[] path) => Token.Quote(path);
 
+    private static string Data(Payload data) => Data(data.IsNull ? null : data.Span.ToArray());
+
     private static string Data(byte[]? data) => data is null ? "null" : Convert.ToHexString(data) + ";";
 
     private static string Of(Acl[] acls)

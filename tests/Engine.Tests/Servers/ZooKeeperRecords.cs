@@ -71,7 +71,7 @@ internal static class ZooKeeperRecords
         {
             case CreateOperation create:
                 request.WriteBuffer(create.Path);
-                request.WriteBuffer(create.Data);
+                create.Data.Write(request);
                 AclVector.Write(request, create.Acls);
                 request.WriteInt(create.Flags);
                 if (create.TimeToLive is { } timeToLive)
@@ -87,7 +87,7 @@ internal static class ZooKeeperRecords
                 break;
             case SetDataOperation set:
                 request.WriteBuffer(set.Path);
-                request.WriteBuffer(set.Data);
+                set.Data.Write(request);
                 request.WriteInt(set.Version);
                 break;
             case SetAclOperation set:

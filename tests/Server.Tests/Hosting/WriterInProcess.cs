@@ -1,5 +1,6 @@
 using Coordination.Engine;
 using Coordination.Engine.Requests;
+using Coordination.Server.Memory;
 using Coordination.Server.Tests.Logs;
 using Coordination.Server.Writing;
 using Coordination.Storage;
@@ -17,7 +18,8 @@ internal sealed class WriterInProcess : IAsyncDisposable
     {
         Log = log;
         Replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
-        Pipeline = new WritePipeline(Replica, time ?? TimeProvider.System);
+        // This heap permits 64 MB of writes in flight.
+        Pipeline = new WritePipeline(Replica, time ?? TimeProvider.System, limits: new MemoryLimits(Heap: 1280 << 20));
         Loop = new CommitLoop(
             log, new TestNotices(), Replica, Pipeline, new CommitMetrics(_meters), NullLogger<CommitLoop>.Instance);
         _lastCxid = firstCxid - 1;

@@ -106,7 +106,7 @@ internal sealed class World : IDisposable
     /// are upgraded. No older silo starts after the format level has been raised.</summary>
     public int LevelOfNext(int index)
     {
-        int newest = Shape.HasLogGrain ? LogFormat.ForwardingLevel : LogFormat.InitialLevel;
+        int newest = Shape.HasLogGrain ? LogFormat.MaxLevel : LogFormat.InitialLevel;
         if (Checker.History.FormatLevel == newest || Simulator.Happens(Shape.HasLogGrain ? 0.95 : 0.5))
             _isOlder[index] = false;
         return _isOlder[index] ? LogFormat.FirstLevel : newest;

@@ -207,7 +207,8 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
         var requests = ForwardMessage.Decode(message).Requests;
         Assert.Equal(operations.Length, requests.Count);
         foreach (var request in requests)
-            Assert.Equal(request.ToArray(), ForwardedWrite.Encode([new RequestCodec().Read(request.Span)])[0].Encoded);
+            Assert.Equal(
+                request.ToArray(), ForwardedWrite.Encode([new RequestCodec().Read(request.Span)])[0].Encoded.Span.ToArray());
         _holdsMessages = false;
         Run();
 

@@ -13,7 +13,9 @@ internal sealed class RequestSource(string client, Random random)
     private const int Registers = 4;
     private const int Branches = 3;
     private const int MaxOwn = 20;
-    private const int LargeData = 40_000;
+
+    // Each of these takes another way: a pooled buffer, a row with a digest, a row of its own, and a message in chunks.
+    private static readonly int[] s_largeData = [40_000, 5_000, 9_000, 70_000, 5_000, 9_000, 5_000, 9_000, 5_000, 270_000];
 
     private readonly Dictionary<string, int> _versions = [];
     private readonly Dictionary<string, int> _aclVersions = [];
@@ -150,6 +152,7 @@ internal sealed class RequestSource(string client, Random random)
     private string Text()
     {
         string text = string.Create(CultureInfo.InvariantCulture, $"{client} {++_number} ");
-        return _number % 50 == 0 ? string.Concat(Enumerable.Repeat(text, LargeData / text.Length)) : text;
+        int length = s_largeData[_number / 50 % s_largeData.Length];
+        return _number % 50 == 0 ? string.Concat(Enumerable.Repeat(text, length / text.Length)) : text;
     }
 }

@@ -163,6 +163,27 @@ public sealed class WriteAdmissionTests
         Assert.InRange(longestQueue, 0, 3 * AdmissionWindow.Queued);
     }
 
+    // A disk that flushes all admitted writes together, with 2 ms for each flush.
+    [Theory]
+    [InlineData(200_000, 10_000)]
+    [InlineData(200_000, 900_000)]
+    [InlineData(10_000, 10_000)]
+    public void Large_writes_share_flushes_for_a_limited_time(int bytesPerMillisecond, int write)
+    {
+        var window = new AdmissionWindow(_time);
+        double writing = 0;
+        for (int flush = 0; flush < 100; flush++)
+        {
+            while (window.HasRoom)
+                window.Admit(write);
+            writing = (double)window.InFlight / bytesPerMillisecond;
+            _time.Advance(TimeSpan.FromMilliseconds(2 + writing));
+            while (window.InFlight > 0)
+                window.Release(write);
+        }
+        Assert.InRange(writing, 15, 25 + (2d * (AdmissionWindow.Queued + write) / bytesPerMillisecond));
+    }
+
     [Fact]
     public async Task Waiting_grain_calls_have_a_limit_that_spares_other_callers()
     {

@@ -136,7 +136,7 @@ public sealed class MemoryMonitorTests : IDisposable
         await _monitor.RunAsync(new CancellationToken(canceled: true));
         await monitor.RunAsync(new CancellationToken(canceled: true));
 
-        Assert.StartsWith("Warning: The limits on memory admit 465 MB, but the heap has 400 MB", Assert.Single(_log.Lines));
+        Assert.StartsWith("Warning: The limits on memory admit 468 MB, but the heap has 400 MB", Assert.Single(_log.Lines));
     }
 
     [Fact]

@@ -116,5 +116,10 @@ internal sealed class Workload(Random random, double longShare)
 
     private int Version(string path) => random.Next(2) == 0 && _versions.TryGetValue(path, out int version) ? version : -1;
 
-    private byte[] Value() => Utf8($"{random.Next(1000)}.{++_lastValue}");
+    private byte[] Value()
+    {
+        int number = random.Next(1000);
+        // One value in 200 is large enough for a pooled buffer and a digest.
+        return Utf8($"{number}.{++_lastValue}".PadRight(number < 5 ? 9_000 : 0));
+    }
 }

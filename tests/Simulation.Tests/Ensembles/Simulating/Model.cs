@@ -46,7 +46,7 @@ internal sealed record Model(
         CreateOperation { TimeToLive: not null } when !allowsTimeToLive => ErrorCode.Unimplemented,
         CreateOperation create when Find(create.Path) is not null => ErrorCode.NodeExists,
         CreateOperation when !mayGrow => ErrorCode.SystemError,
-        SetDataOperation set when !mayGrow && set.Data!.Length > Find(set.Path)?.Length => ErrorCode.SystemError,
+        SetDataOperation set when !mayGrow && set.Data.Length > Find(set.Path)?.Length => ErrorCode.SystemError,
         SetDataOperation set => CheckVersion(set.Path, set.Version),
         DeleteOperation delete => CheckVersion(delete.Path, delete.Version),
         CheckOperation check => CheckVersion(check.Path, check.Version),
@@ -69,7 +69,7 @@ internal sealed record Model(
     private Model Apply(WriteOperation operation, long zxid) => operation switch
     {
         CreateOperation create => With(create.Path, new Znode(0, 0)),
-        SetDataOperation set => With(set.Path, new Znode(Find(set.Path)!.Version + 1, set.Data!.Length)),
+        SetDataOperation set => With(set.Path, new Znode(Find(set.Path)!.Version + 1, set.Data.Length)),
         DeleteOperation delete => this with { Znodes = Znodes.Remove((char)delete.Path[1]) },
         OpenSessionOperation open => With(open.SessionId, new Session(zxid, [])),
         AttachSessionOperation attach => With(attach.SessionId, Sessions[attach.SessionId] with { AttachZxid = zxid }),

@@ -27,7 +27,7 @@ internal abstract class IncompleteRequests : Mutation
             return encoded;
         var sent = new RequestCodec().Read(encoded.Span);
         var received = new Request(Change(sent.Caller), Change(sent.Operation), sent.Cxid) { Once = Change(sent.Once) };
-        return ForwardedWrite.Encode([received])[0].Encoded;
+        return ForwardedWrite.Encode([received])[0].Encoded.Memory;
     }
 
     private sealed class Request(Caller caller, WriteOperation operation, int? cxid) : WriteRequest(caller, operation, cxid)

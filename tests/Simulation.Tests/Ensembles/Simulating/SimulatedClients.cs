@@ -86,7 +86,7 @@ internal sealed class SimulatedClients(SimulatedServer server, Replica replica, 
     {
         _connection.IsClosed = true;
         foreach (var attach in _connection.Open.Where(static write => write.IsWithdrawn))
-            _withdrawn.Add(ForwardedWrite.Encode([attach])[0].Encoded);
+            _withdrawn.Add(ForwardedWrite.Encode([attach])[0].Encoded.Span.ToArray());
         _connection = new SimulatedConnection();
     }
 
