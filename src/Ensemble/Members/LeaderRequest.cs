@@ -1,4 +1,3 @@
-using Coordination.Consensus;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
@@ -8,14 +7,14 @@ namespace Coordination.Ensemble.Members;
 internal abstract class LeaderRequest(RaftDriver raft)
 {
     private readonly long _began = raft.RequestTime;
-    private (long Term, MemberId Leader) _sentTo;
+    private LeaderRoute? _sentOn;
     private long _repeatAt;
 
     public long Number { get; } = raft.NextNumber();
 
     protected RaftDriver Raft => raft;
 
-    protected bool WasSent => _sentTo.Leader != MemberId.None;
+    protected bool WasSent => _sentOn is not null;
 
     protected bool IsOverdue => raft.IsLeaderless || raft.RequestTime - _began > raft.RequestTimeout;
 
@@ -28,10 +27,10 @@ internal abstract class LeaderRequest(RaftDriver raft)
     /// <summary>Whether the caller has to send the request now.</summary>
     protected bool TakeAttempt()
     {
-        var leader = (raft.Node.Term, raft.Leader);
-        if (raft.Leader == MemberId.None || (leader == _sentTo && raft.RequestTime < _repeatAt))
+        if (raft.Route is not { } route || (route == _sentOn && raft.RequestTime < _repeatAt))
             return false;
-        (_sentTo, _repeatAt) = (leader, raft.RequestTime + raft.Options.ElectionTimeout);
+        _sentOn = route;
+        _repeatAt = raft.RequestTime + raft.Options.ElectionTimeout;
         return true;
     }
 

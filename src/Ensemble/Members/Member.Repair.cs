@@ -28,6 +28,7 @@ internal sealed partial class Member
     /// <summary>Reports a new connection, before its first message.</summary>
     public void Connected(MemberId member)
     {
+        _raft.ReportConnectionChange(member);
         _reports.Connected(member);
         ProcessPending();
     }

@@ -10,7 +10,6 @@ namespace Coordination.Ensemble.Members;
 internal sealed partial class Member
 {
     private bool _hasSilo;
-    private long _connection;
     // What the silo knew after its last poll; null if it has not polled.
     private (LogTail Applied, long Commit, LeaderRoute? Route)? _polled;
     private bool _isRowWaiting;
@@ -22,7 +21,7 @@ internal sealed partial class Member
     public bool HasNews => _polled is var (_, commit, route)
         && (commit != CommitIndex || route != Route || _leader is { Writer.HasRequests: true } || (_isRowWaiting && CanTakeRow));
 
-    private LeaderRoute? Route => Leader == MemberId.None ? null : new LeaderRoute(Node.Term, _connection);
+    private LeaderRoute? Route => _raft.Route;
 
     // While the disk is busy, a row would only wait for it, and each row costs all servers CPU time. But if the others have
     // committed everything without this disk, they need not wait for it.

@@ -107,8 +107,7 @@ internal sealed partial class Member
     /// <summary>Reports that the last connection to a member is closed.</summary>
     public void Disconnected(MemberId member)
     {
-        if (member == Node.Leader)
-            _connection++;
+        _raft.ReportConnectionChange(member);
         Node.ReportUnreachable(member);
         _leader?.Disconnected(member);
         _election.Disconnected(member);

@@ -16,6 +16,8 @@ internal sealed class RaftDriver
     private readonly IPeers _peers;
     private readonly WriteQueue _writes;
     private readonly PreferredLeader _preference;
+    // For each server, how often a connection to it was opened or lost.
+    private readonly Dictionary<int, long> _connectionChanges = [];
     private long _number;
     private long _lastLeaderContact;
     private long _lastTransit = long.MinValue / 2;
@@ -86,6 +88,12 @@ internal sealed class RaftDriver
     /// <summary>The leader, if this member has recent contact to it. A learner never forgets a leader by itself.</summary>
     public MemberId Leader => TimeWithoutLeader <= Options.ContactTimeout ? Node.Leader : MemberId.None;
 
+    /// <summary>The way to the <see cref="Leader"/>; null if there is none. Requests are repeated at once when it changes. Their
+    /// timer is too slow for that: a server that catches up is in transit, and its lease would end before a lost heartbeat is
+    /// repeated.</summary>
+    public LeaderRoute? Route =>
+        Leader == MemberId.None ? null : new LeaderRoute(Node.Term, _connectionChanges.GetValueOrDefault(Leader.Server));
+
     /// <summary>The ticks that an election can take.</summary>
     public int LeaderTimeout => Options.LeaderTimeout + Node.DiskAllowance;
 
@@ -110,6 +118,9 @@ internal sealed class RaftDriver
 
     /// <inheritdoc cref="IPeers.VersionOf"/>
     public int? VersionOf(MemberId peer) => _peers.VersionOf(peer);
+
+    public void ReportConnectionChange(MemberId peer) =>
+        _connectionChanges[peer.Server] = _connectionChanges.GetValueOrDefault(peer.Server) + 1;
 
     public void Send(Message message)
     {

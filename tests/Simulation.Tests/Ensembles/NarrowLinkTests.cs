@@ -66,6 +66,23 @@ public sealed class NarrowLinkTests
         Assert.Equal((true, false), (heartbeat.IsCompletedSuccessfully, read.IsCompleted));
     }
 
+    [Fact]
+    public void Lost_heartbeat_is_repeated_at_once_on_a_new_connection()
+    {
+        var ensemble = Start(bytesPerSecond: 100_000_000);
+        var leader = ensemble.Leader!;
+        var follower = Follower(ensemble);
+        ensemble.Network.Cut(follower.Id.Server, leader.Id.Server, duration: 10);
+        var heartbeat = follower.Member!.ExecuteAsync(new Command(CommandKind.Heartbeat));
+        ensemble.Run(50);
+        Assert.False(heartbeat.IsCompleted);
+
+        ensemble.Network.Connect(follower);
+
+        ensemble.Run(150);
+        Assert.True(heartbeat.IsCompletedSuccessfully);
+    }
+
     private static QuietEnsemble Start(int bytesPerSecond, int flush = 0)
     {
         var ensemble = new QuietEnsemble(seed: 1, servers: 3, flush);

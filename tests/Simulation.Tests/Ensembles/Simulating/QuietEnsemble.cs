@@ -30,6 +30,8 @@ internal sealed class QuietEnsemble
 
     public IReadOnlyList<SimulatedServer> Servers => _world.Servers;
 
+    public Network Network => _network;
+
     public NarrowLinks Links => _network.Narrow;
 
     /// <summary>The committed log.</summary>
