@@ -160,7 +160,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
             if (Read(path)?.Stat.Mzxid == znode.Stat.Mzxid)
                 claims.RemoveAll(claim => Read($"{path}/{claim}") is null);
         }
-        var status = new DistributedJobStatus(
+        var status = JobEvaluator.StatusOf(
             path, new JobSnapshot(state, znode, parsedControl, claims) { Record = parsedRecord }, time.GetUtcNow());
         List<string> problems = status.HasFailed && !status.IsPaused ? [Failed] : [];
         if (status.IsHanging || status.IsOverdue)

@@ -39,7 +39,7 @@ internal static class JobReader
         {
             Record = found.Record ?? TickRecord.Empty,
         };
-        return new DistributedJobStatus(job.Path, snapshot, DateTimeOffset.UtcNow);
+        return JobEvaluator.StatusOf(job.Path, snapshot, DateTimeOffset.UtcNow);
     }
 
     // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.

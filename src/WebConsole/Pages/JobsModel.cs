@@ -24,7 +24,7 @@ public sealed record JobsModel(JobReport Report, string Search, JobGrid Grid, in
             try
             {
                 return await new JobZnodes(client, job.Path).ReadAsync(null, request.Token) is { State: not null } snapshot
-                    ? new DistributedJobStatus(job.Path, snapshot, DateTimeOffset.UtcNow)
+                    ? JobEvaluator.StatusOf(job.Path, snapshot, DateTimeOffset.UtcNow)
                     : job;
             }
             catch (Exception exception) when (

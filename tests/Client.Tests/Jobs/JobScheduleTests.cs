@@ -125,16 +125,16 @@ public sealed class JobScheduleTests
             byte[] data = Encoding.UTF8.GetBytes(text.Remove(at, random.Next(4)).Insert(at, pieces[random.Next(pieces.Length)]));
             if (JobState.TryParse(data) is { } parsed)
             {
-                Use(new SingleTickPlanner(job, new TickRequest(At("01:00"))), new(parsed, default, null, []));
+                Use(new JobInstance(job, new TickRequest(At("01:00"))), new(parsed, default, null, []));
                 accepted++;
             }
             if (JobControl.TryParse(data) is { } read)
             {
-                Use(new SchedulePlanner(job), new(idle, default, read, []) { Record = record });
-                Assert.Single(new DistributedJobStatus("/job", new(state, default, read, []), At("02:00")).Running);
+                Use(new JobInstance(job), new(idle, default, read, []) { Record = record });
+                Assert.Single(JobEvaluator.StatusOf("/job", new(state, default, read, []), At("02:00")).Running);
             }
             if (TickRecord.TryParse(data) is { } ticks)
-                Use(new SchedulePlanner(job), new(idle, default, null, []) { Record = ticks });
+                Use(new JobInstance(job), new(idle, default, null, []) { Record = ticks });
             if (PartitionAssignment.TryParse(data) is not { } assignment)
                 continue;
             var next = PartitionPlanner.Plan(assignment, members, 6, 1);
@@ -142,11 +142,13 @@ public sealed class JobScheduleTests
         }
         Assert.InRange(accepted, 1, 1000);
 
-        void Use(JobPlanner planner, JobSnapshot snapshot)
+        void Use(JobInstance instance, JobSnapshot snapshot)
         {
             snapshot = snapshot with { Record = RecordCatchUp.Apply(snapshot, []) };
-            Assert.Equal("/job", new DistributedJobStatus("/job", snapshot, At("03:00")).Path);
-            if (new JobEvaluator(job, planner).Evaluate(new JobInputs(snapshot), At("03:00")) is JobStep.Write write)
+            instance = instance.Observing(snapshot, At("03:00"), TimeSpan.Zero, Guid.Empty);
+            var (status, step) = JobEvaluator.Evaluate(new JobInputs("/job", snapshot), instance, At("03:00"));
+            Assert.Equal("/job", status.Path);
+            if (step is JobStep.Write write)
                 Assert.NotNull(TickRecord.TryParse(TickRecorder.Apply(job, snapshot, write, At("03:00")).Record.ToBytes()));
         }
     }

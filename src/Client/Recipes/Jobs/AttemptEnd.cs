@@ -1,36 +1,33 @@
 namespace Coordination.Client.Recipes;
 
-/// <summary>Decides what the end of an attempt writes. It sends no requests.</summary>
-internal static class AttemptEnd
+/// <summary>The part of <see cref="JobEvaluator"/> that decides between a result and a retry.</summary>
+/// <param name="entry">The attempt that has ended.</param>
+/// <param name="result">Its result; null if the instance stops, and passes the tick on.</param>
+/// <param name="followsSchedule">False for a caller that runs a single tick, and waits for its retries.</param>
+internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool followsSchedule)
 {
     // The messages of retries share the size limit of the record with its ranges.
     private const int MaxMessages = 10;
     private const int MaxMessageLength = 100;
 
-    /// <param name="job">The job.</param>
-    /// <param name="snapshot">Its znodes.</param>
-    /// <param name="entry">The attempt.</param>
-    /// <param name="result">Its result; null if the instance stops, and passes the tick on.</param>
-    /// <param name="followsSchedule">False for a caller that runs a single tick, and waits for its retries.</param>
-    internal static (JobStep.Write Write, DateTimeOffset? RetryAt) Plan(
-        DistributedJob job, JobSnapshot snapshot, RunningTick entry, JobResult? result, bool followsSchedule)
+    internal JobStep.Write Plan(DistributedJob job, JobSnapshot snapshot)
     {
         var (state, control, options) = (snapshot.State!, snapshot.Control, job.Options);
         var run = control.RunOf(entry.Tick);
         var released = state.With(entry with { Claim = null });
         if (result is null)
-            return (new JobStep.Write(released, control, []), null);
+            return new JobStep.Write(released, control, []);
         if (result.Outcome != JobOutcome.Failed || run.IsCancelled || run.Failures >= options.Retries)
-            return (new JobStep.Write(state, control, [result, .. Overlapped(job, state, run, result.Finished)]), null);
+            return new JobStep.Write(state, control, [result, .. Overlapped(job, state, run, result.Finished)]);
         var retryAt = result.Finished + SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, run.Failures + 1);
         run = run with { Failures = run.Failures + 1, RetryAt = retryAt, Message = result.Message };
         var retries = snapshot.Record.Retries;
         // A scheduled tick stays among the running ones, so it counts for the overlap, and released instances take it over.
         if (run.Number == 0 || !followsSchedule || retries.Count >= TickRecord.MaxOpen)
-            return (new JobStep.Write(released, control.With(run), []), retryAt);
+            return new JobStep.Write(released, control.With(run), []) { RetryAt = retryAt };
         string? message = retries.Count < MaxMessages ? run.Message?[..Math.Min(run.Message.Length, MaxMessageLength)] : null;
         var retry = new WaitingRetry(run with { Message = message }, entry.Started, entry.Attempt, entry.Takeovers);
-        return (new JobStep.Write(state.Without(entry.Tick), control, []) { Retries = [.. retries, retry] }, retryAt);
+        return new JobStep.Write(state.Without(entry.Tick), control, []) { Retries = [.. retries, retry], RetryAt = retryAt };
     }
 
     private static JobResult[] Overlapped(DistributedJob job, JobState state, OpenRun run, DateTimeOffset now) =>

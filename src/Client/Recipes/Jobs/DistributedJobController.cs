@@ -39,7 +39,7 @@ public sealed class DistributedJobController
 
     /// <summary>Reads what the job is doing.</summary>
     public async Task<DistributedJobStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        new(_path, await ReadAsync(_path, cancellationToken).ConfigureAwait(false), Now);
+        JobEvaluator.StatusOf(_path, await ReadAsync(_path, cancellationToken).ConfigureAwait(false), Now);
 
     /// <summary>Reads the kept results in the order of their ticks.</summary>
     public async Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default)

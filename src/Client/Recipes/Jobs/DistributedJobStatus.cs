@@ -8,7 +8,8 @@ public sealed class DistributedJobStatus
 
     internal DistributedJobStatus(string path, JobSnapshot job, DateTimeOffset now)
     {
-        var (state, record) = (job.State!, job.Record);
+        var state = job.State ?? JobState.StartingAfter(now);
+        var record = job.Record;
         var control = job.Control.For(state, record);
         (Path, Schedule, Next, Last, IsPaused) = (path, state.Schedule, state.Next, state.Last, control.IsPaused);
         Running =

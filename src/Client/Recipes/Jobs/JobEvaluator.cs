@@ -1,32 +1,39 @@
 namespace Coordination.Client.Recipes;
 
-/// <summary>Another job, or the reason why it cannot be read.</summary>
-internal sealed record OtherJob(JobSnapshot? Snapshot, string? Problem = null);
+/// <summary>What follows from the znodes of a job at one time.</summary>
+/// <param name="Status">What each open tick waits for, and the problems for which alerts fire.</param>
+/// <param name="Step">What the instance does next.</param>
+internal readonly record struct JobEvaluation(DistributedJobStatus Status, JobStep Step);
 
-/// <summary>The znodes on which a decision rests.</summary>
-internal sealed class JobInputs(JobSnapshot job)
+/// <summary>The one function from which dependencies, retries, fills, the status and the alerts of a job follow.</summary>
+internal static class JobEvaluator
 {
-    internal JobSnapshot Job => job;
-
-    /// <summary>They are read after <see cref="Job"/>, so no claim rests on a success from before a rerun of both.</summary>
-    internal Dictionary<string, OtherJob> Others { get; } = [];
-
-    /// <summary>Null until the slots are read.</summary>
-    internal (FreeSlot? Free, Obstacle? Obstacle)? Slots { get; set; }
-}
-
-/// <summary>Decides from snapshots what an instance does next. A tick that the planner proposes starts when its dependencies have
-/// succeeded and a slot is free. Otherwise its wait is recorded. The class sends no requests.</summary>
-internal sealed class JobEvaluator(DistributedJob job, JobPlanner planner)
-{
-    // What this instance has last found for each waiting tick. It records only a change of its own view: instances with different
-    // options would otherwise wake and correct each other forever.
-    private Dictionary<DateTimeOffset, string> _seen = [];
-
-    internal JobStep Evaluate(JobInputs inputs, DateTimeOffset now)
+    /// <summary>It is pure: it sends no request, reads no clock, and changes no argument.</summary>
+    /// <param name="inputs">The znodes of the job, of its dependencies, and of its slots.</param>
+    /// <param name="instance">Null for silos and tools. They have no schedule, and get no write.</param>
+    /// <param name="now">The time of the schedule.</param>
+    internal static JobEvaluation Evaluate(JobInputs inputs, JobInstance? instance, DateTimeOffset now)
     {
+        var step = instance switch
+        {
+            null => new JobStep.Done(),
+            { Ended: { } ended } => ended.Plan(instance.Job, inputs.Job),
+            _ => Choose(inputs, instance, now),
+        };
+        return new JobEvaluation(new DistributedJobStatus(inputs.Path, inputs.Job, now), step);
+    }
+
+    internal static DistributedJobStatus StatusOf(string path, JobSnapshot job, DateTimeOffset now) =>
+        Evaluate(new JobInputs(path, job), instance: null, now).Status;
+
+    // A tick that the planner proposes starts when its dependencies have succeeded and a slot is free. Otherwise its wait is
+    // recorded.
+    private static JobStep Choose(JobInputs inputs, JobInstance instance, DateTimeOffset now)
+    {
+        var job = instance.Job;
         var snapshot = inputs.Job;
         var dependencies = new JobDependencies(job, inputs);
+        JobPlanner planner = instance.Request is { } only ? new SingleTickPlanner(instance, only) : new SchedulePlanner(instance);
         var step = planner.Plan(snapshot, dependencies, now);
         if (step is not JobStep.Choose choice)
             return step;
@@ -44,37 +51,28 @@ internal sealed class JobEvaluator(DistributedJob job, JobPlanner planner)
                 return candidate.Skip(snapshot.State!, $"it waited for {unmet.Reason}");
             var tick = candidate.Entry.Tick;
             if ((unmet ?? inputs.Slots?.Obstacle) is { } obstacle)
-                waits.Add(WaitFor(obstacle, tick));
+                waits.Add(WaitFor(job, obstacle, tick));
             else if (start is null)
                 start = candidate.Start with { Slot = inputs.Slots?.Free };
             else if (snapshot.Control.WaitOf(tick) is not null)
-                waits.Add(WaitFor(new Obstacle("another run of this job"), tick));
+                waits.Add(WaitFor(job, new Obstacle("another run of this job"), tick));
         }
         waits = [.. waits.DistinctBy(static wait => wait.Tick).Where(wait => wait.Tick != start?.Claim!.Tick)];
         var write = start ?? new JobStep.Write(snapshot.State!, snapshot.Control, []);
-        write = write with { Control = Record(write, snapshot.Record, waits), Waits = waits };
+        write = write with { Control = Record(instance, write, snapshot.Record, waits), Waits = waits };
         return ReferenceEquals(write.Control, snapshot.Control) ? choice with { Waits = waits } : write;
     }
 
-    /// <summary>Called when a write is committed, and before a wait.</summary>
-    internal void Confirm(JobStep step)
-    {
-        planner.HasStarted = true;
-        foreach (var wait in step.Waits.Where(wait => _seen.GetValueOrDefault(wait.Tick) != wait.Reason))
-            job.Log.TickWaits(wait.IsStuck, job.Path, wait.Tick, wait.Reason);
-        _seen = step.Waits.ToDictionary(static wait => wait.Tick, static wait => wait.Reason);
-    }
-
-    private TickWait WaitFor(Obstacle obstacle, DateTimeOffset tick) =>
+    private static TickWait WaitFor(DistributedJob job, Obstacle obstacle, DateTimeOffset tick) =>
         new(tick, obstacle.Reason, obstacle.Dependency, obstacle.IsStuck, [], job.Schedule.Next(tick), IsCancelled: false);
 
-    private JobControl Record(JobStep.Write write, TickRecord record, List<TickWait> waits)
+    private static JobControl Record(JobInstance instance, JobStep.Write write, TickRecord record, List<TickWait> waits)
     {
         var control = write.Control;
         foreach (var wait in waits)
         {
             bool isNeeded = control.WaitOf(wait.Tick) is { } stored
-                ? stored.IsCancelled || (stored.Reason != wait.Reason && _seen.GetValueOrDefault(wait.Tick) != wait.Reason)
+                ? stored.IsCancelled || (stored.Reason != wait.Reason && !instance.HasSeen(wait))
                 // In a full list, only the scheduled tick displaces another one. Otherwise the writes would never end.
                 : control.Waits.Count < JobControl.MaxEntries || wait.Tick == write.State.Next;
             if (isNeeded && control.IsOpen(wait.Tick, write.State, record))

@@ -1,6 +1,6 @@
 namespace Coordination.Client.Recipes;
 
-/// <summary>Reads and watches the other jobs and the slots that a <see cref="JobEvaluator"/> asks for.</summary>
+/// <summary>Reads and watches the other jobs and the slots that the <see cref="JobEvaluator"/> asks for.</summary>
 internal sealed class JobInputReader
 {
     private readonly DistributedJob _job;
@@ -16,13 +16,13 @@ internal sealed class JobInputReader
     }
 
     /// <returns>The first step that is not a read.</returns>
-    internal async Task<JobStep> EvaluateAsync(JobEvaluator evaluator, JobSnapshot snapshot, CancellationToken cancellationToken)
+    internal async Task<JobStep> EvaluateAsync(
+        JobInstance instance, JobSnapshot snapshot, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var inputs = new JobInputs(snapshot);
-        var now = _job.Time.GetUtcNow();
+        var inputs = new JobInputs(_job.Path, snapshot);
         while (true)
         {
-            switch (evaluator.Evaluate(inputs, now))
+            switch (JobEvaluator.Evaluate(inputs, instance, now).Step)
             {
                 case JobStep.ReadJobs read:
                     foreach (string path in read.Paths)

@@ -1,23 +1,15 @@
 namespace Coordination.Client.Recipes;
 
-/// <summary>Decides which tick to claim. It sends no requests.</summary>
-internal abstract class JobPlanner(DistributedJob job)
+/// <summary>The part of <see cref="JobEvaluator"/> that proposes ticks to claim.</summary>
+internal abstract class JobPlanner(JobInstance instance)
 {
-    // When each attempt without an owner was first seen. Servers do not report when a session ended.
-    private readonly Dictionary<RunningTick, long> _lostAt = [];
+    protected JobInstance Instance => instance;
 
-    /// <summary>Whether the job has had the schedule and the policy of this instance. Only a starting instance changes the
-    /// schedule. During an upgrade, old and new ones would otherwise take turns forever.</summary>
-    internal bool HasStarted { get; set; }
+    protected DistributedJob Job => instance.Job;
 
-    protected DistributedJob Job => job;
+    protected JobSchedule Schedule => Job.Schedule;
 
-    protected JobSchedule Schedule => job.Schedule;
-
-    protected DistributedJobOptions Options => job.Options;
-
-    /// <summary>The attempts that were seen without an owner.</summary>
-    protected IEnumerable<RunningTick> Lost => [.. _lostAt.Keys];
+    protected DistributedJobOptions Options => Job.Options;
 
     internal static JobResult Skipped(DateTimeOffset first, DateTimeOffset last, DateTimeOffset now, string reason) =>
         new() { Tick = last, FirstTick = first, Outcome = JobOutcome.Skipped, Finished = now, Message = reason };
@@ -34,14 +26,12 @@ internal abstract class JobPlanner(DistributedJob job)
     protected JobStep PlanTakeovers(JobSnapshot snapshot, IEnumerable<RunningTick> entries, DateTimeOffset now)
     {
         var (state, control) = (snapshot.State!, snapshot.Control);
-        foreach (var ended in Lost.Except(state.Running))
-            _lostAt.Remove(ended);
         var candidates = new List<Candidate>();
         DateTimeOffset? wake = null;
         foreach (var entry in entries.Where(entry => !snapshot.IsClaimed(entry)))
         {
             var run = control.RunOf(entry.Tick);
-            var start = run.RetryAt > now && !run.IsCancelled ? run.RetryAt : now + RemainingDelay(entry);
+            var start = snapshot.AwaitsRetry(entry, now) ? run.RetryAt : now + RemainingDelay(entry);
             if (start > now)
             {
                 wake = Earliest(wake, start);
@@ -60,11 +50,7 @@ internal abstract class JobPlanner(DistributedJob job)
         return new JobStep.Choose(candidates, wake);
     }
 
-    protected TimeSpan RemainingDelay(RunningTick entry)
-    {
-        _lostAt.TryAdd(entry, job.Time.GetTimestamp());
-        return DelayOf(entry) - job.Time.GetElapsedTime(_lostAt[entry]);
-    }
+    protected TimeSpan RemainingDelay(RunningTick entry) => DelayOf(entry) - (instance.Uptime - instance.LostSince[entry]);
 
     /// <summary>Whether the overlap policy lets another tick start. All running ticks are in one znode.</summary>
     protected bool HasRoom(JobState state) =>
@@ -77,7 +63,7 @@ internal abstract class JobPlanner(DistributedJob job)
     protected JobState WithOwnSchedule(JobState state) => state with { Schedule = Schedule.ToString() };
 
     protected RunningTick NewAttempt(DateTimeOffset tick, DateTimeOffset now) =>
-        new(tick, $"claim-{Guid.NewGuid():n}", Options.InstanceName, now, Attempt: 1, Takeovers: 0, Options.TakeoverDelay);
+        new(tick, instance.NextClaim, Options.InstanceName, now, Attempt: 1, Takeovers: 0, Options.TakeoverDelay);
 
     protected static JobStep.Write Claim(JobState state, JobControl control, RunningTick entry, IReadOnlyList<JobResult> skipped) =>
         new(state.With(entry), control.WithoutWait(entry.Tick), skipped, entry);

@@ -16,6 +16,9 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
 
     internal bool IsClaimed(RunningTick entry) => entry.Claim is not null && Children!.Contains(entry.Claim);
 
+    internal bool AwaitsRetry(RunningTick entry, DateTimeOffset now) =>
+        Control.RunOf(entry.Tick) is { IsCancelled: false } run && run.RetryAt > now;
+
     /// <summary>Whether a run of a tick has started and has no result.</summary>
     internal bool HasStarted(DateTimeOffset tick) => State!.IsRunning(tick) || Record.Retries.Any(retry => retry.Run.Tick == tick);
 

@@ -19,6 +19,9 @@ internal abstract record JobStep
         /// <summary>What runs instead of the skipped ticks; null if nothing does.</summary>
         internal Replacement? Replacement { get; init; }
 
+        /// <summary>When the attempt that has failed is repeated; null if the write records no such attempt.</summary>
+        internal DateTimeOffset? RetryAt { get; init; }
+
         /// <summary>The new <see cref="TickRecord.Retries"/>; null if they stay.</summary>
         internal IReadOnlyList<WaitingRetry>? Retries { get; init; }
     }
@@ -32,7 +35,7 @@ internal abstract record JobStep
     /// <summary>Claims the first candidate that may start. Otherwise waits for a change, or until a time if there is one.</summary>
     internal sealed record Choose(IReadOnlyList<Candidate> Candidates, DateTimeOffset? Until) : JobStep;
 
-    /// <summary>The requested tick needs no run.</summary>
+    /// <summary>The requested tick needs no run, or the caller is no instance.</summary>
     internal sealed record Done : JobStep;
 }
 

@@ -3,7 +3,7 @@ namespace Coordination.Client.Recipes;
 /// <summary>Plans for an instance that follows the schedule, and that runs what operators request.</summary>
 /// <remarks>Ticks that start again go first, then single requested runs. The due tick takes turns with the fills and the retries of
 /// requested runs. So a long range does not stop the schedule, and a job that is always behind still serves an operator.</remarks>
-internal sealed class SchedulePlanner(DistributedJob job) : JobPlanner(job)
+internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instance)
 {
     // A fill leaves room in both lists for the further commands of an operator.
     private const int MaxRetriesOfFills = 20;
@@ -37,10 +37,12 @@ internal sealed class SchedulePlanner(DistributedJob job) : JobPlanner(job)
 
     private JobStep.Write? PlanStart(JobSnapshot snapshot, DateTimeOffset now)
     {
+        if (Instance.HasStarted)
+            return null;
         var (state, control) = (snapshot.State!, snapshot.Control);
         // Other start and end dates change only the next tick.
         bool isOwn = state.Schedule == Schedule.ToString();
-        if (HasStarted || (isOwn && state.Next == Schedule.Next(state.Cursor) && Job.Policy.Matches(snapshot.Record.Policy)))
+        if (isOwn && state.Next == Schedule.Next(state.Cursor) && Job.Policy.Matches(snapshot.Record.Policy))
             return null;
         // The past ticks of a new schedule were never due, unless the old one had them, too.
         bool isSame = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);

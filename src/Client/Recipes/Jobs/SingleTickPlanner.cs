@@ -1,19 +1,15 @@
 namespace Coordination.Client.Recipes;
 
 /// <summary>Plans for a caller that can run only one tick.</summary>
-internal sealed class SingleTickPlanner(DistributedJob job, TickRequest request) : JobPlanner(job)
+internal sealed class SingleTickPlanner(JobInstance instance, TickRequest request) : JobPlanner(instance)
 {
     // A caller that waits for a lost tick takes it over at once. If none has after this time, there is none.
     private static readonly TimeSpan _takeoverTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>Whether the caller has claimed the tick, so that only its retries remain.</summary>
-    internal bool HasClaimed { get; set; }
-
-    /// <summary>Whether the tick has ended, so that only the earlier ones that were lost remain.</summary>
-    internal bool HasRun { get; set; }
-
     /// <summary>The time until the lost ticks before the requested one can be abandoned; null if none was seen.</summary>
-    internal TimeSpan? AbandonDelay => Lost.Where(IsEarlier).Max(entry => (TimeSpan?)RemainingDelay(entry));
+    internal TimeSpan? AbandonDelay => Instance.LostSince.Keys.Where(IsEarlier).Max(entry => (TimeSpan?)RemainingDelay(entry));
+
+    private bool HasRun => Instance.HasRun;
 
     internal override JobStep Plan(JobSnapshot snapshot, JobDependencies dependencies, DateTimeOffset now)
     {
@@ -27,7 +23,7 @@ internal sealed class SingleTickPlanner(DistributedJob job, TickRequest request)
         if (control.Requests is [var first, ..])
             return Drop(snapshot, first, now, "another scheduler starts the runs of this job");
         bool isRunning = state.Running.Any(request.Is);
-        var candidate = isRunning || HasClaimed ? null : Start(state, control, now);
+        var candidate = isRunning || Instance.HasClaimed ? null : Start(state, control, now);
         if (candidate is not null && control.WaitOf(request.Tick) is { IsCancelled: true })
             return request.IsExtra ? new JobStep.Done() : candidate.Skip(state, JobControl.CancelledMessage);
         if (!HasRun && !isRunning && candidate is null)

@@ -17,21 +17,23 @@ internal sealed class TickClaimer : IDisposable
 
     private readonly DistributedJob _job;
     private readonly ICoordinationClient _client;
-    private readonly JobPlanner _planner;
     private readonly Action? _waiting;
     private readonly ChangeSignal _signal = new();
-    private readonly JobEvaluator _evaluator;
     private readonly JobInputReader _inputs;
+    private readonly long _createdAt;
+    private JobInstance _instance;
 
     /// <param name="job">The job.</param>
     /// <param name="request">The only tick that the caller can run; null if it follows the schedule.</param>
     internal TickClaimer(DistributedJob job, TickRequest? request)
     {
         (_job, _client, _waiting) = (job, job.Client, request?.Waiting);
-        _planner = request is null ? new SchedulePlanner(job) : new SingleTickPlanner(job, request);
-        _evaluator = new JobEvaluator(job, _planner);
+        _createdAt = job.Time.GetTimestamp();
+        _instance = new JobInstance(job, request);
         _inputs = new JobInputReader(job, _signal);
     }
+
+    private TimeSpan Uptime => _job.Time.GetElapsedTime(_createdAt);
 
     /// <returns>Null if the requested tick needs no run.</returns>
     internal async Task<JobTick?> ClaimAsync(CancellationToken cancellationToken)
@@ -39,7 +41,7 @@ internal sealed class TickClaimer : IDisposable
         try
         {
             var tick = await WaitAndClaimAsync(cancellationToken).ConfigureAwait(false);
-            (_planner as SingleTickPlanner)?.HasClaimed = true;
+            _instance = _instance with { HasClaimed = true };
             return tick;
         }
         finally
@@ -52,9 +54,9 @@ internal sealed class TickClaimer : IDisposable
     /// no call waits for them before its claim, and each new call would start their delay again.</summary>
     internal async Task AbandonLostAsync(CancellationToken cancellationToken)
     {
-        if (_planner is not SingleTickPlanner { AbandonDelay: { } delay } planner)
+        _instance = _instance with { HasRun = true, Uptime = Uptime };
+        if (_instance.Request is not { } request || new SingleTickPlanner(_instance, request).AbandonDelay is not { } delay)
             return;
-        planner.HasRun = true;
         using var limit = new CancellationTokenSource(
             (delay > TimeSpan.Zero ? delay : TimeSpan.Zero) + SchedulingRules.MaxStopTime, _client.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
@@ -77,7 +79,9 @@ internal sealed class TickClaimer : IDisposable
                 _signal.Reset();
                 if (await _job.Store.ReadAsync(_signal.Notify, cancellationToken).ConfigureAwait(false) is not { } snapshot)
                     continue;
-                var step = await _inputs.EvaluateAsync(_evaluator, snapshot, cancellationToken).ConfigureAwait(false);
+                var now = _job.Time.GetUtcNow();
+                _instance = _instance.Observing(snapshot, now, Uptime, nextClaim: Guid.NewGuid());
+                var step = await _inputs.EvaluateAsync(_instance, snapshot, now, cancellationToken).ConfigureAwait(false);
                 switch (step)
                 {
                     case JobStep.Write write:
@@ -85,7 +89,7 @@ internal sealed class TickClaimer : IDisposable
                             return tick;
                         break;
                     case JobStep.Choose wait:
-                        _evaluator.Confirm(wait);
+                        Confirm(wait);
                         if (snapshot.State!.Cursor - _job.Time.GetUtcNow() > _maxClockDifference)
                             _job.Log.ClocksDiffer(_job.Path, snapshot.State.Cursor, _job.Time.GetUtcNow());
                         _waiting?.Invoke();
@@ -127,9 +131,16 @@ internal sealed class TickClaimer : IDisposable
         {
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
         }
-        _evaluator.Confirm(write);
+        Confirm(write);
         _job.Store.Report(write.Results);
         return tick;
+    }
+
+    private void Confirm(JobStep step)
+    {
+        foreach (var wait in step.Waits.Where(wait => !_instance.HasSeen(wait)))
+            _job.Log.TickWaits(wait.IsStuck, _job.Path, wait.Tick, wait.Reason);
+        _instance = _instance.After(step);
     }
 
     private async Task<JobTick> CommitClaimAsync(Transaction transaction, JobStep.Write write, ClientSession session)
@@ -156,7 +167,7 @@ internal sealed class TickClaimer : IDisposable
         return new JobTick(_job.Path, entry, new LockHandle(_client, node))
         {
             Run = write.Control.RunOf(entry.Tick).Number,
-            FollowsSchedule = _planner is SchedulePlanner,
+            FollowsSchedule = _instance.Request is null,
             Lease = write.Slot?.LeaseOf(entry),
         };
     }

@@ -131,8 +131,10 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             bool isClaimed = snapshot.IsClaimed(tick.Entry);
             if (!isClaimed && result?.Outcome != JobOutcome.Succeeded)
                 return true;
-            var (write, retryAt) = AttemptEnd.Plan(job, snapshot, tick.Entry, result, tick.FollowsSchedule);
-            IsRetried = retryAt is not null;
+            var instance = new JobInstance(job) { Ended = new AttemptEnd(tick.Entry, result, tick.FollowsSchedule) };
+            var inputs = new JobInputs(job.Path, snapshot);
+            var write = (JobStep.Write)JobEvaluator.Evaluate(inputs, instance, job.Time.GetUtcNow()).Step;
+            IsRetried = write.RetryAt is not null;
             var transaction = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
             if (isClaimed)
                 transaction.Delete(tick.Path);
@@ -141,7 +143,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             job.Store.Report(write.Results);
             if (IsRetried)
             {
-                job.Log.TickIsRetried(job.Path, tick.Time, retryAt!.Value);
+                job.Log.TickIsRetried(job.Path, tick.Time, write.RetryAt!.Value);
                 ClientDiagnostics.JobEnded(job.MetricName, "retried");
             }
             return true;

@@ -27,17 +27,17 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
     private readonly List<SimulatedJob> _jobs = [];
     private int _now = FirstMinute;
     private int _slots = 1;
+    private bool _isEvaluating;
 
     /// <summary>What has happened, in order.</summary>
     public List<(int Minute, string Job, string Event, int? Tick)> Trace { get; } = [];
 
-    public override long TimestampFrequency => 1;
-
     private bool HasFreeSlot => _jobs.Sum(static job => job.Options.Slots is null ? 0 : job.Snapshot.Children!.Count) < _slots;
 
-    public override long GetTimestamp() => _now * 60L;
+    public override long GetTimestamp() => throw new BrokenRuleException("impure: it reads the clock");
 
-    public override DateTimeOffset GetUtcNow() => TimeOf(_now);
+    public override DateTimeOffset GetUtcNow() =>
+        _isEvaluating ? throw new BrokenRuleException("impure: it reads the clock") : TimeOf(_now);
 
     public void Run()
     {
@@ -149,10 +149,12 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
     {
         var snapshot = job.Snapshot;
         var inputs = new JobInputs(
+            job.Path,
             sabotage == Sabotage.IgnoreTurns ? snapshot with { Record = snapshot.Record with { IsFillNext = false } } : snapshot);
         List<(SimulatedJob Job, JobSnapshot Seen)> watched = [(job, snapshot)];
-        var step = instance.Evaluator.Evaluate(inputs, GetUtcNow());
-        for (; step is JobStep.ReadJobs or JobStep.ReadSlots; step = instance.Evaluator.Evaluate(inputs, GetUtcNow()))
+        instance.Knowledge = instance.Knowledge.Observing(snapshot, GetUtcNow(), TimeSpan.FromMinutes(_now), Guid.NewGuid());
+        var step = Evaluate(inputs, instance.Knowledge);
+        for (; step is JobStep.ReadJobs or JobStep.ReadSlots; step = Evaluate(inputs, instance.Knowledge))
         {
             if (step is not JobStep.ReadJobs read)
             {
@@ -172,10 +174,24 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             Prepare(job, instance, snapshot, write);
             return;
         }
-        instance.Evaluator.Confirm(step);
+        instance.Knowledge = instance.Knowledge.After(step);
         var until = ((JobStep.Choose)step).Until;
         instance.IsAwake = () => until <= GetUtcNow() || (inputs.Slots is not null && HasFreeSlot)
             || watched.Exists(static one => !ReferenceEquals(one.Job.Snapshot, one.Seen));
+    }
+
+    private JobStep Evaluate(JobInputs inputs, JobInstance instance)
+    {
+        _isEvaluating = true;
+        var step = JobEvaluator.Evaluate(inputs, instance, TimeOf(_now)).Step;
+        if (step is JobStep.Write write)
+        {
+            bool isSame = JobEvaluator.Evaluate(inputs, instance, TimeOf(_now)).Step is JobStep.Write again
+                && again.Claim == write.Claim && again.RetryAt == write.RetryAt && again.Results.SequenceEqual(write.Results);
+            JobModel.Require(isSame, "impure: the same inputs lead to another write");
+        }
+        _isEvaluating = false;
+        return step;
     }
 
     private JobSnapshot Show(JobSnapshot dependency) => sabotage != Sabotage.GuessSuccess ? dependency : dependency with
@@ -201,7 +217,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             bool isOutdated = job.Snapshot.Znode.Version != snapshot.Znode.Version && sabotage != Sabotage.IgnoreVersion;
             if (isOutdated || (write.Slot is not null && !HasFreeSlot))
                 return;
-            instance.Evaluator.Confirm(write);
+            instance.Knowledge = instance.Knowledge.After(write);
             job.Model.SetPeriod(job.Period, _now);
             Report(job, sabotage == Sabotage.JumpCursor && write.Claim is not null ? [] : change.Results, wasReady);
             if (write.Claim is { } claim)
@@ -224,7 +240,8 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         var (entry, number, _) = instance.Attempts[index];
         instance.Attempts.RemoveAt(index);
         var result = outcome is null ? null : entry.ToResult(outcome.Value, GetUtcNow(), null);
-        var (write, _) = AttemptEnd.Plan(instance.Job, job.Snapshot, entry, result, followsSchedule: true);
+        var ended = instance.Knowledge with { Ended = new AttemptEnd(entry, result, followsSchedule: true) };
+        var write = (JobStep.Write)Evaluate(new JobInputs(job.Path, job.Snapshot), ended);
         var change = TickRecorder.Apply(instance.Job, job.Snapshot, write, GetUtcNow());
         if (change.Results.Count == 0)
         {
@@ -344,7 +361,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             return;
         if (job.IsCertain && job.Instances.Exists(static one => !one.IsBusy) && (job.Options.Slots is null || HasFreeSlot))
             job.Model.CheckIdle(_now);
-        var status = new DistributedJobStatus(job.Path, job.Snapshot, GetUtcNow());
+        var status = JobEvaluator.StatusOf(job.Path, job.Snapshot, GetUtcNow());
         job.Model.CheckReport(status.IsHanging || (status.IsOverdue && sabotage != Sabotage.HideProblems), _now);
         var states = new TickState?[JobModel.Never];
         foreach (var period in status.Periods)

@@ -51,7 +51,7 @@ internal sealed class SimulatedInstance(DistributedJob job)
 {
     public DistributedJob Job => job;
 
-    public JobEvaluator Evaluator { get; } = new(job, new SchedulePlanner(job));
+    public JobInstance Knowledge { get; set; } = new(job);
 
     public List<(RunningTick Entry, long Number, int End)> Attempts { get; } = [];
 
