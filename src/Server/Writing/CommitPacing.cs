@@ -3,16 +3,19 @@ namespace Coordination.Server.Writing;
 /// <summary>Decides how long the next batch waits for the clients that the last batch has answered.</summary>
 /// <remarks>Clients that wait for each response otherwise form two groups. One group's writes are flushed while those of the other
 /// arrive a moment too late, so each write takes two flushes. After a short wait both share one flush. The wait only adds latency
-/// for clients that write at their own pace, so it is rare after it was useless.</remarks>
+/// for clients that write at their own pace, so it becomes rarer each time that it is useless. One late client must not end it:
+/// the two groups would stay apart until the next wait.</remarks>
 internal sealed class CommitPacing
 {
-    public const int BatchesAfterUselessWait = 16;
+    public const int MaxBatchesWithoutWait = 16;
 
     // A thread cannot wait for less than a millisecond, and a wait may cost at most half a flush.
     private static readonly TimeSpan _minFlush = TimeSpan.FromMilliseconds(2);
     private const int MaxWaitMilliseconds = 4;
 
     private int _batchesToSkip;
+    // What the next useless wait sets _batchesToSkip to.
+    private int _penalty;
 
     /// <summary>Returns the longest wait after a flush; zero for none.</summary>
     public TimeSpan FindWait(TimeSpan flush)
@@ -29,8 +32,13 @@ internal sealed class CommitPacing
     /// <param name="arrived">The number of requests that have arrived since it was committed.</param>
     public void Waited(int answered, int arrived)
     {
-        if (arrived * 2 < answered)
-            _batchesToSkip = BatchesAfterUselessWait;
+        if (arrived * 2 >= answered)
+        {
+            _penalty /= 2;
+            return;
+        }
+        _batchesToSkip = _penalty;
+        _penalty = Math.Clamp(_penalty * 2, 1, MaxBatchesWithoutWait);
     }
 }
 

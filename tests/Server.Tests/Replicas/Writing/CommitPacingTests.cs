@@ -19,12 +19,15 @@ public sealed class CommitPacingTests
         Assert.Equal(TimeSpan.FromMilliseconds(wait), new CommitPacing().FindWait(TimeSpan.FromMilliseconds(flush)));
 
     [Theory]
-    [InlineData(25, 0)]
-    [InlineData(24, CommitPacing.BatchesAfterUselessWait)]
-    public void Wait_is_rare_unless_half_of_the_clients_write_again(int arrived, int skipped)
+    [InlineData(25, 10, 0)]
+    [InlineData(24, 1, 0)]
+    [InlineData(24, 3, 2)]
+    [InlineData(24, 10, CommitPacing.MaxBatchesWithoutWait)]
+    public void Wait_becomes_rare_unless_half_of_the_clients_write_again(int arrived, int waits, int skipped)
     {
         var pacing = new CommitPacing();
-        pacing.Waited(answered: 50, arrived);
+        for (int wait = 0; wait < waits; wait++)
+            pacing.Waited(answered: 50, arrived);
         Assert.Equal(skipped, Enumerable.Range(0, 100).First(_ => pacing.FindWait(_flush) > TimeSpan.Zero));
     }
 
