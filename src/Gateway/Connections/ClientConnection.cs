@@ -145,7 +145,10 @@ internal sealed class ClientConnection(
                 long before = remaining.Length;
                 remaining = remaining.Slice(consumed);
                 channel.Memory.HoldInput(remaining.Length, hasHandled: remaining.Length < before);
-                channel.Memory.SetReceiving(step is { Kind: RequestStepKind.Receive, Length: > 0 });
+                bool isReceiving = step is { Kind: RequestStepKind.Receive, Length: > 0 };
+                if (isReceiving && !channel.Memory.IsReceiving && ConnectionShare.NeedsTurnToReceive(step.Length))
+                    await share.Yield();
+                channel.Memory.SetReceiving(isReceiving);
                 switch (step.Kind)
                 {
                     case RequestStepKind.Receive when input.IsCompleted:

@@ -34,6 +34,9 @@ internal sealed class ConnectionMemory : IMemoryHolder
 
     public MemoryAccount Account { get; }
 
+    /// <summary>Whether the connection waits for the rest of a large request.</summary>
+    public bool IsReceiving => _inputAtProgress is not null;
+
     /// <summary>The updates that wait outside the outbox. Guarded by the outbox's gate.</summary>
     public long BufferedUpdates { get; set; }
 

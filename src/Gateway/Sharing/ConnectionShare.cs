@@ -143,6 +143,10 @@ internal sealed class ConnectionShare(
         _hasCausedEvents = false;
     }
 
+    /// <summary>Whether a connection must <see cref="Yield"/> before it receives the rest of a request. A request is charged only
+    /// when it is complete. If hundreds of connections begin a large one together, a socket thread would copy them all.</summary>
+    public static bool NeedsTurnToReceive(int requestLength) => requestLength > Turn * BytesPerRequest && !TurnScheduler.IsInTurn;
+
     /// <summary>Lets the other connections go first, within a request that takes long.</summary>
     public TurnScheduler.Awaitable Yield() => capacity.Turns.NextTurn();
 

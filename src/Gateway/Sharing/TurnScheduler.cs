@@ -10,6 +10,9 @@ internal sealed class TurnScheduler : IDisposable
 {
     private static readonly int _maxThreads = Math.Max(1, Environment.ProcessorCount - 1);
 
+    [ThreadStatic]
+    private static bool t_runsTurns;
+
     private readonly object _lock = new();
     // The lanes alternate, so a light connection waits for few turns however many busy ones there are.
     private readonly Queue<Action> _light = new();
@@ -18,6 +21,8 @@ internal sealed class TurnScheduler : IDisposable
     private int _threads;
     private int _idleThreads;
     private bool _isDisposed;
+
+    public static bool IsInTurn => t_runsTurns;
 
     /// <summary>Continues the caller in its next turn. The wait needs no cancellation, since all earlier turns are short.</summary>
     /// <param name="isLight">Whether the connection had time to spare in its last turn.</param>
@@ -57,6 +62,7 @@ internal sealed class TurnScheduler : IDisposable
 
     private void Run()
     {
+        t_runsTurns = true;
         while (Take() is { } turn)
             turn();
     }
