@@ -63,6 +63,8 @@ internal sealed partial class Forwarder(
         bool isWriterPaused = Write(news.Leading);
         foreach (var row in news.Committed.Rows)
             Apply(row);
+        // After applying, so that other threads hash meanwhile.
+        bool isWriterDue = _writer?.AppendHashedRows() == true && _writer is { IsPaused: false, HasRequests: true };
         if (_awaited > 0 && _stall >= link.RequestTimeout)
         {
             LogTimeout(_awaited, (int)link.RequestTimeout.TotalSeconds);
@@ -70,7 +72,7 @@ internal sealed partial class Forwarder(
         }
         Send();
         // A paused writer may have waited for these rows.
-        if (!news.Committed.ReachesTail || (isWriterPaused && news.Committed.Rows.Count > 0))
+        if (!news.Committed.ReachesTail || isWriterDue || (isWriterPaused && news.Committed.Rows.Count > 0))
             return TimeSpan.Zero;
         return _stream.Count > 0 || _writer is { HasRequests: true } ? _poll : Timeout.InfiniteTimeSpan;
     }

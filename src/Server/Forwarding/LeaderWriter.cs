@@ -26,7 +26,10 @@ internal sealed partial class LeaderWriter(
     // The requests of the open row, and those after them.
     private readonly List<Request> _open = [];
     private Queue<Request> _waiting = [];
-    // The row that the open one follows; null while the writer is paused.
+    // The rows before the open one that other threads hash, with their requests. The log has seen none of them, so a pause
+    // validates these requests again, like those of the open row.
+    private readonly Queue<(UnchainedRow Row, Request[] Requests)> _hashing = [];
+    // The row that the next append follows; null while the writer is paused.
     private LogTail? _tail;
 
     public long Term => term;
@@ -66,7 +69,8 @@ internal sealed partial class LeaderWriter(
         _nextNumbers[message.Silo] = next;
     }
 
-    /// <summary>Validates the waiting requests, and appends the rows that are full or due.</summary>
+    /// <summary>Validates the waiting requests, and appends the rows that are full or due. Large rows wait for
+    /// <see cref="AppendHashedRows"/>, which must follow each call.</summary>
     /// <param name="last">The last row of the leader's log.</param>
     /// <param name="hasRoomToGrow">Whether the leader's own silo is below its memory limit.</param>
     public void Advance(LogTail last, bool hasRoomToGrow)
@@ -83,15 +87,24 @@ internal sealed partial class LeaderWriter(
         }
         validator.Applied(replica.LastZxid);
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        while (_tail is { } tail)
+        while (!IsPaused)
         {
             if (!IsRowFull && !rules.IsEpochExhausted(validator.LastZxid) && _waiting.TryDequeue(out var request))
                 Validate(request, hasRoomToGrow, now);
-            else if (_open.Count > 0 && (IsRowFull || link.IsRowDue()))
-                Append(tail, now);
+            else if (_open.Count > 0 && (IsRowFull || (_hashing.Count == 0 && link.IsRowDue())))
+                CloseRow(now);
             else
                 return;
         }
+    }
+
+    /// <returns>Whether there were any. Requests may then wait for another <see cref="Advance"/>.</returns>
+    public bool AppendHashedRows()
+    {
+        bool hasRows = _hashing.Count > 0;
+        while (_hashing.TryPeek(out var first) && TryAppend(first.Row))
+            _hashing.Dequeue();
+        return hasRows;
     }
 
     public void Dispose() => _row.Dispose();
@@ -144,7 +157,7 @@ internal sealed partial class LeaderWriter(
         Pause();
     }
 
-    private void Append(LogTail tail, long now)
+    private void CloseRow(long now)
     {
         if (_row.Count == 0 && rules.TakesZxidForRejections)
             validator.AddNothing(now, _row);
@@ -152,20 +165,34 @@ internal sealed partial class LeaderWriter(
             _decisions.Runs.Insert(0, (Decision.MarkOf(mark), 1));
         _row.WriteDecisions(_decisions);
         _row.End(replica.CheckpointedLevel);
-        var row = tail.Next(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());
+        var row = new UnchainedRow(_row.FirstZxid, _row.LastZxid, _row.Body.ToArray());
+        if (row.TryHashInBackground() || _hashing.Count > 0)
+            _hashing.Enqueue((row, [.. _open]));
+        else
+            TryAppend(row);
+        ClearRow();
+    }
+
+    // Pauses the writer if the log rejects the row.
+    private bool TryAppend(UnchainedRow unchained)
+    {
+        var tail = _tail!.Value;
+        var row = unchained.After(tail);
         if (!link.TryAppend(row, tail))
         {
             Pause();
-            return;
+            return false;
         }
         _tail = row.AsTail();
-        ClearRow();
+        return true;
     }
 
     private void Pause()
     {
-        if (_open.Count > 0)
-            _waiting = new Queue<Request>(_open.Where(static request => !request.IsPartial).Concat(_waiting));
+        var validated = _hashing.SelectMany(static row => row.Requests).Concat(_open);
+        if (_hashing.Count + _open.Count > 0)
+            _waiting = new Queue<Request>(validated.Where(static request => !request.IsPartial).Concat(_waiting));
+        _hashing.Clear();
         _tail = null;
         ClearRow();
     }

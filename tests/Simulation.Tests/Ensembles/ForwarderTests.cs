@@ -27,6 +27,7 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     private readonly SiloWriter _writer;
     private bool _holdsMessages;
     private int? _commit;
+    private int? _rejectedPosition;
 
     public ForwarderTests()
     {
@@ -50,6 +51,27 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
             [(ErrorCode.Ok, 1u), (ErrorCode.NodeExists, 1u), (ErrorCode.Ok, 3u)],
             (await Task.WhenAll(writes)).Select(static reply => (reply.Error, (uint)reply.Zxid)));
         Assert.Equal(0, _pipeline.RequestsInFlight);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public async Task Rows_that_other_threads_hash_keep_their_order(int? rejectedPosition)
+    {
+        _replica.CheckpointedLevel = LogFormat.DigestLevel;
+        await Write(Create("/a"));
+        _rejectedPosition = rejectedPosition;
+        int[] lengths = [300_000, 70_000, 1, 300_000, 1];
+
+        var writes = Task.WhenAll(lengths.Select((length, version) =>
+            _writer.WriteAsync(Caller.Service, new SetDataOperation("/a"u8.ToArray(), new byte[length], version))));
+        Run();
+
+        Assert.All(await Wait.ForAsync(writes), static reply => Assert.Equal(ErrorCode.Ok, reply.Error));
+        Assert.Equal((6, null), (_log.Count, _rejectedPosition));
     }
 
     [Fact]
@@ -268,6 +290,12 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     bool ILeaderLink.TryAppend(LogRow row, LogTail previous)
     {
         Assert.Equal(_log[^1].AsTail(), previous);
+        Assert.Equal(previous.Next(row.FirstZxid, row.LastZxid, row.Body).Checksum, row.Checksum);
+        if (row.Position == _rejectedPosition)
+        {
+            _rejectedPosition = null;
+            return false;
+        }
         _log.Add(row);
         return true;
     }
