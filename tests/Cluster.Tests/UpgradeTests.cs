@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Cluster.Tests.Clustering;
+using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
@@ -92,6 +93,31 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await silo.StartAgainAsync();
         Assert.DoesNotContain("damaged", silo.Output);
         output.WriteLine(await load.VerifyAsync());
+    }
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Leader_explains_why_an_empty_server_of_the_release_cannot_join()
+    {
+        var released = (await ReleasedVersion.LatestAsync()).Silo;
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        var silo = ensemble.Silos[2];
+        await LargeRows.WriteUntilDigestedAsync(ensemble);
+        await silo.KillAsync();
+        Directory.Delete(silo.DataDirectory, recursive: true);
+        silo.Version = released;
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync("had another data folder");
+
+        var replacing = ensemble.OperateAsync(0, 0, "replace", "3");
+
+        await Wait.UntilAsync(() => ensemble.Output.Contains("format level 7: upgrade it"), () => ensemble.Output);
+        await silo.KillAsync();
+        silo.Version = SiloVersion.Current;
+        await silo.StartAgainAsync();
+        await replacing;
+        await ensemble.HealthyRolesAsync(0);
     }
 
     /// <summary>Upgrades silos on PostgreSQL under the load of both versions' Orleans clients, and returns its summary.</summary>

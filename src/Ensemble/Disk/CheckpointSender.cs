@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
@@ -37,15 +39,16 @@ internal sealed class CheckpointSender(
         {
             var files = folder.Files;
             string copy = Path.Combine(temporary = ReceivedFolder.Create(files), CheckpointFile.Name);
+            CheckpointState copied;
             using (files.Use())
             {
-                long position = Copy(header, files.Folder, copy);
+                copied = Copy(header, files.Folder, copy);
                 if (header.Term != 0)
-                    Send(header, files.Folder, copy, position);
+                    Send(header, files.Folder, copy, copied);
             }
             // A repair needs only the copy. This server may be a follower that has to install other files meanwhile.
             if (header.Term == 0)
-                Send(header, files.Folder, copy, position: 0);
+                Send(header, files.Folder, copy, copied);
             // Raft may have asked for a transfer meanwhile, which a repair does not replace.
             isSent = header.Term != 0;
         }
@@ -80,7 +83,7 @@ internal sealed class CheckpointSender(
             folder.Retained.Release(recipient.Server);
     }
 
-    private long Copy(Header header, DataFolder source, string copy)
+    private CheckpointState Copy(Header header, DataFolder source, string copy)
     {
         // Its checksums can be valid nevertheless.
         if (folder.Damage.HasFlag(Damage.Checkpoint))
@@ -91,20 +94,23 @@ internal sealed class CheckpointSender(
             var state = source.Checkpoint.ReadStateAsync(stopping).AsTask().GetAwaiter().GetResult();
             if (header.Term != 0)
                 folder.Retained.Keep(header.To.Server, state.Position, _maxRetention);
-            return CheckpointFile.Copy(Path.Combine(source.Path, CheckpointFile.Name), copy, stopping).Position;
+            return CheckpointFile.Copy(Path.Combine(source.Path, CheckpointFile.Name), copy, stopping);
         });
     }
 
-    private void Send(Header header, DataFolder source, string copy, long position)
+    private void Send(Header header, DataFolder source, string copy, CheckpointState copied)
     {
         int server = header.To.Server;
         // A log always contains the last row of its checkpoint.
-        var start = (header.Term == 0 ? default(LogTail) : source.SqliteLog.ReadTailAt(Math.Max(0, position - 1)))
+        var start = (header.Term == 0 ? default(LogTail) : source.SqliteLog.ReadTailAt(Math.Max(0, copied.Position - 1)))
             ?? throw new IOException("the log was trimmed meanwhile");
         var (frames, peer) = handshakes.ConnectAsync(addressesOf(server), Purpose.Transfer, stopping).GetAwaiter().GetResult();
         using var connection = new TransferConnection(frames, stopping);
         if (peer.From != header.To)
             throw new IOException("it has another data folder now");
+        // It would report a wrong checksum, because it verifies a row before it reads the row's level.
+        if (copied.FormatLevel >= LogFormat.DigestLevel && peer.Version < Hello.DigestVersion)
+            throw new IOException($"its version does not support the log's format level {copied.FormatLevel}: upgrade it");
         using var file = File.OpenRead(copy);
         connection.Write(
             new TransferHeader(header.Term, source.Log.Incarnation, source.TicketKey.ToArray(), start, file.Length).Write);

@@ -10,10 +10,12 @@ namespace Coordination.Ensemble.Transport;
 /// <param name="Purpose">What follows. The side that opens the connection decides.</param>
 internal sealed record Hello(int Version, string Cluster, MemberId From, Purpose Purpose)
 {
-    public const int CurrentVersion = 4;
+    public const int CurrentVersion = 5;
     public const int ReportVersion = 3;
     // From this version on, a server knows EnsembleState.ListVersion.
     public const int ListVersion = 4;
+    // From this version on, a server can verify the rows of LogFormat.DigestLevel.
+    public const int DigestVersion = 5;
     public const int MaxLength = 2048;
 
     private static ReadOnlySpan<byte> Magic => "CoEn"u8;
