@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using Coordination.Server.Memory;
 
 namespace Coordination.Grains.Clients;
 
@@ -8,7 +9,7 @@ namespace Coordination.Grains.Clients;
 /// socket. So a read reserves its bytes before it copies them. Each flush frees as many bytes as it has sent.</remarks>
 internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : PipeWriter
 {
-    public const int Size = 2 << 20;
+    public const int Size = MemoryLimits.OrleansResponses;
     public const int MaxWaiting = 10_000;
 
     /// <summary>Less than Orleans' default timeout of a call, so that the caller learns the cause.</summary>

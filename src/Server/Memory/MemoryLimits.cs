@@ -5,6 +5,10 @@ namespace Coordination.Server.Memory;
 /// <param name="Heap">The memory that the runtime may use.</param>
 internal sealed record MemoryLimits(long Heap)
 {
+    /// <summary>The responses to direct calls of grains that can wait for one Orleans client. Like the buffer of a socket, it
+    /// belongs to the connection, and is outside <see cref="Total"/>.</summary>
+    public const int OrleansResponses = 2 << 20;
+
     private const long Megabyte = 1 << 20;
 
     private readonly long? _soft;
