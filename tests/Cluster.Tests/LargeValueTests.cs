@@ -1,5 +1,4 @@
 using Coordination.Cluster.Tests.Load;
-using Coordination.Testing.RawProtocol;
 
 namespace Coordination.Cluster.Tests;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Coordination.Engine.Log;
 using Coordination.Storage.Sqlite;
-using Coordination.Testing.RawProtocol;
 
 namespace Coordination.Cluster.Tests.Load;
 
