@@ -67,7 +67,8 @@ internal sealed class ClientChannel(
         && (outbox.Unsent <= MaxCopiedWhenShort || (outbox.Unsent <= options.ReadPauseThreshold && !IsMemoryShort));
 
     /// <summary>Whether updates can be written as they are applied. Responses to queued reads do not count: they fill the outbox
-    /// before the client can read, and updates must precede them. The caller holds the outbox's gate.</summary>
+    /// before the client can read, and updates must precede them. The caller holds the outbox's gate, or accepts a value that is
+    /// out of date.</summary>
     public bool HasRoomForUpdates => outbox.Unsent - outbox.UnsentOfQueuedReads <= options.ReadPauseThreshold
         && (outbox.Retained <= MaxRetainedByUpdates || outbox.UnsentOfQueuedReads > 0);
 

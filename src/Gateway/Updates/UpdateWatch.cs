@@ -17,7 +17,8 @@ namespace Coordination.Gateway.Updates;
 /// </remarks>
 internal sealed class UpdateWatch(
     ClientChannel channel, ConnectionWatcher watcher, CancellationToken connectionEnded, int number, byte[] top, bool isRecursive,
-    long after, Replica replica, LogTailReader tail, UpdateHistory history, GatewayLog log) : UpdateSubscriber
+    long after, Replica replica, LogTailReader tail, UpdateHistory history, ReplayPlaces places, GatewayLog log)
+    : UpdateSubscriber
 {
     private const int MaxBufferedBytes = 1 << 20;
 
@@ -134,7 +135,7 @@ internal sealed class UpdateWatch(
         {
             // The caller's thread applies entries or polls sockets.
             await Task.Yield();
-            while (!await TryJoinAsync())
+            while (!await TryJoinInTurnAsync())
             {
             }
         }
@@ -148,9 +149,16 @@ internal sealed class UpdateWatch(
         }
     }
 
-    private async Task<bool> TryJoinAsync()
+    private async Task<bool> TryJoinInTurnAsync()
     {
         await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
+        using var place = await places.TakeAsync(connectionEnded);
+        // Otherwise each watch of a client that has stopped reading would keep a place.
+        return channel.HasRoomForUpdates && await TryJoinAsync();
+    }
+
+    private async Task<bool> TryJoinAsync()
+    {
         if (await StartBufferingAsync() is not { } now)
             return true;
         try

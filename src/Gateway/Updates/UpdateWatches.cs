@@ -9,7 +9,8 @@ namespace Coordination.Gateway.Updates;
 /// <summary>The update watches of a connection, by the numbers that the client has given them.</summary>
 /// <remarks>The caller holds the replica's lock.</remarks>
 internal sealed class UpdateWatches(
-    ClientChannel channel, ConnectionWatcher watcher, Replica replica, LogTailReader tail, UpdateHistory history, GatewayLog log)
+    ClientChannel channel, ConnectionWatcher watcher, Replica replica, LogTailReader tail, UpdateHistory history,
+    ReplayPlaces places, GatewayLog log)
 {
     private const int MaxWatches = 256;
     private const int RemoveMode = -1;
@@ -75,14 +76,14 @@ internal sealed class UpdateWatches(
             return ErrorCode.LimitExceeded;
         started = new UpdateWatch(
             channel, watcher, _connectionEnded.Token, number, path.ToArray(), isRecursive: mode == 1, after,
-            replica, tail, history, log);
+            replica, tail, history, places, log);
         _watches.Add(number, started);
         return ErrorCode.Ok;
     }
 
-    public sealed class Factory(Replica replica, LogTailReader tail, UpdateHistory history, GatewayLog log)
+    public sealed class Factory(Replica replica, LogTailReader tail, UpdateHistory history, ReplayPlaces places, GatewayLog log)
     {
         public UpdateWatches Create(ClientChannel channel, ConnectionWatcher watcher) =>
-            new(channel, watcher, replica, tail, history, log);
+            new(channel, watcher, replica, tail, history, places, log);
     }
 }

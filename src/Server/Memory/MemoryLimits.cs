@@ -51,6 +51,10 @@ internal sealed record MemoryLimits(long Heap)
     /// <summary>What clients may hold even beside a full tree.</summary>
     public long MinClients => FixedClients ?? Math.Max(8 * Megabyte, PercentOfHeap(15));
 
+    /// <summary>How many update watches can begin to read the log together. One with large values holds about 4 MB, and all get a
+    /// quarter of what clients may hold.</summary>
+    public int Replays => (int)Math.Clamp(MinClients / 4 / (4 * Megabyte), 4, 256);
+
     /// <summary>The room for requests that wait for the log, at a silo or at the log grain.</summary>
     public long Log => Math.Clamp(PercentOfHeap(5), 8 * Megabyte, 128 * Megabyte);
 

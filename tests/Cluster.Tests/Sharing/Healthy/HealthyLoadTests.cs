@@ -98,6 +98,29 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
         Assert.Empty(load.Losses);
     }
 
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "loads")]
+    public async Task Update_watches_of_a_large_znode_resume_together_on_a_slow_link()
+    {
+        await using var networks = await SiloNetworks.MakeAsync(3);
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, s_options with { Networks = networks });
+        networks.NarrowToClients(0, megabitsPerSecond: 500);
+        await using var writer = await cluster.ConnectAsync(0);
+        long known = (await writer.CreateAsync("/state", new byte[900_000])).Zxid;
+        long changed = (await writer.SetDataAsync("/state", new byte[900_000])).Zxid;
+
+        await Task.WhenAll(Enumerable.Range(0, 400).Select(async _ =>
+        {
+            await using var client = await cluster.ConnectAsync(0);
+            await client.WatchZnodeFromAsync(1, "/state", known);
+            var update = await client.Updates.ReadAsync().AsTask().WaitAsync(2 * Wait.Timeout);
+            Assert.Equal((changed, 900_000), (update.Zxid, update.Data?.Length));
+        }));
+
+        Assert.DoesNotMatch(@"Closing connection .* kB|Memory use", cluster.Output);
+    }
+
     private static async Task MakeNoiseAsync(ITestCluster cluster)
     {
         string longPath = $"/noisy/{new string('p', 2000)}";
