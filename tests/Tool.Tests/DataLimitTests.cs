@@ -34,6 +34,28 @@ public sealed class DataLimitTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal("equal\ncreated 1, updated 0, deleted 0, unchanged 0\n1\n1\n", run.Text);
     }
 
+    [Fact]
+    public async Task Commands_restore_the_largest_value_that_a_set_can_store()
+    {
+        await using var silo = await BackupSilo.StartAsync();
+        var run = await CoordinatingShell.RunAsync(silo.ConnectionString, """
+            head -c 1048553 /dev/zero | tr '\0' e >largest
+            cat >commands <<'END'
+            create /a small
+            set /a --file largest
+            mv /a /b
+            export /b file.json
+            rm /b
+            END
+            coordination shell <commands >/dev/null
+            coordination import file.json --dry-run | grep -c 'e... and 1,046,553 more characters$'
+            coordination import file.json >/dev/null
+            coordination get /b | cmp -n 1048553 - largest && echo equal
+            """);
+        Assert.Empty(run.Error);
+        Assert.Equal("1\nequal\n", run.Text);
+    }
+
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]

@@ -9,6 +9,7 @@ namespace Coordination.Tool.Trees;
 internal static class ChangeList
 {
     private const int MaxLines = 20;
+    private const int MaxLineLength = 2000;
 
     /// <summary>Prints the changes and the paths to delete, and returns their number.</summary>
     public static async Task<long> WriteAsync(CommandScope scope, IAsyncEnumerable<TreeChange> changes, IReadOnlyList<string> deleted)
@@ -68,9 +69,18 @@ internal static class ChangeList
     private static void PrintLines(TextWriter output, char sign, ReadOnlySpan<string> lines)
     {
         foreach (string line in lines[..Math.Min(lines.Length, MaxLines)])
-            output.WriteLine($"  {sign} {Printable.Lines(line)}");
+            output.WriteLine($"  {sign} {Printable.Lines(Shorten(line))}");
         if (lines.Length > MaxLines)
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {sign} and {lines.Length - MaxLines:N0} more lines"));
+    }
+
+    // One value of compact JSON would otherwise hide the list that the user has to confirm.
+    private static string Shorten(string line)
+    {
+        if (line.Length <= MaxLineLength)
+            return line;
+        int kept = char.IsLowSurrogate(line[MaxLineLength]) ? MaxLineLength - 1 : MaxLineLength;
+        return string.Create(CultureInfo.InvariantCulture, $"{line[..kept]}... and {line.Length - kept:N0} more characters");
     }
 
     private static string[] AclLines(ZnodeContent? content) =>

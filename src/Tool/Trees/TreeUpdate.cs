@@ -11,7 +11,7 @@ namespace Coordination.Tool.Trees;
 /// <param name="newRoot">The first znode, if it must not exist; otherwise null.</param>
 internal sealed class TreeUpdate(CommandScope scope, ICoordinationClient client, string advice, string? newRoot = null)
 {
-    private readonly TreeWriter _writer = new(client, newRoot);
+    private readonly TreeWriter _writer = new(client, newRoot, scope.MaxRequestLength);
     private readonly TreeComparison _comparison = new(client, newRoot);
     private long _deleted;
 

@@ -11,7 +11,8 @@ namespace Coordination.Tool.Trees;
 /// its reads after earlier writes.</remarks>
 /// <param name="client">The client.</param>
 /// <param name="newRoot">The first znode, if it must not exist; otherwise null.</param>
-internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
+/// <param name="maxRequestLength">The limit of the servers.</param>
+internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, int maxRequestLength)
 {
     private const int MaxBytesInFlight = 16 << 20;
     private const int AnyVersion = ICoordinationClient.AnyVersion;
@@ -50,7 +51,8 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
         bool isCreated = change.Kind == ChangeKind.Create;
         if (isCreated && Created + Updated == 0 && !IsConditional)
             await CreateParentAsync(content.Path, cancellationToken);
-        var acl = change.ChangesAcl && (content.HasChildren || content.Counter > 0 || !isCreated)
+        bool isSet = !isCreated || content.NeedsSeparateSet(maxRequestLength);
+        var acl = change.ChangesAcl && (content.HasChildren || content.Counter > 0 || isSet)
             ? await TemporaryAclAsync(content, IsConditional ? expected?.Aversion + 1 ?? 0 : AnyVersion, cancellationToken)
             : content.Acl;
         // The client sends requests in the order of the calls, so a parent exists before its children without waiting for it.
@@ -91,11 +93,14 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot)
     private async Task CreateAsync(ZnodeContent content, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
     {
         var options = content.Options with { Acl = acl };
+        bool needsSet = (content with { Acl = acl }).NeedsSeparateSet(maxRequestLength);
         for (bool hasParent = false; ; hasParent = true)
         {
             try
             {
-                await client.CreateAsync(content.Path, content.Data, options, cancellationToken);
+                await client.CreateAsync(content.Path, needsSet ? default : content.Data, options, cancellationToken);
+                if (needsSet)
+                    await client.SetDataAsync(content.Path, content.Data, version: 0, cancellationToken);
                 return;
             }
             catch (NoNodeException) when (!hasParent && !IsConditional)

@@ -11,6 +11,11 @@ namespace Coordination.Tool.Trees;
 /// <param name="HasChildren">Whether children are copied, too.</param>
 internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IReadOnlyList<Acl> Acl, bool HasChildren = false)
 {
+    // The header, the flags or the version, and the lengths of the fields.
+    private const int CreateOverhead = 64;
+    private const int SetOverhead = 20;
+    private const int AclEntryOverhead = 12;
+
     /// <summary>The ACL that allows everyone everything.</summary>
     public static IReadOnlyList<Acl> OpenAcl { get; } = [Protocol.Acl.Open];
 
@@ -30,6 +35,16 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
     public bool HasNullData => Data.Equals(default);
 
     public bool HasOpenAcl => Acl is [var entry] && entry == Protocol.Acl.Open;
+
+    /// <summary>An upper bound for the length of the request that creates it.</summary>
+    public int CreateLength => CreateOverhead + Encoding.UTF8.GetByteCount(Path) + Data.Length
+        + Acl.Sum(static entry => AclEntryOverhead + entry.Identity.Scheme.Length + Encoding.UTF8.GetByteCount(entry.Identity.Id));
+
+    /// <summary>Whether it fits only if it is created without data, and then set. A set has no ACL, so an application can have
+    /// stored more than a create can carry.</summary>
+    public bool NeedsSeparateSet(int maxRequestLength) => CreateLength > maxRequestLength
+        && CreateLength - Data.Length <= maxRequestLength
+        && SetOverhead + Encoding.UTF8.GetByteCount(Path) + Data.Length <= maxRequestLength;
 
     /// <summary>Decodes data that people can read and edit; null if it is not UTF-8 or has control characters.</summary>
     public static string? TextOf(ReadOnlySpan<byte> data)

@@ -55,7 +55,7 @@ internal sealed class EnsembleReport(CommandResult result)
 
     private string? ProblemOf(EnsembleServer server) => StateOf(server) switch
     {
-        "awaited" => $"server {server.Id} has not joined yet: start it with an empty data folder",
+        "awaited" => $"server {server.Id} has not joined yet: start it with an empty data folder, unless it runs already",
         "down" =>
             $"server {server.Id} does not respond. If its data folder is lost, run 'coordination ensemble replace {server.Id}'",
         "stalled" => $"the disk of server {server.Id} is stalled: a flush has not ended after {FlushTimeOf(server)}",

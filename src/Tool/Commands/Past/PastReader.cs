@@ -56,8 +56,9 @@ internal sealed class PastReader(CommandScope scope, CoordinationClient client, 
         {
             throw new ToolException(
                 ExitCode.Failure,
-                $"the changes of {path} since zxid {ZnodeText.Hex(zxid)} exceed the limits of a search. "
-                + $"Choose a smaller subtree or a later time{advice}");
+                $"the changes of {path} since zxid {ZnodeText.Hex(zxid)} exceed the limits of a search: 64 MB of data, or 1 GB of "
+                + "log. Choose a smaller subtree or a later time. 'restore --log --until' writes any state since a backup into a "
+                + $"new folder{advice}");
         }
         return state with
         {

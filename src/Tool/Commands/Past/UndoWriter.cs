@@ -9,7 +9,7 @@ namespace Coordination.Tool.Commands.Past;
 /// <summary>Applies a plan, unless another client has changed one of its znodes since the user has seen it.</summary>
 internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client, UndoPlan plan)
 {
-    private readonly TreeWriter _writer = new(client, newRoot: null) { IsConditional = true };
+    private readonly TreeWriter _writer = new(client, newRoot: null, scope.MaxRequestLength) { IsConditional = true };
     private readonly CancellationToken _cancellationToken = scope.CancellationToken;
 
     /// <param name="repetition">The command that completes an interrupted undo.</param>

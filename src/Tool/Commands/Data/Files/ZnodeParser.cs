@@ -11,10 +11,6 @@ namespace Coordination.Tool.Commands.Data.Files;
 /// <param name="maxRequestLength">How long the request that creates a znode may be.</param>
 internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
 {
-    // The header, the flags, and the lengths of the fields.
-    private const int RequestOverhead = 64;
-    private const int AclEntryOverhead = 12;
-
     /// <summary>Reads all znodes, each with its line.</summary>
     /// <exception cref="FileSyntaxException">The file is invalid.</exception>
     public IEnumerable<(ZnodeContent Znode, int Line)> Read()
@@ -31,8 +27,8 @@ internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
                 throw Error($"'{path}' is not a path: {fault}");
             tokens.Read();
             var znode = ReadZnode(path);
-            int length = Encoding.UTF8.GetByteCount(path) + znode.Data.Length + RequestOverhead + znode.Acl.Sum(LengthOf);
-            if (length > maxRequestLength)
+            int length = znode.CreateLength;
+            if (length > maxRequestLength && !znode.NeedsSeparateSet(maxRequestLength))
                 throw new FileSyntaxException(line, $"{path} needs a request of {length} bytes; {RequestLimit.Remedy}");
             yield return (znode, line);
             tokens.Read();
@@ -129,9 +125,6 @@ internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
     /// <summary>Whether the server has hidden the hash of the password.</summary>
     internal static bool IsMasked(Identity identity) =>
         identity.Scheme == "digest" && identity.Id.EndsWith(":x", StringComparison.Ordinal);
-
-    private static int LengthOf(Acl entry) =>
-        entry.Identity.Scheme.Length + Encoding.UTF8.GetByteCount(entry.Identity.Id) + AclEntryOverhead;
 
     private FileSyntaxException Error(string cause) => new(tokens.Line, cause);
 }
