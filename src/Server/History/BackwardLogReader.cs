@@ -11,10 +11,12 @@ internal sealed class BackwardLogReader(ILog log, long position)
     private const int WindowBytes = 4 << 20;
     private const int MaxWindowBytes = 4 * WindowBytes;
     private const int MaxTrims = 8;
+    // A window that is too large has to be read again, and a few small rows say little about the earlier ones.
+    private const int MaxGrowth = 4;
 
     private readonly Stack<LogRow> _window = new();
     private long _next = position;
-    private int _windowRows = 64;
+    private int _windowRows = 8;
 
     /// <summary>The cost of the rows that were read, in the unit of <see cref="HistoryLimits.PageCost"/>.</summary>
     public long Cost { get; private set; }
@@ -54,12 +56,13 @@ internal sealed class BackwardLogReader(ILog log, long position)
                 bytes += CostOf(row);
                 if (row.Position == _next)
                 {
-                    _windowRows = (int)Math.Clamp((long)WindowBytes * _window.Count / bytes, 1, MaxWindowRows);
+                    int maxRows = Math.Min(MaxWindowRows, MaxGrowth * _windowRows);
+                    _windowRows = (int)Math.Clamp((long)WindowBytes * _window.Count / bytes, 1, maxRows);
                     return true;
                 }
                 if (bytes > MaxWindowBytes)
                 {
-                    _windowRows = (int)Math.Max(1, (_next - row.Position) / 2);
+                    _windowRows = (int)Math.Max(1, (_next - row.Position) / MaxGrowth);
                     _window.Clear();
                     Cost += bytes;
                     return true;
