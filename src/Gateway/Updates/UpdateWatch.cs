@@ -154,7 +154,12 @@ internal sealed class UpdateWatch(
         await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
         using var place = await places.TakeAsync(connectionEnded);
         // Otherwise each watch of a client that has stopped reading would keep a place.
-        return channel.HasRoomForUpdates && await TryJoinAsync();
+        if (!channel.HasRoomForUpdates)
+            return false;
+        bool hasJoined = await TryJoinAsync();
+        // The copy of the last value stays in memory until it is sent.
+        await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
+        return hasJoined;
     }
 
     private async Task<bool> TryJoinAsync()

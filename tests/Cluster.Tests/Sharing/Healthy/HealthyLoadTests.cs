@@ -114,7 +114,9 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
         {
             await using var client = await cluster.ConnectAsync(0);
             await client.WatchZnodeFromAsync(1, "/state", known);
-            var update = await client.Updates.ReadAsync().AsTask().WaitAsync(2 * Wait.Timeout);
+            if (!await client.Updates.WaitToReadAsync().AsTask().WaitAsync(2 * Wait.Timeout))
+                Assert.Fail($"the connection was closed{cluster.Output}");
+            var update = await client.Updates.ReadAsync();
             Assert.Equal((changed, 900_000), (update.Zxid, update.Data?.Length));
         }));
 
