@@ -18,6 +18,10 @@ internal sealed class StoreReader : IAsyncDisposable
 
     public ILogSource Log { get; }
 
+    /// <summary>Whether the data is that of one server of an ensemble. <see cref="Log"/> then ends at the last commit that this
+    /// server has stored, and the ensemble may have acknowledged later writes.</summary>
+    public bool IsMember => Log is ReadOnlyLog { Commit: not null };
+
     /// <summary>Opens the checkpoint. The log can be read without it.</summary>
     /// <exception cref="DataFolderException">The file cannot be used.</exception>
     public ICheckpointSource OpenCheckpoint() => _openCheckpoint();
@@ -91,7 +95,7 @@ internal sealed class StoreReader : IAsyncDisposable
         public Guid Incarnation { get; }
 
         // The last rows of an ensemble's member may not be committed.
-        private long? Commit => RaftTable.Read(_database) is { HasJoined: true } raft ? raft.Commit : null;
+        public long? Commit => RaftTable.Read(_database) is { HasJoined: true } raft ? raft.Commit : null;
 
         public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) =>
             ValueTask.FromResult(Commit is { } commit ? _reader.TryReadAt(commit) ?? default : _reader.ReadTail());

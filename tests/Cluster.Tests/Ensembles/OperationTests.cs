@@ -189,6 +189,28 @@ public sealed class OperationTests(ITestOutputHelper output)
         Assert.Equal(["ensemble", "standalone", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
     }
 
+    [Fact]
+    public async Task Export_warns_of_a_member_and_has_all_writes_after_its_recovery()
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        await ensemble.CreateAsync(0, "/last");
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
+        var lastZxids = new Dictionary<string, long>();
+        foreach (string folder in Enumerable.Range(0, 3).Select(ensemble.FolderOf))
+        {
+            var (_, report) = await RunToolAsync("ensemble", "recover", "--data-dir", folder, "--dry-run");
+            lastZxids[folder] = Convert.ToInt64(report.Split('\n')[0].Split(' ')[^1], 16);
+        }
+        string latest = lastZxids.MaxBy(static folder => folder.Value).Key;
+        using var back = new TemporaryDirectory();
+        string[] export = ["migrate", "export", back.Path, "--data-dir", latest];
+        Assert.Contains("acknowledged writes can be missing", (await RunToolAsync([.. export, "--dry-run"])).Output);
+
+        await RunToolAsync("ensemble", "recover", "--data-dir", latest);
+        Assert.DoesNotContain("can be missing", (await RunToolAsync(export)).Output);
+        Assert.Contains("/last", await File.ReadAllTextAsync(Directory.GetFiles(back.Combine("version-2"), "snapshot.*").Single()));
+    }
+
     private static long FirstPosition(string folder)
     {
         using var reader = new Storage.Sqlite.LogReader(

@@ -8,10 +8,19 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>Opens and creates the data of a service without a server.</summary>
 internal static class StoreFiles
 {
-    public static async Task<StoreReader> OpenAsync(StoreLocation location, CancellationToken cancellationToken) =>
-        location.Database is { } database
+    public static async Task<StoreReader> OpenAsync(StoreLocation location, CancellationToken cancellationToken)
+    {
+        var store = location.Database is { } database
             ? await StoreReader.OpenDatabaseAsync(ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken)
             : StoreReader.OpenFolder(location.Folder!);
+        if (store.IsMember)
+        {
+            Messages.Warning(
+                $"{location.Folder} is the folder of one server of an ensemble, so the last acknowledged writes can be missing. "
+                + "To include them, see \"The data of a stopped ensemble\" in docs/operate/backup.md");
+        }
+        return store;
+    }
 
     /// <summary>Creates a data folder or fills a database, and shows the progress in the given unit.</summary>
     public static async Task CreateAsync(
