@@ -12,6 +12,10 @@ public static partial class DocumentationPage
         return BlocksOf(text).ToLookup(static block => block.Language, static block => block.Code);
     }
 
+    /// <summary>Reads the only code block of a page that contains a text.</summary>
+    public static async Task<string> ReadBlockAsync(string page, string part) =>
+        Assert.Single((await ReadCodeAsync(page)).SelectMany(static blocks => blocks), block => block.Contains(part));
+
     /// <summary>Returns the code blocks in the text of a page, in their order.</summary>
     public static IEnumerable<(string Language, string Code)> BlocksOf(string text) =>
         CodeBlock().Matches(text).Select(static block => (block.Groups[1].Value, block.Groups[2].Value));

@@ -48,6 +48,9 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
     public void Telemetry_example_runs() => HostingExamples.Telemetry();
 
     [Fact]
+    public Task Settings_example_runs() => HostingExamples.SettingsAsync(HostAndPort(ServerKind.Silo)).WaitAsync(Soon);
+
+    [Fact]
     public async Task Grain_example_runs() => await HostingExamples.GrainsAsync(_servers.Silo.Grains).WaitAsync(Soon);
 
     private static async Task RunAllAsync(ICoordinationClient client, string inRoot)

@@ -98,9 +98,10 @@ public sealed class DependencyTests(ControlPlane plane) : IClassFixture<ControlP
             {apiVersion: v2, name: shop, version: 1.0.0,
               dependencies: [{name: coordination, alias: zookeeper, version: "*", condition: zookeeper.enabled}]}
             """);
+        string values = await DocumentationPage.ReadBlockAsync("docs/operate/kubernetes.md", "nameOverride: zookeeper");
         await File.WriteAllTextAsync(
             _parent.Combine("values.yaml"),
-            "zookeeper: {enabled: false, nameOverride: zookeeper, replicaCount: 1, minReadySeconds: 0}");
+            values.Replace("enabled: true", "enabled: false").Replace("replicaCount: 3", "replicaCount: 1, minReadySeconds: 0"));
         await place.RunAsync($"helm package {ChartTests.Chart} -d '{_parent.Path}/charts'\nhelm install shop '{_parent.Path}'");
     }
 }

@@ -24,11 +24,11 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
         await ExpectVotersAsync(place, 3);
         await using var client = await CountingClient.StartAsync(place);
 
-        await place.RunAsync($"{Upgrade} --set options.max-session-timeout=60000");
+        await place.RunAsync(await ReadCommandsAsync("options.tick-time=1000"));
         Assert.Equal([2, 2, 2], place.ReadyAtStops);
         await client.ExpectProgressAsync();
 
-        await place.RunAsync($"{Upgrade} --set replicas=5");
+        await place.RunAsync(await ReadCommandsAsync("replicas=5"));
         await ExpectVotersAsync(place, 5);
         await place.Pod("coordination-0").ExecuteAsync("coordination ensemble transfer 4");
         await place.RunAsync($"{Upgrade} --set replicas=3");
@@ -109,6 +109,16 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
     }
 
     [Fact]
+    public async Task Upgrade_opens_the_gateway_for_schedulers()
+    {
+        await using var place = await TestNamespace.CreateAsync(plane);
+        await place.RunAsync($"{Install} -f {ChartTests.Chart}/values-standalone.yaml");
+        await place.RunAsync(await ReadCommandsAsync("gateway.enabled=true"));
+        Assert.Contains("app: scheduler", await place.RunAsync("kubectl get networkpolicy -o yaml"));
+        Assert.Contains("port: 30000", await place.RunAsync("kubectl get service -o yaml"));
+    }
+
+    [Fact]
     public async Task Plain_manifest_founds_an_ensemble_only_once()
     {
         await using var place = await TestNamespace.CreateAsync(plane);
@@ -147,10 +157,11 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
         await using var database = await PostgresServer.StartForAsync(place.Networks.Range);
         string connection = PackedLibraries.Replace(database.ConnectionString, "127.0.0.1", $"{place.TestAddress}");
         using var folder = new TemporaryDirectory();
+        string secret = await ReadCommandsAsync("generic coordination-database");
         string keytab = folder.Combine("keytab");
         // A silo starts only if the Kerberos library finds the principal in the keytab.
         await place.RunAsync($$$"""
-            kubectl create secret generic coordination-database --from-literal=connection-string='{{{connection}}}'
+            {{{PackedLibraries.Replace(secret, "Host=postgres;Username=coordination;Database=coordination", connection)}}}
             printf 'addent -password -p zookeeper/coordination@EXAMPLE.TEST -k 1 -e aes256-cts\nsecret\nwkt {{{keytab}}}\n' | ktutil
             kubectl create secret generic users --from-literal=users=anna:secret --from-file=keytab='{{{keytab}}}'
             {{{Install}}} -f {{{ChartTests.Chart}}}/values-postgresql.yaml --set replicas=2 -f - <<'END'
@@ -177,15 +188,13 @@ public sealed class InstallationTests(ControlPlane plane) : IClassFixture<Contro
     {
         var lost = names.Select(place.Pod).ToList();
         lost.ForEach(static pod => pod.Kill());
-        await place.RunAsync($"""
-            kubectl delete pvc --wait=false {string.Join(' ', names.Select(static name => $"data-{name}"))}
-            kubectl delete pod {string.Join(' ', names)}
-            """);
+        string commands = await ReadCommandsAsync("kubectl delete pvc data-coordination-1 --wait=false");
+        await place.RunAsync(string.Concat(names.Select(name => commands.Replace("coordination-1", name))));
         await place.WaitUntilAsync(() => lost.All(pod => place.Pod(pod.Name) != pod));
     }
 
-    private static async Task<string> ReadCommandsAsync(string part) =>
-        (await DocumentationPage.ReadCodeAsync("docs/operate/kubernetes.md"))["sh"].Single(block => block.Contains(part));
+    private static Task<string> ReadCommandsAsync(string part) =>
+        DocumentationPage.ReadBlockAsync("docs/operate/kubernetes.md", part);
 
     private static async Task CreateCertificateAsync(TestNamespace place)
     {

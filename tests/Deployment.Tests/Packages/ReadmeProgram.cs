@@ -74,7 +74,7 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         Assert.All(Output.Split('\n'), line => Assert.Contains(line, output, StringComparison.Ordinal));
     }
 
-    private static bool IsOwn(string package) => package.StartsWith("Coordination.", StringComparison.Ordinal);
+    private static bool IsOwn(string package) => package.Split('.') is ["Coordination", ..] or ["Orleans", "Local"];
 
     private static string Reference(string package, bool isClone)
     {

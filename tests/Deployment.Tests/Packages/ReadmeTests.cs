@@ -37,6 +37,34 @@ public sealed class ReadmeTests(PackedLibraries packages)
     }
 
     [Fact]
+    public async Task Fragments_compile_with_the_packages_that_their_pages_name()
+    {
+        string[] fragments = await Task.WhenAll(
+            DocumentationPage.ReadBlockAsync("docs/develop/orleans.md", "UseAdoNetClustering"),
+            DocumentationPage.ReadBlockAsync("docs/develop/providers.md", "zoo3:2181\");"),
+            DocumentationPage.ReadBlockAsync("docs/operate/security.md", "UseTls"),
+            DocumentationPage.ReadBlockAsync("src/Orleans.Local/README.md", "AddLocalOrleans"));
+        var byIsUsing = string.Concat(fragments).Split('\n').ToLookup(static line => line.Split(' ') is ["using", _]);
+        string code = $"""
+            using Coordination.Client.Hosting;
+            using Microsoft.Extensions.Hosting;
+            {string.Join('\n', byIsUsing[true])}
+            var builder = Host.CreateApplicationBuilder();
+            IClientBuilder orleans = new ClientBuilder(builder.Services, builder.Configuration);
+            {string.Join('\n', byIsUsing[false])}
+            class SomeGrain;
+            """;
+        string[] references =
+        [
+            "Coordination.Orleans", "Microsoft.Orleans.Clustering.AdoNet", "Microsoft.Orleans.Connections.Security",
+            "Microsoft.Orleans.Server", "Npgsql", "Orleans.Local",
+        ];
+        string folder = await packages.CreateFolderAsync("with-fragments");
+        await new ReadmeProgram("Fragments", references, code, "").WriteAsync(folder, isClone: false, "2181", "30000");
+        Assert.Contains("0 Error(s)", await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Fragments"));
+    }
+
+    [Fact]
     public async Task Program_runs_with_projects_of_a_clone()
     {
         string folder = Directory.CreateDirectory(Path.Combine(packages.Machine.Folder, "with-projects")).FullName;

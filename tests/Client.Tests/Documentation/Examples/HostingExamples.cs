@@ -1,5 +1,7 @@
+using System.Text;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -41,6 +43,18 @@ internal static class HostingExamples
         // end
         builder.Configuration["ConnectionStrings:Coordination"] = servers;
         await host.Services.GetRequiredService<ICoordinationClient>().ConnectedAsync();
+    }
+
+    public static async Task SettingsAsync(string servers)
+    {
+        string json = await DocumentationPage.ReadBlockAsync("docs/develop/hosting.md", "\"ConnectionStrings\"");
+        using var settings = new MemoryStream(Encoding.UTF8.GetBytes(json.Replace("zoo1:2181,zoo2:2181/taier", servers)));
+        var builder = Host.CreateApplicationBuilder();
+        builder.Configuration.AddJsonStream(settings);
+        builder.AddCoordinationClient("Coordination");
+        using var host = builder.Build();
+        var session = await host.Services.GetRequiredService<ICoordinationClient>().ConnectedAsync();
+        Assert.Equal(TimeSpan.FromSeconds(15), session.Timeout);
     }
 
     public static void Telemetry()
