@@ -43,7 +43,7 @@ def with_site_links(page: Path, sources: str) -> str:
         target = (page.parent / match["path"]).resolve()
         if not target.exists() or not target.is_relative_to(ROOT):
             sys.exit(f"{page.relative_to(ROOT)}: error: broken link to {match['path']}")
-        if target in PAGES or target.suffix == ".png":
+        if target in PAGES or target.suffix in (".png", ".svg"):
             return Path(os.path.relpath(ROOT / place_of(target), page.parent)).as_posix()
         return f"{sources.rstrip('/')}/{target.relative_to(ROOT).as_posix()}"
 

@@ -48,6 +48,15 @@ public sealed class SiteTests(BuiltSite site) : IClassFixture<BuiltSite>
         Assert.Contains("href=\"https://example.org/coordination/blob/main/src/Engine\"", page);
     }
 
+    [Fact]
+    public async Task Chart_is_part_of_the_site()
+    {
+        using var http = new HttpClient();
+        var page = new Uri(site.Url, "docs/reference/performance.html");
+        Assert.Contains("src=\"../pictures/throughput.svg\"", await http.GetStringAsync(page));
+        Assert.StartsWith("<svg", await http.GetStringAsync(new Uri(page, "../pictures/throughput.svg")));
+    }
+
     [Theory]
     [InlineData("../src/Missing.cs", "broken link to ../src/Missing.cs")]
     [InlineData("../README.md#missing", "InvalidBookmark")]
