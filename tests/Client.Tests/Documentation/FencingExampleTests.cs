@@ -12,8 +12,8 @@ public sealed class FencingExampleTests
             python3 <<'END'
             import sqlite3
             database = sqlite3.connect(':memory:')
-            database.execute("CREATE TABLE reports AS SELECT 1 AS id, '' AS body, 0 AS token")
-            print(*(database.execute('''{update}''', dict(id=1, body='', token=token)).rowcount for token in (7, 9, 7, 9)))
+            database.execute("CREATE TABLE fences AS SELECT 'report' AS name, 0 AS token")
+            print(*(database.execute('''{update}''', dict(name='report', token=token)).rowcount for token in (7, 9, 7, 9)))
             END
             """);
         Assert.Equal("1 1 0 1\n", updatedRows);
