@@ -138,9 +138,12 @@ public sealed class PageCommandTests(Servers servers) : IClassFixture<Servers>
     {
         string[] start = (await ReadBlockAsync(CommandLine, "coordination cron /cron/backup")).Split('\n');
         string output = await RunWithOwnSiloAsync("coordination serve", $"""
-            echo 'sleep 600' >backup.sh && chmod +x backup.sh
+            echo true >backup.sh && chmod +x backup.sh
             {start[0].Split('#')[0]} &
             await sh -c '{start[1]} | grep Berlin'
+            coordination job fill /cron/backup 2026-01-31 2026-01-31
+            await sh -c 'coordination job results /cron/backup | grep succeeded'
+            echo 'sleep 600' >backup.sh
             {await ReadBlockAsync(CommandLine, "job pause")}
             {start[1]}
             """);
