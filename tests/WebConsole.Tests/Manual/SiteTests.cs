@@ -24,6 +24,8 @@ public sealed class SiteTests(BuiltSite site) : IClassFixture<BuiltSite>
         await using var browser = await Chromium.StartAsync();
         await using var tab = await browser.OpenAsync(site.Url);
         await tab.Page.SetViewportSizeAsync(PhoneWidth, 800);
+        // Browsers that resist fingerprinting have a coarse clock.
+        await tab.Page.AddInitScriptAsync("Date.now = () => 1");
         int total = 0;
         foreach (string file in Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "docs"), "*.md", SearchOption.AllDirectories))
         {
