@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the tables and the chart of the page about performance from bench/published.jsonl. With --check, it only compares."""
+"""Writes the tables and the chart of the page about performance from bench/published.json. With --check, it only compares."""
 import json
 import re
 import statistics
@@ -10,7 +10,7 @@ from comparison.chart import draw_ratios
 from comparison.machine import ROOT
 from comparison.report import RATE, ZOOKEEPER, find_baseline, format_number, format_ratio
 
-RECORD = ROOT / "bench/published.jsonl"
+RECORD = ROOT / "bench/published.json"
 PAGE = ROOT / "docs/reference/performance.md"
 CHART = ROOT / "docs/pictures/throughput.svg"
 MODES = {"standalone": "standalone", "ensemble": "ensemble", "postgres": "PostgreSQL"}
@@ -24,7 +24,7 @@ Results = dict[str, dict[str, dict[str, Runs]]]
 
 def read_results(profile: str) -> Results:
     results: Results = {}
-    for line in map(json.loads, RECORD.read_text().splitlines()):
+    for line in json.loads(RECORD.read_text()):
         if "row" not in line or line["profile"] != profile:
             continue
         if line["figures"] is None:

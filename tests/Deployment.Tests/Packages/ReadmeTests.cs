@@ -21,12 +21,14 @@ public sealed class ReadmeTests(PackedLibraries packages)
         string gatewayPort = $"{FreePort.Take()}";
         await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--gateway-port", gatewayPort] });
         var programs = await Task.WhenAll(s_libraries.Select(static name => ReadmeProgram.ReadAsync($"src/{name}/README.md")));
-        Assert.Equal(s_libraries.Select(static name => $"Coordination.{name}"), programs.Select(static program => program.Packages[0]));
+        Assert.Equal(
+            s_libraries.Select(static name => $"Coordination.{name}"), programs.Select(static program => program.Packages[0]));
         programs = [.. programs, await ReadmeProgram.ReadAsync("docs/develop/orleans.md")];
         foreach (var program in programs)
             await program.WriteAsync(folder, isClone: false, silo.ConnectionString.Split(':')[1], gatewayPort);
         // One build is much faster than one for each program.
-        string projects = string.Concat(programs.Select(static program => $"""<Project Path="{program.Name}/{program.Name}.csproj" />"""));
+        string projects = string.Concat(
+            programs.Select(static program => $"""<Project Path="{program.Name}/{program.Name}.csproj" />"""));
         await File.WriteAllTextAsync(Path.Combine(folder, "programs.slnx"), $"<Solution>{projects}</Solution>");
         await packages.Machine.RunWithNewPackagesAsync(folder, $"dotnet build -c {BuiltProgram.Configuration} programs.slnx");
         // A reader has run the first program of the README before, and runs each of these again.
