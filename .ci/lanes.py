@@ -2,8 +2,8 @@
 """Runs built tests in several processes at a time.
 
 Tests are chosen as PROJECT:FILTER, such as Cluster:Length=long. A filter can use traits and FullyQualifiedName. The tests are
-divided into jobs, each with some classes of one project. A job runs its tests one after another. Tests of clusters with the trait
-Runs=alone run first, with no job beside them.
+divided into jobs, each with some classes of one project. A job runs its tests one after another. Tests of Cluster and WebConsole
+with the trait Runs=alone run first, with no job beside them.
 """
 import argparse
 import os
@@ -34,6 +34,7 @@ class Job:
     filter: str
     methods: set[str]
     name: str = ""
+    runs_alone: bool = False
 
 
 class Lanes:
@@ -84,7 +85,9 @@ def assembly_of(project: str) -> str:
 
 def command_of(job: Job, folder: Path) -> list[str]:
     # Chromium aborts its requests when an interface of its network changes, and the tests of clusters create interfaces.
-    network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"] if job.project == "WebConsole" else []
+    # A job that runs alone keeps the machine's network: the build of the site downloads packages.
+    is_isolated = job.project == "WebConsole" and not job.runs_alone
+    network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"] if is_isolated else []
     return [
         *network, "dotnet", "test", assembly_of(job.project), "--settings", str(SETTINGS),
         "--filter", job.filter, "--results-directory", str(folder), "--logger", "trx;LogFileName=results.trx",
@@ -123,7 +126,7 @@ def plan(tests: str) -> tuple[list[Job], list[Job]]:
     """Returns the jobs that run beside others, and those that run alone."""
     project, _, test_filter = tests.partition(":")
     max_methods = MAX_METHODS.get(project, sys.maxsize)
-    if project != "Cluster":
+    if project not in ("Cluster", "WebConsole"):
         return divide(project, test_filter, max_methods), []
     together = divide(project, f"({test_filter})&Runs!=alone", max_methods)
     return together, divide(project, f"({test_filter})&Runs=alone", sys.maxsize)
@@ -182,6 +185,8 @@ def main() -> int:
     alone = [job for _, jobs in plans for job in jobs] + selections
     if not together + alone:
         sys.exit("No test matches.")
+    for job in alone:
+        job.runs_alone = True
     for number, job in enumerate(alone + together, 1):
         job.name = f"{number:02}-{job.project}"
 

@@ -3,6 +3,7 @@ namespace Coordination.WebConsole.Tests.Manual;
 /// <summary>The site of the manual. Its tests are in this project because it has the browser.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "site")]
+[Trait("Runs", "alone")]
 public sealed class SiteTests(BuiltSite site) : IClassFixture<BuiltSite>
 {
     private const int PhoneWidth = 390;
