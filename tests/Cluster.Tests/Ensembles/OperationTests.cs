@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Coordination.Cluster.Tests.Load;
 using static Coordination.Cluster.Tests.Ensembles.EnsembleChecks;
 
@@ -204,7 +205,9 @@ public sealed class OperationTests(ITestOutputHelper output)
         string latest = lastZxids.MaxBy(static folder => folder.Value).Key;
         using var back = new TemporaryDirectory();
         string[] export = ["migrate", "export", back.Path, "--data-dir", latest];
-        Assert.Contains("acknowledged writes can be missing", (await RunToolAsync([.. export, "--dry-run"])).Output);
+        var dryRun = await ToolRun.RunAsync(servers: "", [.. export, "--dry-run", "--output", "json"]);
+        Assert.Contains("acknowledged writes can be missing", dryRun.Error);
+        Assert.Contains("acknowledged writes can be missing", JsonNode.Parse(dryRun.Text)!["warnings"]!.ToJsonString());
 
         await RunToolAsync("ensemble", "recover", "--data-dir", latest);
         Assert.DoesNotContain("can be missing", (await RunToolAsync(export)).Output);

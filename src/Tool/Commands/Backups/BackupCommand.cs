@@ -25,7 +25,7 @@ internal sealed class BackupCommand
         string file = scope.Arguments.GetValue(_file)!;
         if (file == OutputFile.StandardOutput && StandardOutput.IsTerminal)
             throw new ToolException(ExitCode.Usage, "a backup is binary; redirect standard output, or name a file");
-        await using var source = await BackupSource.OpenAsync(scope, _store.Read(scope.Arguments));
+        await using var source = await BackupSource.OpenAsync(scope, _store.Read(scope.Arguments), Messages.Warning);
         ClientBackup? reading = null;
         source.Fallback = client => reading = new ClientBackup(client);
         using var output = new OutputFile(file);

@@ -12,8 +12,8 @@ internal sealed class BackupSource(CommandScope scope, StoreReader? store) : IAs
     /// <summary>Reads a server that cannot write backups; null if such a server is an error.</summary>
     public Func<CoordinationClient, ClientBackup>? Fallback { get; set; }
 
-    public static async Task<BackupSource> OpenAsync(CommandScope scope, StoreLocation location) =>
-        new(scope, location.IsGiven ? await StoreFiles.OpenAsync(location, scope.CancellationToken) : null);
+    public static async Task<BackupSource> OpenAsync(CommandScope scope, StoreLocation location, Action<string> warn) =>
+        new(scope, location.IsGiven ? await StoreFiles.OpenAsync(location, warn, scope.CancellationToken) : null);
 
     public Task WriteAsync(Stream destination, CancellationToken cancellationToken) => store is null
         ? DownloadAsync(destination, cancellationToken)

@@ -82,7 +82,8 @@ internal sealed class RestoreCommand
     private static Task<StoreReader> OpenLogAsync(string source, string cluster, CancellationToken cancellationToken)
     {
         bool isDatabase = (source.Contains('=') || ConnectionStringCheck.IsUrl(source)) && !Directory.Exists(source);
-        return StoreFiles.OpenAsync(new StoreLocation(isDatabase ? null : source, isDatabase ? source : null, cluster), cancellationToken);
+        var location = new StoreLocation(isDatabase ? null : source, isDatabase ? source : null, cluster);
+        return StoreFiles.OpenAsync(location, Messages.Warning, cancellationToken);
     }
 
     private static async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)

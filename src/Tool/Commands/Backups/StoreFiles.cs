@@ -8,14 +8,15 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>Opens and creates the data of a service without a server.</summary>
 internal static class StoreFiles
 {
-    public static async Task<StoreReader> OpenAsync(StoreLocation location, CancellationToken cancellationToken)
+    public static async Task<StoreReader> OpenAsync(
+        StoreLocation location, Action<string> warn, CancellationToken cancellationToken)
     {
         var store = location.Database is { } database
             ? await StoreReader.OpenDatabaseAsync(ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken)
             : StoreReader.OpenFolder(location.Folder!);
         if (store.IsMember)
         {
-            Messages.Warning(
+            warn(
                 $"{location.Folder} is the folder of one server of an ensemble, so the last acknowledged writes can be missing. "
                 + "To include them, see \"The data of a stopped ensemble\" in docs/operate/backup.md");
         }

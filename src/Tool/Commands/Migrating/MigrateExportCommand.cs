@@ -39,8 +39,8 @@ internal sealed class MigrateExportCommand
         var location = _store.Read(scope.Arguments);
         using var snapshot = new SnapshotExport();
         var check = new ExportCheck();
-        long last = await ReadAsync(scope, location, snapshot, check);
         var result = new MigrationResult(scope);
+        long last = await ReadAsync(scope, location, snapshot, check, result);
         foreach (var finding in check.Find())
             result.Warn($"{finding.Subject}: {finding.Problem}");
         if (!location.IsGiven)
@@ -54,10 +54,11 @@ internal sealed class MigrateExportCommand
     }
 
     // Returns the last zxid.
-    private static async Task<long> ReadAsync(CommandScope scope, StoreLocation location, SnapshotExport snapshot, ExportCheck check)
+    private static async Task<long> ReadAsync(
+        CommandScope scope, StoreLocation location, SnapshotExport snapshot, ExportCheck check, MigrationResult result)
     {
         await using var file = TemporaryFile.Create();
-        await using (var source = await BackupSource.OpenAsync(scope, location))
+        await using (var source = await BackupSource.OpenAsync(scope, location, result.Warn))
             (await BackupTransfer.RunAsync(source.WriteAsync, file, scope.CancellationToken)).Dispose();
         file.Position = 0;
         using var backup = await BackupReader.OpenAsync(file, "the data of the silo", scope.CancellationToken);

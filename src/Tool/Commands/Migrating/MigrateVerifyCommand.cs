@@ -50,7 +50,9 @@ internal sealed class MigrateVerifyCommand
             return Report(result, $"the digests are equal{at}", ExitCode.Success);
         var comparison = new TreeComparison(
             zooKeeper is null ? ReadFiles(scope, source) : ComparedZnode.From(zooKeeper, scope.CancellationToken),
-            silo is null ? await ReadStoreAsync(location, scope.CancellationToken) : ComparedZnode.From(silo, scope.CancellationToken),
+            silo is null
+                ? await ReadStoreAsync(location, result, scope.CancellationToken)
+                : ComparedZnode.From(silo, scope.CancellationToken),
             follower?.Zxid);
         if (await comparison.FindDifferenceAsync(scope.CancellationToken) is { } difference)
             return Report(result, difference, ExitCode.ConditionFailed);
@@ -97,9 +99,10 @@ internal sealed class MigrateVerifyCommand
         return ComparedZnode.From(server.ReadTree().Load());
     }
 
-    private static async Task<ZnodeSource> ReadStoreAsync(StoreLocation location, CancellationToken cancellationToken)
+    private static async Task<ZnodeSource> ReadStoreAsync(
+        StoreLocation location, MigrationResult result, CancellationToken cancellationToken)
     {
-        await using var store = await StoreFiles.OpenAsync(location, cancellationToken);
+        await using var store = await StoreFiles.OpenAsync(location, result.Warn, cancellationToken);
         var replica = await ReplicaLoader.LoadAsync(Guid.Empty, store.Log, store.OpenCheckpoint(), null, cancellationToken);
         return ComparedZnode.From(replica.State.Tree);
     }
