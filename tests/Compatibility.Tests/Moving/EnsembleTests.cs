@@ -1,4 +1,5 @@
 using Coordination.Compatibility.Tests.Moving.Models;
+using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Migration.Files;
 
 namespace Coordination.Compatibility.Tests.Moving;
@@ -30,6 +31,24 @@ public sealed class EnsembleTests : IDisposable
         var imported = await ImportedData.ReadAsync(_first.Path, _second.Path);
         Assert.Equal(latest == 1, imported.Znodes.ContainsKey("/b"));
         Assert.Empty(imported.Warnings);
+    }
+
+    [Fact]
+    public async Task Verify_compares_the_server_that_was_imported()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch: 1);
+        server.Create("/b");
+        Write(_second, server, epoch: 1);
+        using var data = new TemporaryDirectory();
+        await Migrate.ExpectAsync(0, null, "import", _first.Path, _second.Path, "--data-dir", data.Path);
+
+        await Migrate.ExpectAsync(0, null, "verify", _first.Path, _second.Path, "--data-dir", data.Path);
+        await Migrate.ExpectAsync(0, null, "verify", _second.Path, _first.Path, "--data-dir", data.Path);
+        await Migrate.ExpectAsync(4, null, "verify", _first.Path, "--data-dir", data.Path);
+        var missing = await Migrate.ExpectAsync(1, null, "verify", _second.Path, "missing-folder", "--data-dir", data.Path);
+        Assert.Contains("missing-folder", missing.Error);
     }
 
     [Theory]

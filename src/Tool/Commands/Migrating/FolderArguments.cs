@@ -4,17 +4,15 @@ using Coordination.Migration.Files;
 namespace Coordination.Tool.Commands.Migrating;
 
 /// <summary>The arguments that name the folders of stopped ZooKeeper servers.</summary>
-internal sealed class FolderArguments(ArgumentArity arity)
+internal sealed class FolderArguments(ArgumentArity arity, string name = "DATADIR", string description = FolderArguments.Help)
 {
-    private readonly Argument<string[]> _folders = new("DATADIR")
-    {
-        Description = "dataDir of the stopped ZooKeeper server; for an ensemble, those of a majority",
-        Arity = arity,
-    };
+    public const string Help = "dataDir of the stopped ZooKeeper server; for an ensemble, those of a majority";
+
+    private readonly Argument<string[]> _folders = new(name) { Description = description, Arity = arity };
 
     private readonly Option<string[]> _logFolders = new("--data-log-dir")
     {
-        Description = "dataLogDir of the server, if it has one; once for each DATADIR",
+        Description = $"dataLogDir of the server, if it has one; once for each {name}",
         HelpName = "DIR",
     };
 
@@ -27,14 +25,19 @@ internal sealed class FolderArguments(ArgumentArity arity)
         command.Options.Add(AcceptData);
     }
 
-    public bool AreGiven(ParseResult arguments) => arguments.GetValue(_folders) is { Length: > 0 };
+    public string[] Read(ParseResult arguments) => arguments.GetValue(_folders) ?? [];
+
+    public bool AreGiven(ParseResult arguments) => Read(arguments).Length > 0;
 
     public ServerFolder[] Open(ParseResult arguments)
     {
-        string[] folders = arguments.GetValue(_folders) ?? [];
+        string[] folders = Read(arguments);
         string[] logFolders = arguments.GetValue(_logFolders) ?? [];
         if (logFolders.Length > 0 && logFolders.Length != folders.Length)
-            throw new ToolException(ExitCode.Usage, $"--data-log-dir is given {logFolders.Length} times for {folders.Length} DATADIR");
+        {
+            throw new ToolException(
+                ExitCode.Usage, $"--data-log-dir is given {logFolders.Length} times for {folders.Length} {_folders.Name}");
+        }
         ServerFolder[] servers = [.. folders.Select((folder, i) => ServerFolder.Open(folder, logFolders.ElementAtOrDefault(i)))];
         // A server without its logs may be the latest one.
         AcceptData.Check(arguments, servers.Select(static server => server.MissingLog).OfType<string>());

@@ -16,13 +16,10 @@ internal sealed class MigrateVerifyCommand
 {
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
 
-    private readonly Argument<string> _source =
-        new("ZOOKEEPER") { Description = "host:port,host:port, or the dataDir of a stopped server" };
-    private readonly Option<string?> _logFolder =
-        new("--data-log-dir") { Description = "its dataLogDir, if it has one", HelpName = "DIR" };
+    private readonly FolderArguments _sources =
+        new(ArgumentArity.OneOrMore, "ZOOKEEPER", $"host:port,host:port, or the {FolderArguments.Help}");
     private readonly Option<bool> _each =
         new("--each") { Description = "compare each znode also if the digests, which omit ACLs, are equal" };
-    private readonly AcceptDataOption _acceptData = new();
     private readonly StoreOptions _store = new("read this data folder instead of --servers", "read this PostgreSQL database instead");
 
     public static Command Create()
@@ -30,8 +27,9 @@ internal sealed class MigrateVerifyCommand
         var verify = new MigrateVerifyCommand();
         var command = new Command("verify", "Compare ZooKeeper with the silo at --servers, and report the first difference.")
         {
-            verify._source, verify._logFolder, verify._acceptData, verify._each,
+            verify._each,
         };
+        verify._sources.AddTo(command);
         verify._store.AddTo(command);
         BackupCommands.SetAction(command, verify.RunAsync);
         return command;
@@ -39,9 +37,10 @@ internal sealed class MigrateVerifyCommand
 
     private async Task<int> RunAsync(CommandScope scope)
     {
-        string source = scope.Arguments.GetValue(_source)!;
         var location = _store.Read(scope.Arguments);
-        await using var zooKeeper = Directory.Exists(source) ? null : await ConnectAsync(scope, source);
+        await using var zooKeeper = _sources.Read(scope.Arguments) is [var source] && !Directory.Exists(source)
+            ? await ConnectAsync(scope, source)
+            : null;
         var silo = location.IsGiven ? null : await scope.ConnectAsync(isReadOnly: true, withRoot: false);
         var follower = zooKeeper is null || silo is null ? null : await CompareDigestsAsync(scope, zooKeeper, silo);
         var result = new MigrationResult(scope);
@@ -49,7 +48,7 @@ internal sealed class MigrateVerifyCommand
         if (follower?.Digest == DigestResult.Equal && !scope.Arguments.GetValue(_each))
             return Report(result, $"the digests are equal{at}", ExitCode.Success);
         var comparison = new TreeComparison(
-            zooKeeper is null ? ReadFiles(scope, source) : ComparedZnode.From(zooKeeper, scope.CancellationToken),
+            zooKeeper is null ? ReadFiles(scope) : ComparedZnode.From(zooKeeper, scope.CancellationToken),
             silo is null
                 ? await ReadStoreAsync(location, result, scope.CancellationToken)
                 : ComparedZnode.From(silo, scope.CancellationToken),
@@ -92,10 +91,11 @@ internal sealed class MigrateVerifyCommand
         return null;
     }
 
-    private ZnodeSource ReadFiles(CommandScope scope, string folder)
+    private ZnodeSource ReadFiles(CommandScope scope)
     {
-        using var server = ServerState.Load(ServerFolder.Open(folder, scope.Arguments.GetValue(_logFolder)), scope.CancellationToken);
-        _acceptData.Check(scope.Arguments, server.Gaps);
+        var folders = new ZooKeeperFolders(_sources.Open(scope.Arguments));
+        using var server = ServerState.Load(folders.Latest, scope.CancellationToken);
+        _sources.AcceptData.Check(scope.Arguments, server.Gaps);
         return ComparedZnode.From(server.ReadTree().Load());
     }
 
