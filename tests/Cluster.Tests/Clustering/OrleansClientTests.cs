@@ -17,6 +17,8 @@ namespace Coordination.Cluster.Tests.Clustering;
 public sealed class OrleansClientTests(SharedCluster shared)
 {
     private const int SessionTimeout = 8_000;
+    // For sessions that send no heartbeats, and must outlast their test on a slow machine.
+    private const int MaxSessionTimeout = 40_000;
 
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
 
@@ -27,7 +29,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         var cluster = await shared.OfAsync(mode);
         await using var client = await OrleansClient.ConnectAsync(cluster);
         var ticket = await client.Session(5).OpenAsync(
-            new SessionOpening(SessionTimeout, Credentials: [new Credential("digest", "taier:secret"u8.ToArray())]));
+            new SessionOpening(MaxSessionTimeout, Credentials: [new Credential("digest", "taier:secret"u8.ToArray())]));
         var acl = new Acl(Permissions.All, Assert.Single(ticket.Identities));
         var created = await client.Znode("/private").CreateAsync(new ZnodeCreation([1, 2], Acl: [acl]), ticket);
         Assert.Equal("/private", created.Path);
@@ -58,7 +60,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         const int Jobs = 300;
         var cluster = await shared.OfAsync(mode);
         await using var client = await OrleansClient.ConnectAsync(cluster);
-        var session = await GrainSession.OpenAsync(client.Grains, 4, new SessionOpening(5 * SessionTimeout));
+        var session = await GrainSession.OpenAsync(client.Grains, 4, new SessionOpening(MaxSessionTimeout));
         await session.Znode("/jobs").CreateAsync(new ZnodeCreation(null));
         var last = (await session.Znode("/last").CreateAsync(new ZnodeCreation(null))).Stat;
         for (int i = 0; i < Jobs; i++)
@@ -84,7 +86,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         await using var client = await OrleansClient.ConnectAsync(cluster);
         await using var other = await RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]);
         other.KeepAlive(TimeSpan.FromSeconds(1));
-        var session = await GrainSession.OpenAsync(client.Grains, 6, new SessionOpening(SessionTimeout));
+        var session = await GrainSession.OpenAsync(client.Grains, 6, new SessionOpening(MaxSessionTimeout));
         await session.Znode("/told").CreateAsync(new ZnodeCreation(null));
         // The events come from one silo, and the reads go to others.
         var reader = new EventReader(session);
@@ -109,7 +111,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         var observer = client.Grains.CreateObjectReference<IZnodeObserver>(recorder);
         await client.Znode("/node").SubscribeAsync(observer);
 
-        var ticket = await client.Session(2).OpenAsync(new SessionOpening(SessionTimeout));
+        var ticket = await client.Session(2).OpenAsync(new SessionOpening(MaxSessionTimeout));
         var created = await client.Znode("/node").CreateAsync(new ZnodeCreation(null, CreateMode.Ephemeral), ticket);
         Assert.Equal(2, created.Stat.EphemeralOwner);
         await other.SyncAsync("/node");
