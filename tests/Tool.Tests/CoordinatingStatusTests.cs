@@ -78,6 +78,17 @@ public sealed class CoordinatingStatusTests
         Assert.Matches($"the diagnosis is missing: .*{hint}", run.Error);
     }
 
+    [Fact]
+    public async Task Status_warns_when_all_servers_list_one_address()
+    {
+        string address = $"127.0.0.1:{FreePort.Take()}";
+        using var silo = new MockServer("follower 1", at: address, diag: $$"""
+            {"findings": [], "servers": [{"id": 1, "address": "{{address}}"}, {"id": 2, "address": "{{address}}"}]}
+            """);
+        var run = await ToolRun.RunAsync(address, "status", "--all");
+        Assert.Contains($"lists {address} for 2 servers, so only the given servers are shown", run.Error);
+    }
+
     // The servers listen only on IPv4. Two addresses of one standalone server are no second ensemble.
     [Theory]
     [Trait("Length", "long")]

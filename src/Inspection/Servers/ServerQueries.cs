@@ -17,6 +17,8 @@ internal sealed record ServerAnswer(ServerAddress Server, string? Text, string P
 /// <summary>Asks single servers about themselves, by the four-letter words that they permit or by their admin servers.</summary>
 internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnlyList<ServerAddress> servers)
 {
+    public bool UsesTls => options.Tls is not null;
+
     /// <summary>Returns the servers to which the names lead now.</summary>
     public Task<IReadOnlyList<ServerAddress>> FindServersAsync(CancellationToken cancellationToken) =>
         ServerExpansion.ExpandAsync(servers, options, cancellationToken);

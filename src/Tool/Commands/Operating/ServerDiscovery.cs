@@ -11,7 +11,7 @@ internal static class ServerDiscovery
 {
     private const string Config = "/zookeeper/config";
 
-    /// <summary>Returns the servers that the first responding one lists, or the given ones if it lists none.</summary>
+    /// <summary>Returns the servers that the first responding one lists, or the given ones if its list is unusable.</summary>
     /// <remarks>The result replaces the given addresses, which can be other names of the same servers or a load balancer.</remarks>
     public static async Task<IReadOnlyList<ServerAddress>> FindAsync(CommandScope scope, ServerQueries queries)
     {
@@ -24,10 +24,23 @@ internal static class ServerDiscovery
         // A silo also lists the addresses that it does not publish, and needs no session for that.
         var report = first.IsSilo ? SiloReport.Parse((await queries.AskAsync(first.Server, "diag", token)).Text) : null;
         List<ServerAddress> found = report is null ? await ReadConfigAsync(scope, first.Server) : ReadReport(report);
-        if (found.Count > 0)
+        if (FindProblem(found, first.Server, queries.UsesTls) is not { } problem)
             return [.. found.Distinct()];
-        Messages.Warning($"{first.Server} lists no addresses of servers, so only the given ones are shown");
+        Messages.Warning($"{first.Server} {problem}, so only the given servers are shown; name all of them with --servers");
         return given;
+    }
+
+    private static string? FindProblem(List<ServerAddress> listed, ServerAddress asked, bool usesTls)
+    {
+        if (listed.Count == 0)
+            return "lists no addresses";
+        // Servers list their plain ports, which accept TLS only with port unification.
+        if (usesTls && !listed.Exists(server => server.Port == asked.Port))
+            return "does not list its port with TLS";
+        // Machines that open only their secure ports to the network all list the same loopback address.
+        if (listed.Count > 1 && listed.TrueForAll(server => server == listed[0]))
+            return $"lists {listed[0]} for {listed.Count} servers";
+        return null;
     }
 
     private static List<ServerAddress> ReadReport(SiloReport report)

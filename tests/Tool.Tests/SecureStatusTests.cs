@@ -1,0 +1,33 @@
+namespace Coordination.Tool.Tests;
+
+/// <summary><c>status --all</c> with TLS, although an ensemble lists only its plain ports.</summary>
+[Trait("Length", "long")]
+public sealed class SecureStatusTests(Servers servers) : IClassFixture<Servers>
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Status_uses_the_listed_port_only_if_it_accepts_TLS(bool isUnified)
+    {
+        var (certificate, key) = servers.TlsFiles;
+        int securePort = FreePort.Take();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions
+        {
+            Arguments =
+            [
+                "--ensemble", $"1=127.0.0.1:{FreePort.Take()}", "--server-id", "1", "--advertised-client-address", "localhost",
+                "--secure-client-port", $"{securePort}", "--client-port-unification", isUnified ? "true" : "false",
+                "--tls-certificate", certificate, "--tls-key", key, "--tls-trust", servers.AuthorityFile,
+                "--tls-handshake-timeout", "30000",
+            ],
+        });
+        string address = isUnified ? silo.HostAndPort.Replace("127.0.0.1", "localhost") : $"localhost:{securePort}";
+
+        var run = await ToolRun.RunAsync(
+            address, "status", "--all", "--tls-ca", servers.AuthorityFile, "--tls-cert", certificate, "--tls-key", key);
+
+        DataTesting.Expect(0, run);
+        Assert.Matches($"{address} +leader", run.Text);
+        Assert.Equal(!isUnified, run.Error.Contains("does not list its port with TLS"));
+    }
+}
