@@ -116,7 +116,7 @@ internal sealed class TopControl(
         await _turn.WaitAsync(cancellationToken);
         try
         {
-            string address = options.AdvertisedClientAddress;
+            string address = options.ReportedAddress;
             var own = new SiloTop(recorder, replica, address).Read(query);
             string[] delays = [.. slowed.Read().Take(MaxSlowed).Select(client => SharingChecks.Describe(client, address))];
             return new PeerTopReport(own.Seconds, own.Total, own.Clients, own.Paths, own.Notes, delays, replica.Identity);

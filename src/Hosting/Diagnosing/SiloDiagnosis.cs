@@ -11,7 +11,7 @@ internal sealed class SiloDiagnosis(IEnumerable<IChecks> checks, SiloOptions opt
 {
     public List<Finding> Find()
     {
-        string address = options.AdvertisedClientAddress;
+        string address = options.ReportedAddress;
         return [.. checks.SelectMany(each => each.Find(address)).Select(finding => finding with { Server = address })];
     }
 

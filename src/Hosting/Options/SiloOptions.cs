@@ -47,6 +47,9 @@ internal sealed record SiloOptions(IConfiguration Values)
     /// <summary>The host and port at which clients reach the silo. Without the option, a guess that only reports show.</summary>
     public string AdvertisedClientAddress { get; init; } = SiloOptionsReader.AdvertisedClientAddress(Values);
 
+    /// <summary>The name of this silo in findings, in <c>top</c> and in the console.</summary>
+    public string ReportedAddress => SiloOptionsReader.ReportedAddress(this);
+
     /// <summary>Whether <see cref="AdvertisedClientAddress"/> belongs into <c>/zookeeper/config</c>.</summary>
     public bool PublishesClientAddress { get; init; } = KnownOptions.AdvertisedClientAddress.Text(Values) is not null;
     public SiloRole PeerType { get; init; } = SiloOptionsReader.PeerType(Values);

@@ -85,7 +85,7 @@ internal static class SiloOptionsReader
     {
         int port = KnownOptions.ClientPort.Read(values);
         if (KnownOptions.AdvertisedClientAddress.Text(values) is not { } text)
-            return GuessClientAddress(values, port);
+            return GuessAddress(values, KnownOptions.ClientAddress.Read(values), port);
         if (IPAddress.TryParse(text, out var address))
             return new IPEndPoint(address, port).ToString();
         string withPort = text.EndsWith(']') || !text.Contains(':') ? $"{text}:{port}" : text;
@@ -94,10 +94,22 @@ internal static class SiloOptionsReader
         throw KnownOptions.AdvertisedClientAddress.Invalid(text, "the host and port for clients, such as silo1.example.org:2181");
     }
 
-    // Silos that listen on all addresses must still be told apart.
-    private static string GuessClientAddress(IConfiguration values, int port)
+    // A plain port on loopback has the same address on every machine, so another address of the silo must name it.
+    public static string ReportedAddress(SiloOptions options)
     {
-        var (client, silo) = (KnownOptions.ClientAddress.Read(values), KnownOptions.SiloAddress.Read(values));
+        var (plain, secure) = (options.ClientEndPoint, options.SecureClientEndPoint);
+        if (options.PublishesClientAddress || !IPAddress.IsLoopback(plain.Address) || !KnownOptions.IsCluster(options.Values))
+            return options.AdvertisedClientAddress;
+        if (secure.Port != 0 && !IPAddress.IsLoopback(secure.Address))
+            return GuessAddress(options.Values, secure.Address, secure.Port);
+        var silo = options[KnownOptions.SiloAddress];
+        return IPAddress.IsLoopback(silo) ? options.AdvertisedClientAddress : GuessAddress(options.Values, silo, plain.Port);
+    }
+
+    // Silos that listen on all addresses must still be told apart.
+    private static string GuessAddress(IConfiguration values, IPAddress client, int port)
+    {
+        var silo = KnownOptions.SiloAddress.Read(values);
         return !IsWildcard(client) ? new IPEndPoint(client, port).ToString()
             : !IsWildcard(silo) && !IPAddress.IsLoopback(silo) ? new IPEndPoint(silo, port).ToString()
             : $"{Dns.GetHostName()}:{port}";

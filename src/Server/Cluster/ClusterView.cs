@@ -8,7 +8,7 @@ namespace Coordination.Server.Cluster;
 internal class ClusterView
 {
     private readonly Guid _identity;
-    private volatile Table _table = Table.Of([]);
+    private volatile Table _table = Table.Of([], SiloAddresses.Empty);
 
     /// <param name="identity">The identity of this silo incarnation.</param>
     /// <param name="entered">All silos in the table, including this one.</param>
@@ -58,21 +58,20 @@ internal class ClusterView
     /// <summary>Whether this silo is the one to update its checkpoint.</summary>
     public virtual bool OwnsCheckpoint => IsLeader;
 
-    public virtual void Update(IReadOnlyList<SiloRecord> entered) => _table = Table.Of(entered);
+    public virtual void Update(IReadOnlyList<SiloRecord> entered) => _table = Table.Of(entered, _table.Addresses.After(entered));
 
     private sealed record Table(
-        IReadOnlyList<SiloRecord> Silos, IReadOnlyList<SiloRecord> Present, SiloRecord? Leader)
+        IReadOnlyList<SiloRecord> Silos, IReadOnlyList<SiloRecord> Present, SiloRecord? Leader, SiloAddresses Addresses)
     {
         public bool SignTickets { get; } = Silos.All(silo => silo.Entry.SignsTickets);
 
-        public static Table Of(IReadOnlyList<SiloRecord> entered) => new(
-            entered, [.. entered.Where(silo => !entered.Any(other => IsRestarted(other, silo)))],
-            entered.Where(silo => silo.Entry.Role == SiloRole.Participant).MinBy(silo => silo.Order));
+        public static Table Of(IReadOnlyList<SiloRecord> entered, SiloAddresses addresses) => new(
+            entered, [.. entered.Where(silo => !entered.Any(other => IsRestarted(other, silo, addresses)))],
+            entered.Where(silo => silo.Entry.Role == SiloRole.Participant).MinBy(silo => silo.Order), addresses);
 
-        // Silos without a reachable address may all have the same one, each on its own machine.
-        private static bool IsRestarted(SiloRecord newer, SiloRecord silo) =>
+        private static bool IsRestarted(SiloRecord newer, SiloRecord silo, SiloAddresses addresses) =>
             newer.Order > silo.Order && newer.Entry.ClientAddress == silo.Entry.ClientAddress
-            && ConfigText.IsReachable(silo.Entry.ClientAddress);
+            && addresses.IdentifiesSilo(silo.Entry.ClientAddress);
     }
 }
 

@@ -15,6 +15,7 @@ internal sealed class VanishedSilos(SiloLease lease, TimeProvider time)
     // The silos whose heartbeat has never changed here. They may have died before this silo started.
     private readonly HashSet<Guid> _neverAlive = [];
     private volatile VanishedSilo[] _all = [];
+    private SiloAddresses _addresses = SiloAddresses.Empty;
     private bool _hasObserved;
 
     /// <summary>The oldest first.</summary>
@@ -24,6 +25,7 @@ internal sealed class VanishedSilos(SiloLease lease, TimeProvider time)
     public void Observe(IReadOnlyList<SiloRecord> silos)
     {
         long now = time.GetTimestamp();
+        _addresses = _addresses.After(silos);
         var vanished = new List<VanishedSilo>(_all);
         foreach (var (identity, last) in _observed.Where(pair => silos.All(silo => silo.Identity != pair.Key)).ToList())
         {
@@ -45,7 +47,7 @@ internal sealed class VanishedSilos(SiloLease lease, TimeProvider time)
         _hasObserved = true;
         var alive = _observed.Values.Where(each => !IsSilent(each)).ToList();
         vanished.RemoveAll(silo => time.GetElapsedTime(silo.LastHeartbeat, now) > _maxAge
-            || (ConfigText.IsReachable(silo.Address) && alive.Exists(each => each.Silo.Entry.ClientAddress == silo.Address)));
+            || (_addresses.IdentifiesSilo(silo.Address) && alive.Exists(each => each.Silo.Entry.ClientAddress == silo.Address)));
         // A replacement can have any address, so only the number of silos shows it.
         int missing = vanished.Count == 0 ? 0 : vanished.Max(static silo => silo.ClusterSize) - alive.Count;
         _all = [.. vanished.TakeLast(missing)];
@@ -54,8 +56,8 @@ internal sealed class VanishedSilos(SiloLease lease, TimeProvider time)
     }
 
     // A silo that has restarted is in the table twice for a while.
-    private static int CountAddresses(List<Observation> alive) => alive.Select(static each => each.Silo)
-        .DistinctBy(static silo => ConfigText.IsReachable(silo.Entry.ClientAddress) ? silo.Entry.ClientAddress : $"{silo.Identity}")
+    private int CountAddresses(List<Observation> alive) => alive.Select(static each => each.Silo)
+        .DistinctBy(silo => _addresses.IdentifiesSilo(silo.Entry.ClientAddress) ? silo.Entry.ClientAddress : $"{silo.Identity}")
         .Count();
 
     // Half of the timeout, because this silo reads the table at other moments than the one that removes the row.

@@ -9,6 +9,8 @@ public sealed class VanishedSiloTests
     private readonly List<SiloRecord> _table = [];
     private readonly HashSet<Guid> _dead = [];
     private readonly VanishedSilos _vanished;
+    private readonly ClusterView _view = new(Guid.NewGuid(), SiloRole.Participant, []);
+    private int _starts;
 
     public VanishedSiloTests() => _vanished = new(new SiloLease(TimeSpan.FromSeconds(10)), _time);
 
@@ -42,12 +44,31 @@ public sealed class VanishedSiloTests
         Assert.Equal(reported, string.Join(' ', _vanished.All.Select(static silo => ConfigText.HostOf(silo.Address))));
     }
 
+    // All silos have the same address. Each + after ! is a restart, and any other is another machine.
+    [Theory]
+    [InlineData("+++", 3, 0)]
+    [InlineData("+++!.", 2, 1)]
+    [InlineData("+++!.+", 3, 0)]
+    [InlineData("+++!+.", 3, 0)]
+    [InlineData("+!+", 1, 0)]
+    public void Silos_with_one_loopback_address_count_separately(string story, int present, int vanished)
+    {
+        foreach (char step in story)
+        {
+            Apply(step, "127.0.0.1:2181");
+            Observe(seconds: 2);
+        }
+        Assert.Equal((present, vanished), (_view.Present.Count, _vanished.All.Count));
+    }
+
     private void Apply(char action, string address)
     {
         switch (action)
         {
             case '+':
-                _table.Add(new SiloRecord(new SiloEntry(Guid.NewGuid(), address, SiloRole.Participant, 1), 1, 1, 0));
+                _starts++;
+                var entry = new SiloEntry(Guid.NewGuid(), address, SiloRole.Participant, 1) { IsUnpublished = true };
+                _table.Add(new SiloRecord(entry, _starts, _starts, 0));
                 break;
             case '!':
                 _dead.Add(_table.Last(silo => silo.Entry.ClientAddress == address).Identity);
@@ -73,6 +94,7 @@ public sealed class VanishedSiloTests
             for (int i = 0; i < _table.Count; i++)
                 _table[i] = _table[i] with { Heartbeat = _table[i].Heartbeat + (_dead.Contains(_table[i].Identity) ? 0 : 1) };
             _vanished.Observe(_table);
+            _view.Update([.. _table]);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class SiloReporter(
     ServerStatistics statistics, CommitMetrics commits, ConnectionTable connections, SessionTracker tracker,
     SiloDiagnosis diagnosis, SampleHistory history, ModeHealth mode)
 {
-    private string Address => options.AdvertisedClientAddress;
+    private string Address => field ??= options.ReportedAddress;
 
     /// <summary>The identities other than the address, without the hashes of passwords.</summary>
     public static string[] NamesOf(IEnumerable<Identity> identities) =>

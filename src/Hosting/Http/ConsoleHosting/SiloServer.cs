@@ -32,7 +32,7 @@ internal sealed class SiloServer : IConsoleServer
         History = new SiloHistory(services.GetRequiredService<ChangeHistory>(), replica, IdentitiesOf);
     }
 
-    public string Name => _options.AdvertisedClientAddress;
+    public string Name => _options.ReportedAddress;
 
     public int MaxRequestLength => _options.JuteMaxBuffer;
 
