@@ -15,6 +15,24 @@ public sealed class ConnectionTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal("hers", (await ToolRun.RunAsync(servers[server], "get", "/of-ann", "--sasl", "ann:the secret")).Text);
     }
 
+    [Theory]
+    [InlineData("x509:CN=billing,OU=Shop,O=Example:cdrwa")]
+    [InlineData(@"x509:CN=billing,O=Example\, Inc.:rw")]
+    public async Task Acl_keeps_the_commas_of_a_subject(string entry)
+    {
+        string path = $"/subject-{Guid.NewGuid()}", silo = servers[ServerKind.Silo];
+        DataTesting.Expect(0, await ToolRun.RunAsync(silo, "create", path, "--acl", $"{entry},x509:CN=other:r,world:anyone:r"));
+        Assert.Equal($"{entry}\nx509:CN=other:r\nworld:anyone:r\n", (await ToolRun.RunAsync(silo, "acl", path)).Text);
+    }
+
+    [Fact]
+    public async Task Subject_without_permissions_does_not_absorb_the_next_entry()
+    {
+        var run = await ToolRun.RunAsync(servers[ServerKind.Silo], "create", "/absorbed", "--acl", "x509:CN=a,O=b,world:anyone:r");
+        DataTesting.Expect(2, run);
+        Assert.Contains("is not an ACL entry", run.Error);
+    }
+
     [Fact]
     public async Task Tls_connection_checks_the_server_and_presents_a_certificate()
     {

@@ -25,7 +25,7 @@ internal static class AclText
     public static Acl[] Parse(ArgumentResult result)
     {
         var entries = new List<Acl>();
-        foreach (string text in result.Tokens.SelectMany(static token => token.Value.Split(',')))
+        foreach (string text in result.Tokens.SelectMany(static token => Split(token.Value)))
         {
             string shown = Secrets.HideInAcl(text);
             if (TryParse(text, out var entry) && HasPassword(entry.Identity))
@@ -37,6 +37,23 @@ internal static class AclText
         }
         return [.. entries];
     }
+
+    // The subject of a certificate has commas of its own, as in x509:CN=billing,O=Example\, Inc.:cdrwa.
+    private static List<string> Split(string text)
+    {
+        var entries = new List<string>();
+        foreach (string part in text.Split(','))
+        {
+            if (entries is [.., var last] && ContinuesSubject(last, part))
+                entries[^1] = $"{last},{part}";
+            else
+                entries.Add(part);
+        }
+        return entries;
+    }
+
+    private static bool ContinuesSubject(string entry, string part) =>
+        entry.StartsWith("x509:", StringComparison.Ordinal) && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
 
     // No client could have this identity. SHA-1 has 20 bytes, and MD5 as the shortest hash 16.
     private static bool HasPassword(Identity identity) =>
