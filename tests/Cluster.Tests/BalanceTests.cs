@@ -116,6 +116,22 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         await DisposeAsync();
     }
 
+    [Fact]
+    public async Task Rebalance_finds_a_new_silo_that_the_given_one_does_not_know()
+    {
+        // The second silo reads the table of silos once a minute, and the others every ten seconds.
+        await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with
+        {
+            Silos = 1,
+            Arguments = static silo => ["--silo-lease", silo == 1 ? "600000" : "100000"],
+        });
+        var outdated = await cluster.AddSiloAsync();
+        await cluster.AddSiloAsync();
+        await WaitUntilAllAreKnownAsync(cluster, cluster.Silos[0].HostAndPort);
+
+        Assert.Equal(3, After(await RunAsync(outdated.HostAndPort, 0, "rebalance")).Count);
+    }
+
     private static bool IsDraining(JsonNode? server) => (bool)server!["isDraining"]!;
 
     private static Dictionary<string, int> After(JsonNode result) => result["servers"]!.AsArray()

@@ -47,8 +47,17 @@ internal sealed class SiloGroup(CommandScope scope) : IAsyncDisposable
     }
 
     /// <summary>Connects to the remaining silos, at the addresses that they advertise.</summary>
-    public Task AddOthersAsync() => AddAsync(
-        [.. Missing.Select(static other => ServerArgument.Parse(other.Address)).OfType<ServerAddress>()]);
+    /// <remarks>Each silo learns of a new one at its own heartbeat, so an added silo can name further ones.</remarks>
+    public async Task AddOthersAsync()
+    {
+        int known;
+        do
+        {
+            known = _silos.Count;
+            await AddAsync([.. Missing.Select(static other => ServerArgument.Parse(other.Address)).OfType<ServerAddress>()]);
+        }
+        while (_silos.Count > known);
+    }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_silos.Select(static silo => silo.DisposeAsync().AsTask()));
 
