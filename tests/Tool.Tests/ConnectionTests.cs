@@ -25,10 +25,12 @@ public sealed class ConnectionTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal($"{entry}\nx509:CN=other:r\nworld:anyone:r\n", (await ToolRun.RunAsync(silo, "acl", path)).Text);
     }
 
-    [Fact]
-    public async Task Subject_without_permissions_does_not_absorb_the_next_entry()
+    [Theory]
+    [InlineData("x509:CN=a,O=b,world:anyone:r")]
+    [InlineData("x509:CN=a:r,CN=b:rw")]
+    public async Task Subject_does_not_absorb_the_next_entry_of_a_mistyped_acl(string acl)
     {
-        var run = await ToolRun.RunAsync(servers[ServerKind.Silo], "create", "/absorbed", "--acl", "x509:CN=a,O=b,world:anyone:r");
+        var run = await ToolRun.RunAsync(servers[ServerKind.Silo], "create", "/absorbed", "--acl", acl);
         DataTesting.Expect(2, run);
         Assert.Contains("is not an ACL entry", run.Error);
     }

@@ -53,7 +53,9 @@ internal static class AclText
     }
 
     private static bool ContinuesSubject(string entry, string part) =>
-        entry.StartsWith("x509:", StringComparison.Ordinal) && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
+        entry.StartsWith("x509:", StringComparison.Ordinal)
+        && !TryParse(entry, out _)
+        && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
 
     // No client could have this identity. SHA-1 has 20 bytes, and MD5 as the shortest hash 16.
     private static bool HasPassword(Identity identity) =>
