@@ -8,7 +8,7 @@
 name: coordination
 
 x-silo: &silo
-  image: coordination:0.4.0
+  image: coordination:0.5.0
   # silo1 makes it for all three.
   pull_policy: never
   restart: unless-stopped
