@@ -1,11 +1,13 @@
+using Coordination.Protocol;
+
 namespace Coordination.Inspection.Scheduling;
 
 /// <summary>The figures of a queue.</summary>
 /// <param name="path">The parent of its elements.</param>
 public sealed class QueueState(string path)
 {
-    /// <summary>The parent of its elements.</summary>
-    public string Path => path;
+    /// <summary>The path that its clients use: the parent of its elements, or for kazoo's LockingQueue their grandparent.</summary>
+    public string Path { get; internal set; } = path;
 
     /// <summary>All elements, including claimed and delayed ones.</summary>
     public int Length { get; internal set; }
@@ -30,4 +32,16 @@ public sealed class QueueState(string path)
 
     /// <summary>Whether an operator should look at it.</summary>
     public bool HasProblem => Hanging > 0 || Overdue > 0 || DeadLetters > 0;
+
+    /// <summary>The parent of its elements.</summary>
+    internal string Folder { get; } = path;
+
+    /// <summary>Whether its consumers delete elements without claiming them.</summary>
+    internal bool IsSimple { get; set; }
+
+    /// <summary>The names of the first <see cref="QueueSurvey.KeptNames"/> elements.</summary>
+    internal List<string> FirstNames { get; } = [];
+
+    /// <summary>The claims by the names of their elements, if the survey keeps names.</summary>
+    internal Dictionary<string, Stat> Claims { get; } = [];
 }

@@ -1,4 +1,5 @@
 using Coordination.Inspection.Contenders;
+using Coordination.Inspection.Scheduling;
 using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Reading;
@@ -57,9 +58,9 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
     {
         var client = await request.GetClientAsync();
         var scan = new TreeScan(request);
-        var queues = new QueueFinder(client);
+        var survey = QueueReader.CreateSurvey(client, QueueRecipe.NamesNeeded, request.Token);
         // The scan counts unreadable znodes itself.
-        var contenders = await new ContenderReader(client, (root, _) => scan.ReadAsync(root).Select(queues.Visit), static _ => { })
+        var contenders = await new ContenderReader(client, (root, _) => scan.ReadAsync(root).Select(survey.Visit), static _ => { })
             .ReadAsync(request.Path, request.Token);
         var sessions = await request.Server.ReadSessionsAsync(request, withEphemerals: false);
         var byId = sessions.Sessions.ToDictionary(static session => session.Id);
@@ -68,9 +69,13 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
         [
             .. byPath.Where(group => Matches(group.Key) && !(isContendedOnly && group.All(static one => one.IsHolder)))
                 .Take(MaxRecipes + 1).Select(group => Describe(group.Key, [.. group], SessionOf)),
-            .. isContendedOnly ? [] : await queues.ReadAsync(Matches, MaxRecipes + 1, SessionOf, request.Token),
         ];
+        var queues = (await survey.FinishAsync()).FindAll(queue => Matches(queue.Path));
+        foreach (var queue in queues.Where(queue => queue.Length > 0 && !isContendedOnly).Take(MaxRecipes + 1))
+            recipes.Add(await QueueRecipe.ReadAsync(client, queue, SessionOf, request.Token));
         List<string> notes = [.. scan.Notes, .. recipes.Count > 0 ? sessions.Notes : []];
+        if (survey.IsTruncated)
+            notes.Add(QueueReader.TruncatedNote);
         if (recipes.Count > MaxRecipes)
             notes.Add($"Only the first {MaxRecipes} are shown. Search for a path to see others.");
         var problems = byPath.Select(static group =>
@@ -80,8 +85,8 @@ public sealed record RecipeReport(IReadOnlyList<Recipe> Recipes, IReadOnlyList<s
             Problems = [.. problems.OfType<RecipeProblem>().Take(MaxProblems)],
             DeadLetters =
             [
-                .. queues.DeadLetterCounts.Where(queue => Matches(queue.Key)).Take(MaxRecipes)
-                    .Select(static queue => new DeadLetterCount(queue.Key, queue.Value)),
+                .. queues.Where(static queue => queue.DeadLetters > 0).Take(MaxRecipes)
+                    .Select(static queue => new DeadLetterCount(queue.Path, queue.DeadLetters)),
             ],
         };
 

@@ -31,12 +31,29 @@ public sealed class QueueDataTests
             var survey = new QueueSurvey(
                 DateTimeOffset.UtcNow, static _ => Task.FromResult<Stat?>(default(Stat)),
                 _ => Task.FromResult<ReadOnlyMemory<byte>>(Encoding.UTF8.GetBytes(claim)));
-            survey.Visit("/a", name, default);
+            survey.Visit("/a", name, default(Stat));
             survey.Visit("/b", name, default(Stat) with { EphemeralOwner = 1 });
             Assert.True(await survey.FinishAsync() is [{ Length: 1, Claimed: 1, Overdue: 0, OldestAge.Ticks: >= 0 }], name);
             var id = ElementName.IdOf(name) ?? Guid.AllBitsSet;
             Assert.Equal(id, ElementName.IdOf(ElementName.Retry(name, 0, DateTimeOffset.UnixEpoch, 1, id)));
         }
+    }
+
+    [Theory]
+    [InlineData("/a", "queue-0000000001", "/a")]
+    [InlineData("/", "queue-0000000001", "/")]
+    [InlineData("/a/entries", "queue-0000000001", "/a/entries")]
+    [InlineData("/a", "qn-0000000001", "/a")]
+    [InlineData("/a", "entry-100-0000000001", "/a")]
+    [InlineData("/a/entries", "entry-100-0000000001", "/a")]
+    [InlineData("/a", "entry-0000000001", null)]
+    public async Task Survey_finds_the_queues_of_each_library(string parent, string name, string? path)
+    {
+        var survey = new QueueSurvey(
+            DateTimeOffset.UtcNow, static _ => throw new IOException(), static _ => throw new IOException());
+        Assert.True(QueueSurvey.MayConcern(Encoding.UTF8.GetBytes(name)));
+        survey.Visit(parent, name, default(Stat));
+        Assert.Equal(path, (await survey.FinishAsync()).SingleOrDefault()?.Path);
     }
 
     [Fact]
@@ -45,7 +62,7 @@ public sealed class QueueDataTests
         var survey = new QueueSurvey(
             DateTimeOffset.UtcNow, static _ => throw new IOException(), static _ => throw new IOException());
         for (int i = 0; i <= QueueSurvey.MaxQueues; i++)
-            survey.Visit($"/{i}", "queue-0000000000", default);
+            survey.Visit($"/{i}", "queue-0000000000", default(Stat));
         Assert.Equal((QueueSurvey.MaxQueues, true), ((await survey.FinishAsync()).Count, survey.IsTruncated));
     }
 

@@ -71,6 +71,10 @@ public sealed class DiagnosisTests(SharedServers servers)
             .ToContainTextAsync(new Regex($"claimed.*mail 0.*{client.Session}", RegexOptions.Singleline));
         await tab.ShowsAsync("and 4 more");
         await Expect(tab["tbody"].Last.Locator("td[data-label=Name]")).ToHaveTextAsync(["urgent", "later"]);
+
+        await tab.GoAsync($"/queues{root}");
+        await Expect(tab["td[data-label=Queue], td[data-label=Elements], td[data-label=Claimed]"])
+            .ToHaveTextAsync([$"{root}/a/items", "15", "1", $"{root}/b", "2", "1"]);
     }
 
     [Theory]
