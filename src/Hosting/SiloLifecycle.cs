@@ -59,8 +59,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("accept clients", token => _app!.StartAsync(token)),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
-        ("watch the jobs", Do(() => Get<SiloTasks>().Run(Get<JobMonitor>().RunAsync))),
-        ("watch the queues", Do(() => Get<SiloTasks>().Run(Get<QueueMonitor>().RunAsync))),
+        ("watch the jobs and queues", Do(() => Get<SiloTasks>().Run(Get<TreeMonitor>().RunAsync))),
         // ZooKeeper clients need not wait for it: their requests use no grains, and sessions use none before this stage.
         ("start Orleans", token => mode.Setup.RunsOrleans ? Get<OrleansSupervisor>().StartAsync(token) : Task.CompletedTask),
         ("report the start", Do(() => mode.Setup.Started?.Invoke(_app!.Services))),

@@ -12,22 +12,16 @@ namespace Coordination.Hosting.Monitoring;
 
 /// <summary>Counts and logs the recurring jobs that have failed, hang or are overdue. If no instance of a job runs, only a server
 /// can notice that.</summary>
-/// <remarks>A job can have any path, so each check walks the whole tree. The pause after it keeps that below 0.2 % of a
-/// core.</remarks>
 internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks, TimeProvider time, ILogger<JobMonitor> logger)
     : IMetricSource, IChecks
 {
-    private const int ZnodesPerLock = 1024;
-    private const int BytesPerZnode = 1024;
-    private const int PausePerWork = 500;
-    private const int MaxLinesPerCheck = 20;
     private const string Failed = "has failed", Hanging = "hangs", Overdue = "is overdue", Damaged = "has a damaged znode";
 
-    private static readonly TimeSpan _minPause = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan _maxPause = TimeSpan.FromMinutes(15);
+    private static readonly byte[] _recordName = Encoding.UTF8.GetBytes(JobZnodes.RecordName);
 
-    private readonly HashSet<(string Path, string Problem)> _logged = [];
-    private volatile HashSet<(string Path, string Problem)> _problems = [];
+    private readonly BackgroundTask _task = tasks.Get("job monitor");
+    private HashSet<(string Path, string Problem)> _logged = [];
+    private volatile Dictionary<string, int> _counts = [];
 
     public IEnumerable<Metric> ReadMetrics() =>
     [
@@ -36,7 +30,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
     ];
 
     // Any client can read the findings, so they name no path.
-    public IEnumerable<Finding> Find(string address) => _problems.Count == 0 ? [] :
+    public IEnumerable<Finding> Find(string address) => _counts.Count == 0 ? [] :
     [
         Finding.Warning(
             Causes.Jobs, "Recurring jobs need attention.",
@@ -45,96 +39,38 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
             + "longer run."),
     ];
 
-    /// <summary>Runs until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
-    {
-        var task = tasks.Get("job monitor");
-        for (var pause = _minPause; ;)
-        {
-            await Task.Delay(pause, time, cancellationToken);
-            long began = time.GetTimestamp();
-            try
-            {
-                await CheckAsync(cancellationToken);
-                task.Succeeded();
-            }
-            catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
-            {
-                // The message could contain the data of a client.
-                task.Failed(exception.GetType().Name);
-                LogJobCheckFailed(logger, exception);
-            }
-            // One check that a busy machine has delayed must not postpone the next one for long.
-            long max = Math.Min(2 * pause.Ticks, _maxPause.Ticks);
-            pause = TimeSpan.FromTicks(Math.Clamp(time.GetElapsedTime(began).Ticks * PausePerWork, _minPause.Ticks, max));
-        }
-    }
+    public ITreeCheck BeginCheck() => new Check(this);
 
-    private async Task CheckAsync(CancellationToken cancellationToken)
+    private static bool MayBeJson(ReadOnlySpan<byte> data) =>
+        data is [(byte)'{' or (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..];
+
+    private static bool LooksLikeJob(ReadOnlySpan<byte> data) =>
+        MayBeJson(data) && data.IndexOf("\"cursor\""u8) >= 0 && data.IndexOf("\"job\""u8) >= 0;
+
+    private int Count(string problem) => _counts.GetValueOrDefault(problem);
+
+    private void Publish(Dictionary<string, int> counts, ProblemLog log)
     {
-        var problems = new HashSet<(string Path, string Problem)>();
-        var examined = new HashSet<string>();
-        var open = new Stack<IEnumerator<Znode>>();
-        using (replica.Lock.EnterRead())
-            open.Push(replica.State.Tree.Find("/"u8)!.Children.TakeSnapshot().Children.GetEnumerator());
-        while (open.Count > 0)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            foreach (var (node, isRecord) in Advance(open))
-            {
-                string path = Encoding.UTF8.GetString(node.GetPath());
-                string job = isRecord ? path[..path.LastIndexOf('/')] : path;
-                if (job != "" && examined.Add(job))
-                    problems.UnionWith(Examine(job).Select(problem => (job, problem)));
-            }
-            await Task.Yield();
-        }
-        _problems = problems;
-        _logged.IntersectWith(problems);
-        foreach (var (path, problem) in problems.Except(_logged).Take(MaxLinesPerCheck).ToList())
-        {
+        _counts = counts;
+        foreach (var (path, problem) in log.TakeNew())
             LogProblem(logger, Printable.Line(path), problem);
-            _logged.Add((path, problem));
-        }
-        if (problems.Count > _logged.Count)
-            LogMore(logger, problems.Count - _logged.Count);
+        _logged = log.Logged;
+        int unlogged = counts.Values.Sum() - _logged.Count;
+        if (unlogged > 0)
+            LogMore(logger, unlogged);
+        _task.Succeeded();
     }
 
-    private int Count(string problem) => _problems.Count(one => one.Problem == problem);
-
-    /// <returns>The znodes that look like a job, or like its record. A record reveals a job whose state is overwritten.</returns>
-    private List<(Znode Node, bool IsRecord)> Advance(Stack<IEnumerator<Znode>> open)
+    private void Fail(Exception failure)
     {
-        var found = new List<(Znode, bool)>();
-        replica.Lock.YieldToWriter();
-        using (replica.Lock.EnterRead())
-        {
-            for (int count = 0; count < ZnodesPerLock && open.TryPeek(out var children); count++)
-            {
-                if (!children.MoveNext())
-                {
-                    open.Pop().Dispose();
-                    continue;
-                }
-                var node = children.Current;
-                if (node.ChildCount > 0)
-                    open.Push(node.Children.TakeSnapshot().Children.GetEnumerator());
-                if (node.Data is not [(byte)'{' or (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..])
-                    continue;
-                count += node.Data.Length / BytesPerZnode;
-                if (node.Data.IndexOf("\"cursor\""u8) < 0)
-                    continue;
-                bool isRecord = node.Data.IndexOf("\"ranges\""u8) >= 0;
-                if (isRecord || node.Data.IndexOf("\"job\""u8) >= 0)
-                    found.Add((node, isRecord));
-            }
-        }
-        return found;
+        _task.Failed(failure.GetType().Name);
+        LogJobCheckFailed(logger, failure);
     }
 
     private List<string> Examine(string path)
     {
         Client.Znode? job, control, record;
+        replica.Lock.YieldToWriter();
         using (replica.Lock.EnterRead())
         {
             job = Read(path);
@@ -179,4 +115,50 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more jobs have failed, hang or are overdue")]
     private static partial void LogMore(ILogger logger, int count);
+
+    private sealed class Check(JobMonitor monitor) : ITreeCheck
+    {
+        private readonly Queue<string> _found = new();
+        private readonly Dictionary<string, int> _counts = [];
+        private readonly ProblemLog _log = new(monitor._logged);
+
+        public int Visit(ReadOnlySpan<byte> parent, Znode node)
+        {
+            if (!MayBeJson(node.Data))
+                return 0;
+            int bytes = parent.Length + node.Name.Length + node.Data.Length;
+            if (LooksLikeJob(node.Data))
+                _found.Enqueue($"{Encoding.UTF8.GetString(parent)}/{Encoding.UTF8.GetString(node.Name)}");
+            if (parent.IsEmpty || !node.Name.SequenceEqual(_recordName))
+                return bytes;
+            // A record reveals a job whose state is overwritten.
+            var state = node.Parent!.Data;
+            if (!LooksLikeJob(state))
+                _found.Enqueue(Encoding.UTF8.GetString(parent));
+            return bytes + state.Length;
+        }
+
+        public async Task ExamineAsync(CancellationToken cancellationToken)
+        {
+            while (_found.TryDequeue(out string? path))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                foreach (string problem in monitor.Examine(path))
+                {
+                    _counts[problem] = _counts.GetValueOrDefault(problem) + 1;
+                    _log.Add(path, problem);
+                }
+                // A job can have megabytes of JSON.
+                await Task.Yield();
+            }
+        }
+
+        public Task FinishAsync()
+        {
+            monitor.Publish(_counts, _log);
+            return Task.CompletedTask;
+        }
+
+        public void Fail(Exception failure) => monitor.Fail(failure);
+    }
 }

@@ -1,7 +1,10 @@
+using System.Text;
+using Coordination.Engine.Tree;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Inspection;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Inspection.Scheduling;
+using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Background;
 using static Coordination.Hosting.Monitoring.Metric;
@@ -13,12 +16,6 @@ namespace Coordination.Hosting.Monitoring;
 internal sealed partial class QueueMonitor(Replica replica, BackgroundTasks tasks, TimeProvider time, ILogger<QueueMonitor> logger)
     : IMetricSource, IChecks
 {
-    private const int PausePerWork = 500;
-    private const int MaxLinesPerCheck = 20;
-
-    private static readonly TimeSpan _minPause = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan _maxPause = TimeSpan.FromMinutes(2);
-
     private static readonly Problem[] _problems =
     [
         new(Causes.DeadLetters, "dead letters", static queue => queue.DeadLetters,
@@ -29,14 +26,22 @@ internal sealed partial class QueueMonitor(Replica replica, BackgroundTasks task
             "Check that consumers run and keep up, and whether their log shows failures."),
     ];
 
-    private readonly HashSet<(string Path, string Problem)> _logged = [];
-    private volatile List<QueueState> _queues = [];
-    private volatile bool _isTruncated;
+    private HashSet<(string Path, string Problem)> _logged = [];
+    private volatile Metric[] _metrics = MetricsOf([], isTruncated: false);
+    private volatile Finding[] _findings = [];
+    private bool _isTruncated;
     private BackgroundTask? _task;
 
-    public IEnumerable<Metric> ReadMetrics()
+    public IEnumerable<Metric> ReadMetrics() => _metrics;
+
+    public IEnumerable<Finding> Find(string address) => _findings;
+
+    public ITreeCheck BeginCheck() => new Check(this, new QueueSurvey(
+        time.GetUtcNow(), path => Task.FromResult(Read(path, static node => node?.Stat)),
+        path => Task.FromResult(Read(path, static node => node?.ShareData() ?? default))));
+
+    private static Metric[] MetricsOf(List<QueueState> queues, bool isTruncated)
     {
-        var queues = _queues;
         var oldest = queues.Select(static queue => queue.OldestAge).DefaultIfEmpty().Max();
         return
         [
@@ -47,15 +52,15 @@ internal sealed partial class QueueMonitor(Replica replica, BackgroundTasks task
             Gauge("queues_claims", queues.Sum(static queue => queue.Claimed)),
             Gauge("queues_hanging_claims", queues.Sum(static queue => queue.Hanging)),
             Gauge("queues_dead_letters", queues.Sum(static queue => queue.DeadLetters)),
-            Gauge("queues_truncated", _isTruncated),
+            Gauge("queues_truncated", isTruncated),
         ];
     }
 
-    public IEnumerable<Finding> Find(string address)
+    private static IEnumerable<Finding> FindingsOf(List<QueueState> queues)
     {
         foreach (var problem in _problems)
         {
-            int[] counts = [.. _queues.Select(problem.Count).Where(static count => count > 0)];
+            int[] counts = [.. queues.Select(problem.Count).Where(static count => count > 0)];
             if (counts.Length == 0)
                 continue;
             yield return Finding.Warning(
@@ -65,51 +70,42 @@ internal sealed partial class QueueMonitor(Replica replica, BackgroundTasks task
         }
     }
 
-    /// <summary>Runs until it is cancelled.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    private T Read<T>(string path, Func<Znode?, T> read)
     {
-        for (var pause = _minPause; ;)
+        replica.Lock.YieldToWriter();
+        using (replica.Lock.EnterRead())
+            return read(replica.State.Tree.Find(Encoding.UTF8.GetBytes(path)));
+    }
+
+    private void Publish(List<QueueState> queues, bool isTruncated)
+    {
+        _metrics = MetricsOf(queues, isTruncated);
+        _findings = [.. FindingsOf(queues)];
+        if (isTruncated && !_isTruncated)
+            LogTooManyQueues(logger, queues.Count, queues.Sum(static queue => queue.Claimed));
+        _isTruncated = isTruncated;
+        LogNewProblems(queues);
+        _task?.Succeeded();
+    }
+
+    private void LogNewProblems(List<QueueState> queues)
+    {
+        var log = new ProblemLog(_logged);
+        foreach (var queue in queues)
         {
-            await Task.Delay(pause, time, cancellationToken);
-            long began = time.GetTimestamp();
-            try
-            {
-                await CheckAsync(cancellationToken);
-                _task?.Succeeded();
-            }
-            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
-            {
-                // All silos read the same znodes, so an exception would end them all. Its message may have a protected path.
-                LogQueueCheckFailed(logger, failure);
-                _task ??= tasks.Get("check of the queues");
-                _task.Failed(failure.GetType().Name);
-            }
-            pause = TimeSpan.FromTicks(
-                Math.Clamp(time.GetElapsedTime(began).Ticks * PausePerWork, _minPause.Ticks, _maxPause.Ticks));
+            foreach (var problem in _problems.Where(problem => problem.Count(queue) > 0))
+                log.Add(queue.Path, problem.Text);
         }
-    }
-
-    internal async Task CheckAsync(CancellationToken cancellationToken)
-    {
-        var survey = await new QueueWalk(replica).RunAsync(time.GetUtcNow(), cancellationToken);
-        _queues = await survey.FinishAsync();
-        if (survey.IsTruncated && !_isTruncated)
-            LogTooManyQueues(logger, QueueSurvey.MaxQueues, QueueSurvey.MaxClaims);
-        _isTruncated = survey.IsTruncated;
-        LogNewProblems();
-    }
-
-    // Those beyond the limit follow in later checks.
-    private void LogNewProblems()
-    {
-        var present = _queues.SelectMany(static queue =>
-            _problems.Where(problem => problem.Count(queue) > 0).Select(problem => (queue.Path, problem.Text))).ToList();
-        _logged.IntersectWith(present);
-        foreach (var (path, problem) in present.Except(_logged).Take(MaxLinesPerCheck).ToList())
-        {
+        foreach (var (path, problem) in log.TakeNew())
             LogQueueProblem(logger, Printable.Line(path), problem);
-            _logged.Add((path, problem));
-        }
+        _logged = log.Logged;
+    }
+
+    private void Fail(Exception failure)
+    {
+        LogQueueCheckFailed(logger, failure);
+        _task ??= tasks.Get("check of the queues");
+        _task.Failed(failure.GetType().Name);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Queue {Path} has {Problem}; `coordination queues` shows its state")]
@@ -122,4 +118,33 @@ internal sealed partial class QueueMonitor(Replica replica, BackgroundTasks task
     private static partial void LogQueueCheckFailed(ILogger logger, Exception exception);
 
     private sealed record Problem(string Cause, string Text, Func<QueueState, int> Count, string Action);
+
+    private sealed class Check(QueueMonitor monitor, QueueSurvey survey) : ITreeCheck
+    {
+        private readonly Queue<(string Parent, string Name, Stat Stat)> _found = new();
+        private string _parent = "";
+
+        public int Visit(ReadOnlySpan<byte> parent, Znode node)
+        {
+            if (!QueueSurvey.MayConcern(node.Name))
+                return 0;
+            var path = parent.IsEmpty ? "/"u8 : parent;
+            // The elements of a queue usually follow each other, and can share the string.
+            if (!Ascii.Equals(path, _parent))
+                _parent = Encoding.UTF8.GetString(path);
+            _found.Enqueue((_parent, Encoding.UTF8.GetString(node.Name), node.Stat));
+            return path.Length + node.Name.Length;
+        }
+
+        public Task ExamineAsync(CancellationToken cancellationToken)
+        {
+            while (_found.TryDequeue(out var znode))
+                survey.Visit(znode.Parent, znode.Name, znode.Stat);
+            return Task.CompletedTask;
+        }
+
+        public async Task FinishAsync() => monitor.Publish(await survey.FinishAsync(), survey.IsTruncated);
+
+        public void Fail(Exception failure) => monitor.Fail(failure);
+    }
 }

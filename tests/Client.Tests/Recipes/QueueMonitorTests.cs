@@ -10,6 +10,17 @@ namespace Coordination.Client.Tests.Recipes;
 [Collection(ServersCollection.Name)]
 public sealed class QueueMonitorTests
 {
+    [Theory]
+    [InlineData(900, 1, 15)]
+    [InlineData(60, 100, 50)]
+    [InlineData(120, 2000, 120)]
+    [InlineData(120, 4000, 200)]
+    [InlineData(15, 60_000, 30)]
+    [InlineData(900, 60_000, 900)]
+    public void Pause_follows_the_duration_of_the_walk(int lastSeconds, int workMilliseconds, int seconds) => Assert.Equal(
+        TimeSpan.FromSeconds(seconds),
+        TreeMonitor.NextPause(TimeSpan.FromSeconds(lastSeconds), TimeSpan.FromMilliseconds(workMilliseconds)));
+
     [Fact]
     public async Task Problems_are_reported_without_their_paths_until_they_end()
     {
@@ -53,7 +64,7 @@ public sealed class QueueMonitorTests
 
         async Task ExpectAsync(string[] causes, params string[] metrics)
         {
-            await monitor.CheckAsync(default);
+            await TreeMonitor.WalkAsync(silo.Services.GetRequiredService<Server.Replica>(), [monitor.BeginCheck()], default);
             string text = Metric.Render(monitor.ReadMetrics());
             Assert.All(metrics, metric => Assert.Matches($"\nqueues_{metric}\n", text));
             Assert.Equal(causes, monitor.Find("").Select(static finding => finding.Cause));
