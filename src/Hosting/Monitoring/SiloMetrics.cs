@@ -12,7 +12,7 @@ namespace Coordination.Hosting.Monitoring;
 /// <summary>The metrics that a silo has in every mode. Those that ZooKeeper has too have its names.</summary>
 internal sealed class SiloMetrics(
     ServerMonitor monitor, SiloHealth health, Checkpointer checkpointer, WritePipeline pipeline, ServerStatistics statistics,
-    WriteAdmission admission, MemoryBudget memory) : IMetricSource
+    WriteAdmission admission, MemoryBudget memory, MemoryMonitor memoryMonitor, MemoryLimits limits) : IMetricSource
 {
     public IEnumerable<Metric> ReadMetrics() => [.. ReadMntr(), .. ReadState(), .. ReadTasks(), .. ReadProcess()];
 
@@ -56,6 +56,9 @@ internal sealed class SiloMetrics(
         [
             Gauge("serving_clients", state.Mode == ServingMode.ReadWrite),
             Gauge("memory_hard_limit_exceeded", !state.HasRoomToGrow),
+            Gauge("memory_use_bytes", memoryMonitor.Use),
+            Gauge("memory_soft_limit_bytes", limits.Soft),
+            Gauge("memory_hard_limit_bytes", limits.Hard),
             Gauge("log_writable", state.IsLogWritable),
             Gauge("write_batches_waiting", pipeline.Batches.Count),
             Gauge("connections_not_read", statistics.ConnectionsNotRead),

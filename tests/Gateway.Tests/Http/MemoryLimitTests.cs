@@ -68,8 +68,13 @@ public sealed class MemoryLimitTests
     public async Task Writes_resume_after_enough_data_is_deleted()
     {
         byte[] data = new byte[100_000];
-        await using var silo = await SiloProcess.StartAsync(
-            new SiloOptions { NeedsNewProcess = true, Arguments = ["--memory-soft-limit", "160", "--memory-hard-limit", "220"] });
+        int httpPort = FreePort.Take();
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}") };
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions
+        {
+            NeedsNewProcess = true,
+            Arguments = ["--memory-soft-limit", "160", "--memory-hard-limit", "220", "--http-port", $"{httpPort}"],
+        });
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         int count = 0;
         while ((await client.CreateAsync($"/n{count}", data)).Error is var error && error != ErrorCode.SystemError)
@@ -77,6 +82,11 @@ public sealed class MemoryLimitTests
             Assert.Equal(ErrorCode.Ok, error);
             Assert.True(++count < 10_000, "the tree grows without bounds");
         }
+        // The limit applies until the use is an eighth below it.
+        const long Threshold = (220 << 20) / 8 * 7;
+        Assert.Equal(160 << 20, await ReadMetricAsync("memory_soft_limit_bytes"));
+        Assert.Equal(220 << 20, await ReadMetricAsync("memory_hard_limit_bytes"));
+        Assert.InRange(await ReadMetricAsync("memory_use_bytes"), Threshold, long.MaxValue);
 
         // A tenth of this would exceed the limit if reads and failed writes counted.
         for (int i = 0; i < 5_000; i++)
@@ -96,7 +106,11 @@ public sealed class MemoryLimitTests
         Assert.Equal(2, output.Split("above the hard limit of 220 MB").Length);
         Assert.Equal(2, output.Split("accepting creates and growing sets again").Length);
         Assert.Equal(2, output.Split("above the soft limit of 160 MB").Length);
+        Assert.InRange(await ReadMetricAsync("memory_use_bytes"), count / 3L * data.Length, 220 << 20);
         await client.CloseSessionAsync();
+
+        async Task<long> ReadMetricAsync(string name) =>
+            long.Parse((await http.GetStringAsync("/metrics")).Split($"\n{name} ")[1].Split('\n')[0], CultureInfo.InvariantCulture);
     }
 
     [SiloFact(Timeout = 300_000)]
