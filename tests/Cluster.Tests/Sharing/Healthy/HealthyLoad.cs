@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 
 namespace Coordination.Cluster.Tests.Sharing.Healthy;
 
@@ -11,23 +10,24 @@ internal abstract class HealthyLoad : IAsyncDisposable
 
     private readonly ConcurrentQueue<LoadClient> _clients = new();
     private readonly ConcurrentQueue<WatchingCache> _caches = new();
-    private IReadOnlyList<IPEndPoint> _servers = [];
     private int _watchedServer;
     private int _writersServer;
     private int _members;
 
     /// <summary>Why clients have lost connections.</summary>
-    public IEnumerable<string> Losses => _clients.SelectMany(static client => client.Losses);
+    public virtual IEnumerable<string> Losses => _clients.SelectMany(static client => client.Losses);
 
     /// <summary>The least time of a round.</summary>
     public virtual TimeSpan Pace => TimeSpan.FromSeconds(1);
 
+    protected ITestCluster Servers { get; private set; } = null!;
+
     protected LoadClient Writer { get; private set; } = null!;
 
     /// <summary>Creates the znodes and starts the instances. It returns while their caches load.</summary>
-    public async Task StartAsync(IReadOnlyList<IPEndPoint> servers, int watchedServer, int writersServer)
+    public async Task StartAsync(ITestCluster servers, int watchedServer, int writersServer)
     {
-        _servers = servers;
+        Servers = servers;
         _watchedServer = watchedServer;
         _writersServer = writersServer;
         Writer = await ConnectAsync(writersServer);
@@ -66,7 +66,8 @@ internal abstract class HealthyLoad : IAsyncDisposable
     }
 
     /// <summary>Closes the sessions, and fails if one has expired.</summary>
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(static client => client.DisposeAsync().AsTask()));
+    public virtual async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(static client => client.DisposeAsync().AsTask()));
 
     protected static byte[] RandomBytes(int length)
     {
@@ -94,9 +95,9 @@ internal abstract class HealthyLoad : IAsyncDisposable
             _caches.Enqueue(new WatchingCache(client, root, scope));
     }
 
-    private async Task<LoadClient> ConnectAsync(int server)
+    protected async Task<LoadClient> ConnectAsync(int server)
     {
-        var client = new LoadClient(_servers, server);
+        var client = new LoadClient(Servers.EndPoints, server);
         _clients.Enqueue(client);
         await client.StartAsync();
         return client;

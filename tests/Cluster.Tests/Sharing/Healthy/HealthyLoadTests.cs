@@ -20,6 +20,12 @@ public enum OrdinaryEvent
 
     /// <summary>500 further instances start together, and stop together.</summary>
     Crowd,
+
+    /// <summary>A .NET application deletes 2,000 znodes of 10 kB in one request.</summary>
+    LargeDeletion,
+
+    /// <summary>A .NET application sends a multi of the maximum length.</summary>
+    LargestMulti,
 }
 
 /// <summary>No limit harms a load that ZooKeeper serves with the same heap, which is that of the chart.</summary>
@@ -56,7 +62,8 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
     public static TheoryData<string> Loads => [.. s_loads.Keys];
 
     public static IEnumerable<object[]> LoadsAndEvents => s_loads.Keys.SelectMany(
-        static _ => Enum.GetValues<OrdinaryEvent>().Skip(1), static (load, happening) => new object[] { load, happening });
+        static _ => Enum.GetValues<OrdinaryEvent>().Where(static one => one is > OrdinaryEvent.None and <= OrdinaryEvent.Crowd),
+        static (load, happening) => new object[] { load, happening });
 
     [Theory]
     [InlineData(nameof(ServiceDiscovery), ClusterMode.Ensemble, OrdinaryEvent.Pause)]
@@ -84,13 +91,26 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
     public Task Load_is_served_by_an_ensemble_during_an_event(string load, OrdinaryEvent happening) =>
         RunAsync(load, ClusterMode.Ensemble, happening);
 
+    [Theory]
+    [InlineData(Transport.Tcp, OrdinaryEvent.LargeDeletion)]
+    [InlineData(Transport.Tcp, OrdinaryEvent.LargestMulti)]
+    [InlineData(Transport.Tcp, OrdinaryEvent.RollingRestart)]
+    [InlineData(Transport.Orleans, OrdinaryEvent.LargeDeletion)]
+    [InlineData(Transport.Orleans, OrdinaryEvent.LargestMulti)]
+    [InlineData(Transport.Orleans, OrdinaryEvent.RollingRestart)]
+    [Trait("Length", "release")]
+    [Trait("Part", "loads")]
+    public Task DotNet_application_is_served_during_an_event(Transport transport, OrdinaryEvent happening) => RunAsync(
+        () => new DotNetApplication(transport, hasPlans: happening == OrdinaryEvent.LargeDeletion),
+        ClusterMode.Ensemble, happening);
+
     [Fact]
     [Trait("Length", "long")]
     public async Task Load_is_served_beside_noisy_neighbours_with_the_default_limits()
     {
         await using var cluster = await TestCluster.StartAsync(ClusterMode.Standalone, s_options);
         await using var load = new CuratorCaches();
-        await load.StartAsync(cluster.EndPoints, 0, 0);
+        await load.StartAsync(cluster, 0, 0);
 
         await RunRoundsAsync(load, MakeNoiseAsync(cluster));
 
@@ -179,10 +199,18 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
             case OrdinaryEvent.Crowd:
                 await load.ComeAndGoAsync(500);
                 break;
+            case OrdinaryEvent.LargeDeletion:
+                await ((DotNetApplication)load).DeletePlansAsync();
+                break;
+            case OrdinaryEvent.LargestMulti:
+                await ((DotNetApplication)load).CommitLargestMultiAsync();
+                break;
         }
     }
 
-    private async Task RunAsync(string name, ClusterMode mode, OrdinaryEvent happening)
+    private Task RunAsync(string name, ClusterMode mode, OrdinaryEvent happening) => RunAsync(s_loads[name], mode, happening);
+
+    private async Task RunAsync(Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening)
     {
         await using var networks = happening == OrdinaryEvent.SlowLink ? await SiloNetworks.MakeAsync(3) : null;
         await using var cluster = await TestCluster.StartAsync(
@@ -190,17 +218,26 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
         int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0;
         int watched = (leader + 1) % cluster.Silos.Count;
         networks?.NarrowToClients(watched, megabitsPerSecond: 500);
-        await using var load = s_loads[name]();
-        await load.StartAsync(cluster.EndPoints, watched, leader);
+        await using var load = create();
+        try
+        {
+            await load.StartAsync(cluster, watched, leader);
+            await RunRoundsAsync(load, CauseAsync(happening, cluster, load, watched, leader));
+            await load.VerifyAsync();
+        }
+        catch (Exception failure)
+        {
+            // The disposal of the load can throw, too, which would hide the cause.
+            output.WriteLine($"{failure}{cluster.Output}");
+            throw;
+        }
 
-        await RunRoundsAsync(load, CauseAsync(happening, cluster, load, watched, leader));
-
-        await load.VerifyAsync();
+        Assert.All(cluster.Silos, static silo => Assert.False(silo.HasExited, silo.Output));
         // ZooKeeper closes all connections when its leader stops. A silo closes only its own, and none for their load.
         bool stopsServers = happening is OrdinaryEvent.RollingRestart or OrdinaryEvent.NewLeader;
         Assert.True(stopsServers || !load.Losses.Any(), $"{load.Losses.FirstOrDefault()}{cluster.Output}");
         Assert.All(cluster.Silos, static silo => Assert.DoesNotMatch(@"Closing connection .* kB|Memory use", silo.Output));
         var (cpu, peak) = cluster.Silos[watched].Usage;
-        output.WriteLine($"{name}: {cpu.TotalSeconds:0.0} s of CPU time, at most {peak >> 20} MB");
+        output.WriteLine($"{load.GetType().Name}: {cpu.TotalSeconds:0.0} s of CPU time, at most {peak >> 20} MB");
     }
 }
