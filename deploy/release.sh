@@ -26,6 +26,8 @@ cd "$(dirname "$0")/.."
 version=$(sed -nE 's|.*<Version>(.+)</Version>.*|\1|p' Directory.Build.props)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+# Puts the commit into the assemblies, and Source Link into their symbols.
+export ContinuousIntegrationBuild=true
 
 archive() {
   local name=coordination-$version-$1
