@@ -4,9 +4,7 @@ namespace Coordination.Tool.Tests;
 /// own.</summary>
 public sealed class Servers : IAsyncLifetime
 {
-    private static readonly SemaphoreSlim s_gate = new(1);
-    private static SharedServers? s_shared;
-    private static int s_classes;
+    private static readonly Lazy<Task<SharedServers>> s_shared = new(StartAsync);
 
     private SharedServers? _servers;
 
@@ -23,36 +21,14 @@ public sealed class Servers : IAsyncLifetime
 
     private SharedServers Shared => _servers ?? throw new InvalidOperationException("the servers were not started");
 
-    public async Task InitializeAsync()
-    {
-        await s_gate.WaitAsync();
-        try
-        {
-            _servers = s_shared ??= await SharedServers.StartAsync();
-            s_classes++;
-        }
-        finally
-        {
-            s_gate.Release();
-        }
-    }
+    public async Task InitializeAsync() => _servers = await s_shared.Value;
 
-    public async Task DisposeAsync()
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    private static async Task<SharedServers> StartAsync()
     {
-        // The start has failed.
-        if (_servers is null)
-            return;
-        await s_gate.WaitAsync();
-        try
-        {
-            if (--s_classes > 0)
-                return;
-            s_shared = null;
-            await _servers.DisposeAsync();
-        }
-        finally
-        {
-            s_gate.Release();
-        }
+        var servers = await SharedServers.StartAsync();
+        TestRunCleanup.Add(() => servers.DisposeAsync().AsTask());
+        return servers;
     }
 }
