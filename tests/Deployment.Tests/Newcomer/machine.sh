@@ -45,6 +45,21 @@ install_debian() {
   ln -s ../share/dotnet/dotnet "$root/usr/bin"
 }
 
+# .ci/run names an archive, through which the machines of one run share one installation.
+install_or_copy_debian() (
+  archive=${COORDINATION_DEBIAN_ARCHIVE:-$folder/debian.tar}
+  exec 9>"$archive.lock"
+  flock --verbose --wait 1800 9
+  if [[ -f $archive ]]; then
+    mkdir "$root"
+    tar -C "$root" --numeric-owner -xf "$archive"
+  else
+    install_debian 9>&-
+    tar -C "$root" --numeric-owner --one-file-system -cf "$archive.new" .
+    mv "$archive.new" "$archive"
+  fi
+)
+
 add_user() {
   local home=$root/home/$user
   chroot "$root" useradd --create-home --shell /bin/bash "$user"
@@ -68,7 +83,7 @@ fill_cache() {
 
 case $action in
   create)
-    install_debian
+    install_or_copy_debian
     add_user
     fill_cache
     ;;
