@@ -11,10 +11,10 @@ public sealed class SiloProcess : IAsyncDisposable
     /// <summary>The silo prints this after it has joined the Orleans cluster.</summary>
     internal const string StartedText = "  connect  ";
 
-    private const int MaxStarts = 3;
     private const string MustStartAgain = "it has to be started again";
 
     private static readonly TimeSpan s_maxExit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_maxRelease = TimeSpan.FromSeconds(5);
     // Receives the output of each server that has ended. .ci/run keeps it if a test has failed.
     private static readonly string? s_outputFolder = Environment.GetEnvironmentVariable("COORDINATION_SERVER_OUTPUT");
 
@@ -67,7 +67,7 @@ public sealed class SiloProcess : IAsyncDisposable
     private Process Current => Server.Process;
 
     // A test that passes a data folder expects the files of a killed silo there. A signal ends the silo in a shared process.
-    private bool CanShareProcess => OperatingSystem.IsLinux() && SiloExecutable.StandIn is null && Version.Assembly is null
+    internal bool CanShareProcess => OperatingSystem.IsLinux() && SiloExecutable.StandIn is null && Version.Assembly is null
         && (_options.DataDirectory is null || _options.DiscardsData)
         && _options is
         {
@@ -127,22 +127,20 @@ public sealed class SiloProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until a started silo serves sessions. On a busy machine, a silo can be declared dead or miss the database
-    /// while it starts; it is then started again, as a service manager would do.</summary>
+    /// while it starts; that start is reported and repeated once, like a test after a <see cref="TimingException"/>.</summary>
     /// <exception cref="InvalidOperationException">The process has exited.</exception>
     public async Task WaitUntilStartedAsync()
     {
-        for (int start = 1; ; start++)
+        try
         {
-            try
-            {
-                await WaitUntilReadyAsync();
-                return;
-            }
-            catch (InvalidOperationException) when (
-                start < MaxStarts && HasExited && Output.Contains(MustStartAgain, StringComparison.Ordinal))
-            {
-                LaunchAgain();
-            }
+            await WaitUntilReadyAsync();
+        }
+        catch (InvalidOperationException) when (HasExited && Output.Contains(MustStartAgain, StringComparison.Ordinal))
+        {
+            string cause = Output.Split('\n').First(static line => line.Contains(MustStartAgain, StringComparison.Ordinal));
+            Timing.ReportRepetition($"the start of the silo at {HostAndPort}", cause);
+            LaunchAgain();
+            await WaitUntilReadyAsync();
         }
     }
 
@@ -237,10 +235,13 @@ public sealed class SiloProcess : IAsyncDisposable
         return ExitCode;
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(ReleaseOrKillAsync(s_maxRelease));
+
+    /// <summary>Keeps the process for a later test if its silo stops in time.</summary>
+    internal async Task ReleaseOrKillAsync(TimeSpan within)
     {
         SaveOutput();
-        if (_server is not null && (_isPaused || HasExited || !await _server.TryReleaseAsync()))
+        if (_server is not null && (_isPaused || HasExited || !await _server.TryReleaseAsync(within)))
         {
             await KillAsync();
             Current.Dispose();
@@ -249,6 +250,9 @@ public sealed class SiloProcess : IAsyncDisposable
         _server = null;
         _ownDirectory?.Dispose();
     }
+
+    internal bool UsesOnlyFilesIn(string folder) =>
+        CommandLine().All(argument => !argument.Contains('/') || argument.StartsWith(folder, StringComparison.Ordinal));
 
     private void SaveOutput()
     {

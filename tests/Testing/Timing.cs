@@ -20,10 +20,15 @@ public static class Timing
         }
         catch (TimingException late)
         {
-            if (!string.IsNullOrEmpty(s_reports))
-                File.WriteAllText(Path.Combine(s_reports, Guid.NewGuid().ToString()), $"  {test}: {late.Message.Split('\n')[0]}\n");
+            ReportRepetition(test, late.Message.Split('\n')[0]);
             await run();
         }
+    }
+
+    internal static void ReportRepetition(string what, string cause)
+    {
+        if (!string.IsNullOrEmpty(s_reports))
+            File.WriteAllText(Path.Combine(s_reports, Guid.NewGuid().ToString()), $"{what}: {cause}\n");
     }
 
     /// <summary>Checks an upper limit. A slow machine makes nothing early, so a lower limit is an assertion.</summary>
