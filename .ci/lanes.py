@@ -6,26 +6,29 @@ divided into jobs, each with some classes of one project. A job runs its tests o
 with the trait Runs=alone run first, with no job beside them.
 """
 import argparse
+import json
+import math
 import os
+import re
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import time
 import xml.etree.ElementTree as ElementTree
 from collections import Counter
-from concurrent.futures import ThreadPoolExecutor, as_completed
-from dataclasses import dataclass
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 RESULTS = ROOT / "TestResults"
 SETTINGS = ROOT / "tests" / "all.runsettings"
+CORES = len(os.sched_getaffinity(0))
 
-# The most test methods of one job. A job should take a few minutes: a shorter one wastes CPU time on starting its processes, and a
-# longer one leaves lanes empty at the end. Other projects are one job.
-MAX_METHODS = {"Cluster": 10, "Client": 250, "Compatibility": 60, "Gateway": 250, "Tool": 150, "WebConsole": 100}
+# About the most test methods of one job. A job should take a few minutes: a shorter one wastes CPU time on starting its processes,
+# and a longer one leaves lanes empty at the end, and loses more in a crash. Other projects are one job.
+MAX_METHODS = {"Cluster": 25, "Client": 120, "Compatibility": 60, "Gateway": 160, "Tool": 70, "WebConsole": 60}
 
 
 @dataclass
@@ -33,49 +36,85 @@ class Job:
     project: str
     filter: str
     methods: set[str]
-    name: str = ""
+    folder: Path = RESULTS
     runs_alone: bool = False
+    failures: set[str] = field(default_factory=set)
 
+    @property
+    def name(self) -> str:
+        return str(self.folder.relative_to(RESULTS))
 
-class Lanes:
-    def __init__(self) -> None:
-        self.running: set[subprocess.Popen[bytes]] = set()
-        self.has_failed = False
+    @property
+    def usage(self) -> Path:
+        """The file of supervise.py. It exists when the job has ended without an interruption."""
+        return self.folder / "usage.json"
 
-    def run(self, jobs: list[Job], lanes: int) -> None:
-        pool = ThreadPoolExecutor(lanes)
-        try:
-            for ended in as_completed([pool.submit(self.run_job, job) for job in jobs]):
-                print(ended.result(), flush=True)
-        finally:
-            pool.shutdown(wait=False, cancel_futures=True)
-            for process in list(self.running):
-                os.killpg(process.pid, signal.SIGTERM)
-
-    def run_job(self, job: Job) -> str:
-        folder = RESULTS / job.name
-        servers = folder / "servers"
-        shutil.rmtree(folder, ignore_errors=True)
-        servers.mkdir(parents=True)
-        began = time.monotonic()
-        with open(folder / "output.txt", "wb") as output:
-            # Linux divides the processors evenly among sessions, so the many threads of one job cannot starve another job.
-            process = subprocess.Popen(
-                command_of(job, folder), stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT, start_new_session=True,
+    def start(self) -> subprocess.Popen[bytes]:
+        servers = self.folder / "servers"
+        servers.mkdir(parents=True, exist_ok=True)
+        output = self.folder / "output.txt"
+        if output.exists():
+            output.rename(self.folder / f"interrupted-{time.time_ns()}.txt")
+        with open(output, "wb") as file:
+            return subprocess.Popen(
+                [sys.executable, str(ROOT / ".ci" / "supervise.py"), str(self.usage), *command_of(self)],
+                stdin=subprocess.DEVNULL, stdout=file, stderr=subprocess.STDOUT,
                 env={**os.environ, "COORDINATION_SERVER_OUTPUT": str(servers)})
-        self.running.add(process)
-        exit_code = process.wait()
-        self.running.remove(process)
 
-        lines = [f"--> {job.name}: {time.monotonic() - began:.0f} s", (folder / "output.txt").read_text(errors="replace").strip()]
-        missing = job.methods - {method for method, _ in read_times(folder / "results.trx")}
-        lines += [f"Did not run: {method}" for method in sorted(missing)]
-        if exit_code != 0 or missing:
-            self.has_failed = True
-            lines.append(f"{job.name} has failed. The output of its servers is in {servers.relative_to(ROOT)}.")
+    def read_output(self) -> str:
+        return (self.folder / "output.txt").read_text(errors="replace").strip()
+
+    def report_failure(self, text: str) -> None:
+        if text in self.failures:
+            return
+        self.failures.add(text)
+        print(f"FAILED in {self.name}: {text}", flush=True)
+        with open(self.folder.parent / "failures.txt", "a") as file:
+            print(f"{self.name}: {text}", file=file)
+
+    def report_failed_tests(self) -> None:
+        for test in re.findall(r"^\[xUnit\.net [^]]*\] +(.*) \[FAIL\]$", self.read_output(), re.MULTILINE):
+            self.report_failure(test)
+
+    def report_end(self) -> None:
+        if not self.usage.exists():
+            self.report_failure(f"supervise.py has failed: {self.read_output()[-500:]}")
+            return
+        usage = json.loads(self.usage.read_text())
+        print(f"--> {self.name}: {usage['seconds']} s, {usage['cpu_seconds']} s of CPU time, {usage['processes']} processes")
+        print(self.read_output(), flush=True)
+        missing = self.methods - {method for method, _ in read_times(self.folder / "results.trx")}
+        for method in sorted(missing):
+            print(f"Did not run: {method}")
+        if usage["exit_code"] != 0 or missing:
+            self.report_failure(f"exit code {usage['exit_code']}, and {len(missing)} test methods did not run")
+        elif not any(self.folder.glob("interrupted-*")):
+            shutil.rmtree(self.folder / "servers", ignore_errors=True)
+
+
+def run(jobs: list[Job], lanes: int) -> None:
+    """Runs the jobs that have not ended in an earlier run, and reports all. If this process ends, supervise.py ends its job."""
+    waiting = []
+    for job in jobs:
+        if job.usage.exists():
+            job.report_end()
         else:
-            shutil.rmtree(servers)
-        return "\n".join(lines)
+            waiting.append(job)
+    running: dict[subprocess.Popen[bytes], Job] = {}
+    while waiting or running:
+        while waiting and len(running) < lanes:
+            # The tests of a project either mostly wait or mostly compute, so a mixture uses the cores best.
+            projects = Counter(each.project for each in running.values())
+            job = next((each for each in waiting if projects[each.project] < CORES), waiting[0])
+            waiting.remove(job)
+            running[job.start()] = job
+        time.sleep(0.2)
+        for process, job in list(running.items()):
+            has_ended = process.poll() is not None
+            job.report_failed_tests()
+            if has_ended:
+                del running[process]
+                job.report_end()
 
 
 def assembly_of(project: str) -> str:
@@ -83,14 +122,14 @@ def assembly_of(project: str) -> str:
     return str(assembly)
 
 
-def command_of(job: Job, folder: Path) -> list[str]:
+def command_of(job: Job) -> list[str]:
     # Chromium aborts its requests when an interface of its network changes, and the tests of clusters create interfaces.
     # A job that runs alone keeps the machine's network: the build of the site downloads packages.
     is_isolated = job.project == "WebConsole" and not job.runs_alone
     network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"] if is_isolated else []
     return [
         *network, "dotnet", "test", assembly_of(job.project), "--settings", str(SETTINGS),
-        "--filter", job.filter, "--results-directory", str(folder), "--logger", "trx;LogFileName=results.trx",
+        "--filter", job.filter, "--results-directory", str(job.folder), "--logger", "trx;LogFileName=results.trx",
         "--", "xUnit.ParallelizeTestCollections=false",
     ]
 
@@ -111,8 +150,10 @@ def class_of(method: str) -> str:
 def divide(project: str, test_filter: str, max_methods: int) -> list[Job]:
     """Returns jobs with consecutive classes. Classes of one folder often share their servers."""
     groups: list[list[str]] = []
-    for method in list_methods(project, test_filter):
-        if not groups or (len(groups[-1]) >= max_methods and class_of(method) != class_of(groups[-1][-1])):
+    listed = list_methods(project, test_filter)
+    size = len(listed) / max(1, math.ceil(len(listed) / max_methods))
+    for method in listed:
+        if not groups or (len(groups[-1]) >= size and class_of(method) != class_of(groups[-1][-1])):
             groups.append([])
         groups[-1].append(method)
     jobs = []
@@ -158,22 +199,27 @@ def read_times(trx: Path) -> list[tuple[str, float]]:
 def print_slowest(jobs: list[Job]) -> None:
     seconds: Counter[str] = Counter()
     for job in jobs:
-        for method, duration in read_times(RESULTS / job.name / "results.trx"):
+        for method, duration in read_times(job.folder / "results.trx"):
             seconds[class_of(method)] += round(duration * 1000)
-    print(f"The slowest classes. The time of each test is in {RESULTS.name}/*/results.trx.")
+    print(f"The slowest classes. The time of each test is in {RESULTS.name}/*/*/results.trx.")
     for name, milliseconds in seconds.most_common(30):
         print(f"{milliseconds / 1000:6.0f} s  {name}")
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    # A test of a cluster needs about one slow core, mostly to start its silos. With less, they lose their leases while they start.
-    default_lanes = os.environ.get("COORDINATION_LANES", len(os.sched_getaffinity(0)))
+    default_lanes = os.environ.get("COORDINATION_LANES", CORES)
     parser.add_argument("--lanes", type=int, default=default_lanes, help="jobs at a time; by default one per core")
     parser.add_argument("--alone", action="append", default=[], metavar="PROJECT:FILTER", help="must match a test; runs alone")
+    parser.add_argument("--step", help="for .ci/run: a folder in TestResults, whose completed jobs do not run again")
+    parser.add_argument("--allow-none", action="store_true", help="succeed if no test matches")
     parser.add_argument("tests", nargs="*", metavar="PROJECT:FILTER", help="in the order of their start")
     arguments = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
+    if arguments.lanes < 1:
+        parser.error(f"the number of lanes is {arguments.lanes}, but must be at least 1")
+    results = RESULTS / (arguments.step or "lanes")
+    if not arguments.step:
+        shutil.rmtree(results, ignore_errors=True)
     # These variables also halve the CPU time of the test runner's own processes.
     for variable in ElementTree.parse(SETTINGS).iterfind("*/EnvironmentVariables/*"):
         os.environ[variable.tag] = variable.text or ""
@@ -184,17 +230,17 @@ def main() -> int:
     together = [job for jobs, _ in plans for job in jobs]
     alone = [job for _, jobs in plans for job in jobs] + selections
     if not together + alone:
-        sys.exit("No test matches.")
+        print("No test matches.")
+        return 0 if arguments.allow_none else 1
     for job in alone:
         job.runs_alone = True
     for number, job in enumerate(alone + together, 1):
-        job.name = f"{number:02}-{job.project}"
+        job.folder = results / f"{number:02}-{job.project}"
 
-    lanes = Lanes()
-    lanes.run(alone, 1)
-    lanes.run(together, arguments.lanes)
+    run(alone, 1)
+    run(together, arguments.lanes)
     print_slowest(together + alone)
-    return 1 if lanes.has_failed else 0
+    return 1 if any(job.failures for job in alone + together) else 0
 
 
 if __name__ == "__main__":

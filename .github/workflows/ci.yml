@@ -18,6 +18,10 @@ env:
 
 jobs:
   linux:
+    strategy:
+      fail-fast: false
+      matrix:
+        level: ${{ fromJSON(github.event_name == 'schedule' && '["full", "release modes"]' || '["short"]') }}
     runs-on: ubuntu-latest
     container:
       # .ci/run installs Debian's packages as root. Ubuntu lacks some of them, such as chromium-headless-shell.
@@ -40,12 +44,14 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - if: github.event_name == 'pull_request'
-        run: .ci/run
       - if: github.event_name == 'schedule'
         uses: mamba-org/setup-micromamba@v2
-      - if: github.event_name == 'schedule'
-        run: .ci/run full
+      - run: .ci/run ${{ matrix.level }}
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: results of ${{ matrix.level }}
+          path: TestResults
 
   quick:
     strategy:

@@ -3,7 +3,6 @@ using Coordination.Cluster.Tests.Load;
 namespace Coordination.Cluster.Tests;
 
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 [Trait("Length", "long")]
 public sealed class ContentionTests(SharedCluster shared, ITestOutputHelper output)
 {

@@ -4,7 +4,6 @@ namespace Coordination.Cluster.Tests;
 
 /// <summary>The extensions of ZooKeeper's protocol, with sessions that move between silos.</summary>
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 public sealed class ExtensionTests(SharedCluster shared)
 {
     private const int Children = 300;

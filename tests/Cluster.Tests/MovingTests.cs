@@ -2,7 +2,6 @@ namespace Coordination.Cluster.Tests;
 
 /// <summary>Sessions that a client moves to another silo.</summary>
 [Trait("Length", "long")]
-[Trait("Runs", "alone")]
 public sealed class MovingTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);

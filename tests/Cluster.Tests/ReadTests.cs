@@ -3,7 +3,6 @@ using System.Diagnostics;
 namespace Coordination.Cluster.Tests;
 
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 [Trait("Length", "long")]
 public sealed class ReadTests(SharedCluster shared)
 {
@@ -36,7 +35,7 @@ public sealed class ReadTests(SharedCluster shared)
     public async Task New_znode_is_found_at_every_silo_without_a_sync(ClusterMode mode)
     {
         const int rounds = 40;
-        var cluster = await shared.OfAsync(mode);
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts);
         var clients = await Task.WhenAll(cluster.EndPoints.Select(silo => RawZooKeeperClient.ConnectAsync(silo)));
         for (int round = 0; round < rounds; round++)
         {

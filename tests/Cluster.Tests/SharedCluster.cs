@@ -2,8 +2,7 @@ namespace Coordination.Cluster.Tests;
 
 /// <summary>A cluster of each mode for several tests, which must leave all silos running and must use different paths and
 /// sessions. It starts when the first test needs it.</summary>
-/// <remarks>Its users have the trait <c>Runs=alone</c>. The ten silos of all modes take up to half a core while they are idle,
-/// which is most of the share of a lane on a slow machine.</remarks>
+/// <remarks>The ten silos of all modes take up to half a core while idle, so .ci/run gives each process one mode.</remarks>
 public sealed class SharedCluster : IAsyncLifetime
 {
     private readonly Dictionary<ClusterMode, Task<ITestCluster>> _clusters = [];

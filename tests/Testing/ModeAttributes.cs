@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace Coordination.Testing;
 
-/// <summary>Runs a theory in several modes. <c>COORDINATION_MODES</c> divides them between two runs.</summary>
+/// <summary>Runs a theory in several modes. <c>COORDINATION_MODES</c> chooses one of them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 [TraitDiscoverer("Coordination.Testing.ModesTraitDiscoverer", "Coordination.TestSupport")]
 public abstract class ModesAttribute(ClusterMode[] modes) : DataAttribute, ITraitAttribute
@@ -11,18 +11,16 @@ public abstract class ModesAttribute(ClusterMode[] modes) : DataAttribute, ITrai
     /// <summary>Whether each run has all modes.</summary>
     public bool Always { get; set; }
 
+    public IReadOnlyList<ClusterMode> Modes => modes;
+
     public override IEnumerable<object[]> GetData(MethodInfo testMethod)
     {
-        // The name decides, so that each run chooses the same mode, and the tests of a class differ.
-        var one = modes[testMethod.Name.Sum(static letter => letter) % modes.Length];
-        var chosen = (Always ? null : Environment.GetEnvironmentVariable("COORDINATION_MODES")) switch
-        {
-            null or "" => modes,
-            "one" => [one],
-            "others" => modes.Except([one]),
-            var value => throw new InvalidOperationException($"COORDINATION_MODES is '{value}', but must be 'one' or 'others'"),
-        };
-        return chosen.Select(static mode => new object[] { mode });
+        string? chosen = Always ? null : Environment.GetEnvironmentVariable("COORDINATION_MODES");
+        if (string.IsNullOrEmpty(chosen))
+            return modes.Select(static mode => new object[] { mode });
+        if (!Enum.TryParse(chosen, out ClusterMode one) || !modes.Contains(one))
+            throw new InvalidOperationException($"COORDINATION_MODES is '{chosen}', but the test has {string.Join(", ", modes)}");
+        return [[one]];
     }
 }
 
@@ -34,9 +32,11 @@ public sealed class AllModesAttribute() : ModesAttribute(Enum.GetValues<ClusterM
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ClusteredModesAttribute() : ModesAttribute([ClusterMode.Postgres, ClusterMode.LogGrain, ClusterMode.Ensemble]);
 
-/// <summary>Gives the trait <c>Modes=divided</c> to the theories that <c>COORDINATION_MODES</c> affects.</summary>
+/// <summary>Gives a theory the trait <c>Mode</c> for each mode that <c>COORDINATION_MODES</c> can choose.</summary>
 public sealed class ModesTraitDiscoverer : ITraitDiscoverer
 {
     public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) =>
-        traitAttribute.GetNamedArgument<bool>(nameof(ModesAttribute.Always)) ? [] : [new("Modes", "divided")];
+        ((IReflectionAttributeInfo)traitAttribute).Attribute is ModesAttribute { Always: false } attribute
+            ? attribute.Modes.Select(static mode => KeyValuePair.Create("Mode", mode.ToString()))
+            : [];
 }

@@ -5,7 +5,6 @@ namespace Coordination.Cluster.Tests.Clustering;
 
 /// <summary>The .NET client over grains.</summary>
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 [Trait("Length", "long")]
 public sealed class GrainTransportTests(SharedCluster shared)
 {

@@ -12,7 +12,6 @@ namespace Coordination.Cluster.Tests.Clustering;
 
 /// <summary>Orleans clients that call the grains directly.</summary>
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 [Trait("Length", "long")]
 public sealed class OrleansClientTests(SharedCluster shared)
 {

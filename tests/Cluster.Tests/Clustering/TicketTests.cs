@@ -8,7 +8,6 @@ using Permissions = Coordination.Protocol.Permissions;
 namespace Coordination.Cluster.Tests.Clustering;
 
 [Collection(SharedClusterCollection.Name)]
-[Trait("Runs", "alone")]
 public sealed class TicketTests(SharedCluster shared)
 {
     private const int Paths = 20;
