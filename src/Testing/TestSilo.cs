@@ -110,7 +110,9 @@ public sealed class TestSilo : IAsyncDisposable
         values["Logging:LogLevel:Default"] = nameof(LogLevel.Warning);
         // Orleans recommends settings of the process, which is not the silo's.
         values["Logging:LogLevel:Orleans"] = nameof(LogLevel.Error);
-        var options = SiloOptionsReader.Read(values);
+        // The heap is mostly that of the tests. Only a test that sets a limit wants the silo to measure and collect it.
+        bool hasLimit = (KnownOptions.MemoryHardLimit.Text(values) ?? KnownOptions.MemorySoftLimit.Text(values)) is not null;
+        var options = SiloOptionsReader.Read(values) with { IsEmbedded = !hasLimit };
         ListenEndpoints.ExpectFree(options);
         return new SiloSetup(options)
         {

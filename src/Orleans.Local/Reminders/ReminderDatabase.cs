@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Microsoft.Data.Sqlite;
+using Coordination.Storage.Sqlite.Native;
 using Orleans.Runtime;
 
 namespace Orleans.Reminders;
@@ -11,8 +11,6 @@ public static class ReminderDatabase
 
     private const int HeaderSize = 100;
     private const int UserVersionOffset = 60;
-
-    static ReminderDatabase() => SQLitePCL.Batteries_V2.Init();
 
     /// <summary>
     /// Checks a file, if it exists, without changing it or the files that SQLite keeps beside it. The write-ahead log of a
@@ -28,7 +26,7 @@ public static class ReminderDatabase
             CheckHeader(path);
             if (new FileInfo(path + "-wal") is not { Exists: true, Length: > 0 }) CheckPages(path);
         }
-        catch (Exception failure) when (failure is SqliteException or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw Unusable(path, failure);
         }
@@ -58,18 +56,9 @@ public static class ReminderDatabase
 
     private static void CheckPages(string path)
     {
-        // With immutable=1, SQLite creates no files beside the database.
-        SqliteConnectionStringBuilder source = new()
-        {
-            DataSource = $"{new Uri(Path.GetFullPath(path)).AbsoluteUri}?immutable=1",
-            Mode = SqliteOpenMode.ReadOnly,
-            Pooling = false,
-        };
-        using SqliteConnection connection = new(source.ToString());
-        connection.Open();
-        using SqliteCommand command = connection.CreateCommand();
-        command.CommandText = "pragma quick_check(1)";
-        if (command.ExecuteScalar() is string found and not "ok")
+        using var connection = SqliteConnection.OpenImmutable(path);
+        List<string?> findings = connection.Query("pragma quick_check(1)", static row => SqliteApi.ColumnText(row, 0));
+        if (findings is [string found and not "ok", ..])
             throw new IOException($"{found.ReplaceLineEndings(" ")}.");
     }
 }

@@ -26,7 +26,7 @@ internal sealed class CheckpointScan : ICheckpointReceiver
         if (database.QueryText("PRAGMA integrity_check(1)") is not "ok" and var problem)
         {
             throw FailedReads.HaveOccurred(database.Handle)
-                ? database.Failure(SQLitePCL.raw.SQLITE_CORRUPT, "verifying it")
+                ? database.Failure(Native.SqliteApi.SQLITE_CORRUPT, "verifying it")
                 : new LogCorruptException($"{path} is damaged: {problem?.ReplaceLineEndings(" ")}");
         }
         var reader = new CheckpointReader(database);

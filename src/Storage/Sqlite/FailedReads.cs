@@ -1,4 +1,4 @@
-using SQLitePCL;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -11,7 +11,7 @@ internal static class FailedReads
     private const int LastError = 4;
 
     // On Windows, a failed read has its own result code.
-    public static bool HaveOccurred(sqlite3 database) => !OperatingSystem.IsWindows()
+    public static bool HaveOccurred(ConnectionHandle database) => !OperatingSystem.IsWindows()
         && (HasFailed(SqliteFile.FindDatabase(database)) || HasFailed(SqliteFile.FindWal(database)));
 
     private static bool HasFailed(SqliteFile? file)
@@ -20,6 +20,6 @@ internal static class FailedReads
             return false;
         var control = open.GetMethod<SqliteFile.ControlMethod>(SqliteFile.Slot.Control);
         // SQLite treats these as corruption: EIO, ENXIO and ERANGE.
-        return control(open.Handle, LastError, out int error) == raw.SQLITE_OK && error is 5 or 6 or 34;
+        return control(open.Handle, LastError, out int error) == SQLITE_OK && error is 5 or 6 or 34;
     }
 }

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using static Coordination.Storage.Sqlite.SqliteFile;
-using static SQLitePCL.raw;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using Coordination.Engine.Log;
-using static SQLitePCL.raw;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 

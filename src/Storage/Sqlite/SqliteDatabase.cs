@@ -1,6 +1,4 @@
-using System.Runtime.InteropServices;
-using SQLitePCL;
-using static SQLitePCL.raw;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -26,7 +24,6 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>The page size in bytes. The commit of a small row writes one page.</summary>
     public const int PageSize = 4096;
 
-    private const int ConfigNoCheckpointOnClose = 1006;
     private const int StatusPagesWritten = 9;
 
     // Only tests have several writers: the lock of the data folder excludes other processes.
@@ -50,7 +47,7 @@ internal sealed class SqliteDatabase : IDisposable
     private readonly List<SqliteStatement> _statements = [];
     private bool _open;
 
-    private SqliteDatabase(string path, sqlite3 handle)
+    private SqliteDatabase(string path, ConnectionHandle handle)
     {
         Path = path;
         Handle = handle;
@@ -58,7 +55,7 @@ internal sealed class SqliteDatabase : IDisposable
 
     public string Path { get; }
 
-    public sqlite3 Handle { get; }
+    public ConnectionHandle Handle { get; }
 
     public string Name => System.IO.Path.GetFileName(Path);
 
@@ -72,7 +69,7 @@ internal sealed class SqliteDatabase : IDisposable
         // SQLite would create the file with mode 0644. It gives the WAL and its index the mode of the file.
         if (access == SqliteAccess.Create)
             PrivateFiles.CreateEmpty(path);
-        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, null);
+        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, vfs: 0);
         var database = new SqliteDatabase(path, handle);
         try
         {
@@ -94,10 +91,10 @@ internal sealed class SqliteDatabase : IDisposable
     public SqliteStatement Prepare(string sql)
     {
         const uint persistent = 1; // SQLITE_PREPARE_PERSISTENT: not allocated in the connection's small lookaside memory
-        int result = sqlite3_prepare_v3(Handle, sql, persistent, out var handle);
+        int result = sqlite3_prepare_v3(Handle, sql, Terminated, persistent, out var handle);
         if (result != SQLITE_OK)
         {
-            handle?.Dispose();
+            handle.Dispose();
             throw Failure(result, "preparing a statement");
         }
         var statement = new SqliteStatement(this, handle);
@@ -115,14 +112,14 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>Returns the first column of the first row; null if there is no row.</summary>
     public string? QueryText(string sql)
     {
-        int result = sqlite3_prepare_v2(Handle, sql, out var handle);
+        int result = sqlite3_prepare_v3(Handle, sql, Terminated, flags: 0, out var handle);
         using (handle)
         {
             if (result == SQLITE_OK)
                 result = sqlite3_step(handle);
             return result switch
             {
-                SQLITE_ROW => sqlite3_column_text(handle, 0).utf8_to_string(),
+                SQLITE_ROW => ColumnText(handle, 0),
                 SQLITE_DONE => null,
                 _ => throw Failure(result, $"«{sql}»"),
             };
@@ -132,7 +129,7 @@ internal sealed class SqliteDatabase : IDisposable
     /// <summary>Returns the number of pages that this connection has written to the WAL since the last call.</summary>
     public int TakePagesWritten()
     {
-        sqlite3_db_status(Handle, StatusPagesWritten, out int written, out _, resetFlg: 1);
+        sqlite3_db_status(Handle, StatusPagesWritten, out int written, out _, resets: 1);
         return written;
     }
 
@@ -163,16 +160,20 @@ internal sealed class SqliteDatabase : IDisposable
     public void CopyTo(string path)
     {
         PrivateFiles.CreateEmpty(path);
-        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE, null);
+        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE, vfs: 0);
         using var copy = new SqliteDatabase(path, handle);
         if (result != SQLITE_OK)
             throw copy.Failure(result, "creating it");
         copy.Execute("PRAGMA journal_mode = OFF; PRAGMA synchronous = 0");
-        using var backup = sqlite3_backup_init(handle, "main", Handle, "main");
+        nint backup = sqlite3_backup_init(handle, "main", Handle, "main");
+        if (backup == 0)
+            throw new IOException($"{Path} cannot be copied to {path}: {MessageOf(handle)}");
         result = sqlite3_backup_step(backup, -1);
+        // It repeats the error of the step.
+        _ = sqlite3_backup_finish(backup);
         if (result == SQLITE_DONE)
             return;
-        string message = $"{Path} cannot be copied to {path}: {sqlite3_errstr(result).utf8_to_string()}";
+        string message = $"{Path} cannot be copied to {path}: {MessageOf(result)}";
         throw IsReadError(result) || (result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB || result is ShortRead
             ? new LogCorruptException(message) { IsReadError = IsReadError(result) }
             : new IOException(message);
@@ -182,17 +183,17 @@ internal sealed class SqliteDatabase : IDisposable
     public void KeepWalOnClose()
     {
         if (new FileInfo(Path + "-wal") is { Exists: true, Length: > 0 })
-            sqlite3_db_config(Handle, ConfigNoCheckpointOnClose, 1, out _);
+            DisableCheckpointOnClose(Handle);
     }
 
     /// <summary>Maps a SQLite error to an exception of the storage.</summary>
     public Exception Failure(int result, string doing)
     {
-        string what = $"{doing} failed: {sqlite3_errmsg(Handle).utf8_to_string()} (SQLite {result})";
+        string what = $"{doing} failed: {MessageOf(Handle)} (SQLite {result})";
         string message = $"{Path}: {what}";
         if (!_open && result == NoRoomForWalIndex)
             return new LogUnavailableException($"{message}: the disk is full, or a write has failed");
-        if (result == WriteFailed && SystemError(Handle) == QuotaExceeded)
+        if (result == WriteFailed && sqlite3_system_errno(Handle) == QuotaExceeded)
             return new LogUnavailableException($"{message}: the disk quota is exceeded");
         if (IsReadError(result))
             return new LogCorruptException($"{Path} cannot be read: {doing} failed: disk I/O error") { IsReadError = true };
@@ -219,9 +220,6 @@ internal sealed class SqliteDatabase : IDisposable
 
     // EDQUOT.
     private static int QuotaExceeded => OperatingSystem.IsLinux() ? 122 : 69;
-
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_system_errno")]
-    private static extern int SystemError(sqlite3 database);
 
     private bool IsReadError(int result) => result is UnreadableSector or ReadFailed
         || ((result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB or SQLITE_ERROR && FailedReads.HaveOccurred(Handle));

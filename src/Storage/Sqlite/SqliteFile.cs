@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using SQLitePCL;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -34,9 +34,9 @@ internal readonly record struct SqliteFile(nint Handle)
 
     public nint Methods => Marshal.ReadIntPtr(Handle);
 
-    public static SqliteFile? FindDatabase(sqlite3 connection) => Find(connection, DatabasePointer);
+    public static SqliteFile? FindDatabase(ConnectionHandle connection) => Find(connection, DatabasePointer);
 
-    public static SqliteFile? FindWal(sqlite3 connection) => Find(connection, WalPointer);
+    public static SqliteFile? FindWal(ConnectionHandle connection) => Find(connection, WalPointer);
 
     public T GetMethod<T>(Slot slot) =>
         Marshal.GetDelegateForFunctionPointer<T>(Marshal.ReadIntPtr(Methods, (int)slot * nint.Size));
@@ -47,11 +47,9 @@ internal readonly record struct SqliteFile(nint Handle)
     public int Sync() => GetMethod<SyncMethod>(Slot.Sync)(Handle, FullSync);
 
     // A file that is not open has no methods.
-    private static SqliteFile? Find(sqlite3 connection, int pointer) =>
-        FileControl(connection, schema: 0, pointer, out nint file) == raw.SQLITE_OK && file != 0 && Marshal.ReadIntPtr(file) != 0
-            ? new SqliteFile(file)
-            : null;
-
-    [DllImport("e_sqlite3", EntryPoint = "sqlite3_file_control")]
-    private static extern int FileControl(sqlite3 connection, nint schema, int operation, out nint file);
+    private static SqliteFile? Find(ConnectionHandle connection, int pointer)
+    {
+        int result = sqlite3_file_control(connection, schema: 0, pointer, out nint file);
+        return result == SQLITE_OK && file != 0 && Marshal.ReadIntPtr(file) != 0 ? new SqliteFile(file) : null;
+    }
 }

@@ -1,4 +1,4 @@
-using SQLitePCL;
+using Coordination.Storage.Sqlite.Native;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -25,7 +25,7 @@ internal static class SqliteLibrary
     {
         try
         {
-            Batteries_V2.Init();
+            SqliteLoader.Load();
             return null;
         }
         catch (DllNotFoundException e)

@@ -1,13 +1,12 @@
 using System.Buffers.Binary;
-using SQLitePCL;
-using static SQLitePCL.raw;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 
 /// <summary>A prepared statement. Parameters start at 1, columns at 0, as in SQLite.</summary>
-internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt handle) : IDisposable
+internal sealed class SqliteStatement(SqliteDatabase database, StatementHandle handle) : IDisposable
 {
-    public sqlite3_stmt Handle => handle;
+    public StatementHandle Handle => handle;
 
     public void Bind(int parameter, long value) => sqlite3_bind_int64(handle, parameter, value);
 
@@ -62,7 +61,7 @@ internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt hand
     public bool IsNull(int column) => sqlite3_column_type(handle, column) == SQLITE_NULL;
 
     /// <summary>Returns a blob, or a text in UTF-8. It is valid until the next step.</summary>
-    public ReadOnlySpan<byte> Bytes(int column) => sqlite3_column_blob(handle, column);
+    public ReadOnlySpan<byte> Bytes(int column) => ColumnBytes(handle, column);
 
     public UInt128 Checksum(int column)
     {

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using static SQLitePCL.raw;
+using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -8,7 +8,7 @@ namespace Coordination.Storage.Sqlite;
 /// <remarks>The caller must ensure that the statement is not disposed, also not by another thread.</remarks>
 internal readonly struct UncheckedStatement(SqliteStatement statement)
 {
-    private const string Library = "e_sqlite3";
+    private const string Library = Native.SqliteLoader.Library;
 
     // SQLITE_STATIC: SQLite does not copy the value.
     private const nint NoCopy = 0;
