@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Client.Gateways;
 using Coordination.Grains;
+using Coordination.Hooks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans;
@@ -66,6 +67,9 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
     // Waits for the first list, so that the client survives its only seed from the start on.
     private Task StartAsync(CancellationToken cancellationToken)
     {
+        // Orleans has called a gateway before this stage.
+        if (!Routes.HasReadPreamble)
+            throw OrleansHook.Failure(nameof(GatewayLink), "the client has connected, but no preamble of a gateway was read");
         _running = RunAsync(new GatewayListReader(_services.GetRequiredService<IClusterClient>(), _configure));
         return _firstRead.Task.WaitAsync(cancellationToken);
     }

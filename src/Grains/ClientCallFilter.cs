@@ -22,6 +22,8 @@ internal sealed class ClientCallFilter : IIncomingGrainCallFilter
     private static readonly HashSet<string> _managementMethods =
         [nameof(IManagementGrain.GetHosts), nameof(IManagementGrain.GetActivationAddress)];
 
+    public static IEnumerable<string> InternalInterfaces => _clientInterfaces;
+
     public Task Invoke(IIncomingGrainCallContext context)
     {
         var type = context.InterfaceMethod.DeclaringType!;

@@ -1,5 +1,11 @@
+using System.Net;
 using System.Reflection;
 using System.Reflection.Emit;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Local.Tests.Grains;
 using Orleans.Local.Tests.Hosting;
@@ -22,6 +28,29 @@ public sealed class HostingTests
 
         await first.Grains.GetGrain<ITurnGrain>(1).ReleaseAsync();
         await hold;
+    }
+
+    [Fact]
+    public async Task Start_fails_if_Orleans_uses_its_own_listener()
+    {
+        IServiceCollection original = new ServiceCollection().AddOrleans(static _ => { });
+        await using LocalHost host = new(change: services => services
+            .Add(original.Where(static service => service.ServiceType == typeof(IConnectionListenerFactory)))
+            .Configure<EndpointOptions>(static endpoints => endpoints.SiloListeningEndpoint = new(IPAddress.Loopback, 0)));
+
+        var failure = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
+
+        Assert.Contains("another listener", failure.Message);
+    }
+
+    [Fact]
+    public void Missing_hosted_service_of_Orleans_is_rejected()
+    {
+        IServiceCollection services = new ServiceCollection().AddOrleans(static _ => { }).RemoveAll<IHostedService>();
+
+        var failure = Assert.Throws<OrleansConfigurationException>(() => services.AddLocalOrleans(static _ => { }));
+
+        Assert.Contains("hosted service", failure.Message);
     }
 
     [Fact]

@@ -22,6 +22,10 @@ internal sealed class GatewayRoutes(GatewayAddress[] seeds, Serializer serialize
     private bool _isCurrent;
     // Whether an advertised address has ever led to its silo, so that the client shares the silos' view of the network.
     private bool _isInside;
+    private volatile bool _hasReadPreamble;
+
+    /// <summary>Whether any connection has ever named its silo and its cluster.</summary>
+    public bool HasReadPreamble => _hasReadPreamble;
 
     public GatewayLink[] Links
     {
@@ -140,6 +144,8 @@ internal sealed class GatewayRoutes(GatewayAddress[] seeds, Serializer serialize
     // Outside the silos' network, an advertised address such as 127.0.0.1:30000 can belong to another cluster of the same name.
     private void Verify(GatewayLink link)
     {
+        if (link is { Silo: not null, Cluster: not null })
+            _hasReadPreamble = true;
         lock (_lock)
         {
             if (IsListed(link) || (_isInside && !_isCurrent) || seeds.Any(seed => seed.Resolved.Contains(link.EndPoint)))

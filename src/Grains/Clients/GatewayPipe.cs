@@ -11,6 +11,8 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
 {
     public const int MessagesPerTurn = 16;
 
+    private const int MaxLength = int.MaxValue / 2;
+
     private readonly Pipe _checked = new(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
     private readonly byte[] _start = new byte[HeaderRewriter.MaxStart];
     // The bytes of the current message that are still to be copied.
@@ -86,8 +88,9 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
         input.Slice(0, HeaderRewriter.FramingLength).CopyTo(_start);
         long header = BinaryPrimitives.ReadUInt32LittleEndian(_start);
         long body = BinaryPrimitives.ReadUInt32LittleEndian(_start.AsSpan(sizeof(int)));
-        if (Math.Max(header, _isIntroduced ? body : 0) > int.MaxValue / 2)
-            throw new InvalidDataException("a message has an invalid length");
+        long length = Math.Max(header, _isIntroduced ? body : 0);
+        if (length > MaxLength)
+            throw new InvalidDataException($"the header or body of a message has {length} bytes; the limit is {MaxLength}");
         if (!_isIntroduced)
         {
             // The introduction has only one length.

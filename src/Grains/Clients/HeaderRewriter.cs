@@ -33,6 +33,8 @@ internal sealed class HeaderRewriter(SiloAddress gateway, string origin, Action<
     private byte[] _name = [];
     private byte[] _sender = [];
 
+    public static bool IsResponse(ReadOnlySpan<byte> start) => (start[DirectionByte] & 0xf) == Response;
+
     /// <summary>Writes the replacement of the start of a message.</summary>
     /// <param name="start">The lengths and the header, up to <see cref="MaxStart"/> bytes.</param>
     /// <param name="output">Receives the replacement.</param>
@@ -55,7 +57,7 @@ internal sealed class HeaderRewriter(SiloAddress gateway, string origin, Action<
         ReadOnlySpan<byte> silos = [];
         if (isForSystem)
         {
-            if ((start[DirectionByte] & 0xf) == Response)
+            if (IsResponse(start))
                 throw new InvalidDataException("an Orleans client responds to a call between silos");
             Take(ref rest, TakeLength(ref rest));
             Take(ref rest, TakeLength(ref rest));

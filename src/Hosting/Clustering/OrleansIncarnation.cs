@@ -1,4 +1,3 @@
-using System.Reflection;
 using Coordination.Gateway.Connections;
 using Coordination.Hosting.Options;
 using Orleans.Runtime;
@@ -19,6 +18,7 @@ internal sealed class OrleansIncarnation(IServiceProvider silo) : IFatalErrorHan
     private IHost? _host;
     private CancellationTokenRegistration _ending;
     private ISiloStatusOracle _known = null!;
+    private OrleansStatus _status = null!;
     private Exception? _failure;
     private volatile bool _hasStarted;
 
@@ -53,6 +53,7 @@ internal sealed class OrleansIncarnation(IServiceProvider silo) : IFatalErrorHan
         _started.Push(hosted[0]);
         _known = Services.GetRequiredService<ISiloStatusOracle>();
         _hasStarted = true;
+        Services.GetRequiredService<OrleansListeners.Bindings>().Check();
         // The dashboard calls grains when it starts.
         foreach (var service in hosted.Skip(1))
         {
@@ -124,18 +125,20 @@ internal sealed class OrleansIncarnation(IServiceProvider silo) : IFatalErrorHan
         var lifetime = Services.GetRequiredService<IHostApplicationLifetime>();
         _ending = ending.Register(lifetime.StopApplication);
         _failed.Token.Register(lifetime.StopApplication);
-        return [.. Services.GetServices<IHostedService>()];
+        IHostedService[] hosted = [.. Services.GetServices<IHostedService>()];
+        _status = new OrleansStatus(Services.GetRequiredService<OrleansSilo>());
+        GatewayCheck.Run(Services);
+        return hosted;
     }
 
     // Orleans refuses to stop a silo that is still starting. Its grain directory would then spin in a loop, and occupy a core of a
-    // process that continues. No public method changes the status.
+    // process that continues.
     private async Task AbortAsync()
     {
         var orleans = Services.GetRequiredService<OrleansSilo>();
-        var status = typeof(OrleansSilo).GetProperty("SystemStatus", BindingFlags.Instance | BindingFlags.NonPublic)!;
-        if ($"{status.GetValue(orleans)}" == "Created")
+        if (_status.IsCreated)
             return;
-        status.SetValue(orleans, status.PropertyType.GetField("Running")!.GetValue(null));
+        _status.SetRunning();
         Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         // A cancelled token makes the stop abrupt: it waits for no other silo.
         await orleans.StopAsync(new CancellationToken(canceled: true)).WaitAsync(_abortTimeout)

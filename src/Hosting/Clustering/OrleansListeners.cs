@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Coordination.Hooks;
 using Coordination.Hosting.Ports;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -8,7 +9,8 @@ namespace Coordination.Hosting.Clustering;
 
 /// <summary>Accepts Orleans connections on the sockets that <see cref="ListenEndpoints"/> has opened.</summary>
 /// <remarks>Orleans always listens on a silo port. A standalone silo has none, so that listener accepts nothing.</remarks>
-internal sealed class OrleansListeners(ListenEndpoints places, DescriptorLimit descriptors, ILoggerFactory loggers)
+internal sealed class OrleansListeners(
+    ListenEndpoints places, DescriptorLimit descriptors, OrleansListeners.Bindings bindings, ILoggerFactory loggers)
     : IConnectionListenerFactory, IDisposable
 {
     private static readonly TimeSpan _idleBeforeKeepAlive = TimeSpan.FromSeconds(90);
@@ -21,18 +23,25 @@ internal sealed class OrleansListeners(ListenEndpoints places, DescriptorLimit d
     public static void Install(IServiceCollection services, ListenEndpoints places)
     {
         // The keys are internal to Orleans, but no other service uses keyed listeners.
-        foreach (var listener in services.Where(IsKeyedListener).ToArray())
+        var listeners = services.Where(IsKeyedListener).ToArray();
+        if (listeners.Length != 2)
+            throw OrleansHook.Failure(nameof(OrleansListeners), $"{listeners.Length} listeners are registered instead of 2");
+        var bindings = new Bindings(expected: places.Options.GatewayPort == 0 ? 1 : 2);
+        services.AddSingleton(bindings);
+        foreach (var listener in listeners)
         {
             services.Remove(listener);
             services.AddKeyedSingleton<IConnectionListenerFactory>(
                 listener.ServiceKey,
                 (provider, _) => new OrleansListeners(
-                    places, provider.GetRequiredService<DescriptorLimit>(), provider.GetRequiredService<ILoggerFactory>()));
+                    places, provider.GetRequiredService<DescriptorLimit>(), bindings,
+                    provider.GetRequiredService<ILoggerFactory>()));
         }
     }
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
+        bindings.Add();
         if (endpoint is not IPEndPoint { Port: var port }
             || (port != places.Options.SiloPort && port != places.Options.GatewayPort))
             return ValueTask.FromResult<IConnectionListener>(new ClosedListener(endpoint));
@@ -63,6 +72,21 @@ internal sealed class OrleansListeners(ListenEndpoints places, DescriptorLimit d
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, (int)_keepAliveInterval.TotalSeconds);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveRetries);
         return socket;
+    }
+
+    /// <summary>Counts the listeners that one run of Orleans has bound.</summary>
+    internal sealed class Bindings(int expected)
+    {
+        private int _count;
+
+        public void Add() => Interlocked.Increment(ref _count);
+
+        /// <summary>Call it when Orleans has started.</summary>
+        public void Check()
+        {
+            if (_count < expected)
+                throw OrleansHook.Failure(nameof(OrleansListeners), $"the silo has used {_count} of our {expected} listeners");
+        }
     }
 
     private sealed class ClosedListener(EndPoint endpoint) : IConnectionListener

@@ -1,3 +1,4 @@
+using Coordination.Hooks;
 using Orleans;
 using Orleans.Runtime;
 
@@ -9,9 +10,11 @@ internal sealed class SharedReminderTable(IReminderTable table, StartRetry retry
     /// <summary>Wraps the registered table.</summary>
     public static void Install(IServiceCollection services)
     {
-        var table = services.Single(static service => service.ServiceType == typeof(IReminderTable));
+        var table = services.LastOrDefault(static service => service.ServiceType == typeof(IReminderTable));
+        if (table?.ImplementationType is not { } type)
+            throw OrleansHook.Failure(nameof(SharedReminderTable), "the reminder table is not registered by its type");
         services[services.IndexOf(table)] = ServiceDescriptor.Singleton<IReminderTable>(provider => new SharedReminderTable(
-            (IReminderTable)ActivatorUtilities.CreateInstance(provider, table.ImplementationType!),
+            (IReminderTable)ActivatorUtilities.CreateInstance(provider, type),
             provider.GetRequiredService<StartRetry>()));
     }
 

@@ -1,3 +1,4 @@
+using Coordination.Hooks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -8,15 +9,17 @@ namespace Orleans.Hosting;
 
 /// <summary>Starts and stops the silo, with the reminder table open around it.</summary>
 internal sealed class LocalSiloService(
-    IHostedService silo, LocalReminderTable reminders, IOptions<LocalOrleansOptions> options, TimeProvider time) : IHostedService
+    IHostedService silo, LocalReminderTable reminders, NoListeners listeners, IOptions<LocalOrleansOptions> options,
+    TimeProvider time) : IHostedService
 {
     private bool _isStarted;
 
     /// <summary>Replaces the hosted service of Orleans, whose stop has no timeout.</summary>
     public static void Install(IServiceCollection services)
     {
-        ServiceDescriptor orleans = services.Last(static service =>
-            service.ServiceType == typeof(IHostedService) && service.ImplementationType?.Assembly == typeof(Silo).Assembly);
+        ServiceDescriptor orleans = services.LastOrDefault(static service =>
+            service.ServiceType == typeof(IHostedService) && service.ImplementationType?.Assembly == typeof(Silo).Assembly)
+            ?? throw OrleansHook.Failure(nameof(LocalSiloService), "the hosted service of the silo is not registered");
         services.Remove(orleans);
         services.AddSingleton<IHostedService>(provider => ActivatorUtilities.CreateInstance<LocalSiloService>(
             provider, ActivatorUtilities.CreateInstance(provider, orleans.ImplementationType!)));
@@ -28,6 +31,7 @@ internal sealed class LocalSiloService(
         reminders.Open();
         await silo.StartAsync(cancellationToken);
         _isStarted = true;
+        listeners.CheckBound();
     }
 
     public async Task StopAsync(CancellationToken cancellationToken)

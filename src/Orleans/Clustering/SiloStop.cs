@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Hooks;
 using Coordination.Providers.Records;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -27,11 +28,14 @@ internal sealed class SiloStop(
         {
             if (services[i] is not { ImplementationType: { FullName: "Orleans.Hosting.SiloHostedService" } type })
                 continue;
-            services[i] = ServiceDescriptor.Singleton<IHostedService>(provider => new SiloStop(
+            services[i] = ServiceDescriptor.Singleton<IHostedService, SiloStop>(provider => new SiloStop(
                 (IHostedService)ActivatorUtilities.CreateInstance(provider, type), provider.GetRequiredService<ISiloLifecycle>(),
                 provider.GetRequiredService<RecordStores>().Open<CoordinationClusteringOptions>().Client,
                 provider.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value));
         }
+        // An earlier call may have wrapped it.
+        if (!services.Any(static service => service.ImplementationFactory is Func<IServiceProvider, SiloStop>))
+            throw OrleansHook.Failure(nameof(SiloStop), "SiloHostedService is not registered");
     }
 
     public Task StartAsync(CancellationToken cancellationToken)

@@ -19,6 +19,7 @@ internal static class DatabaseCheck
     public static async Task RunAsync(
         NpgsqlConnection connection, bool isAssumedDurable, CancellationToken cancellationToken)
     {
+        await NoCancelRequests.CheckAsync(connection, cancellationToken);
         await using var command = new NpgsqlCommand(Settings, connection);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         await reader.ReadAsync(cancellationToken);

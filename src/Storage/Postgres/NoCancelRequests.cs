@@ -18,8 +18,34 @@ internal sealed class NoCancelRequests : ILoggerFactory, ILogger
     [ThreadStatic]
     private static bool _isCancelling;
 
+    // The message at which the last cancel request of this thread was interrupted.
+    [ThreadStatic]
+    private static string? _interruptedAt;
+
     private NoCancelRequests()
     {
+    }
+
+    /// <summary>Cancels a command whose response has arrived, which takes one round trip and keeps the connection.</summary>
+    /// <exception cref="DatabaseException">Npgsql was not interrupted before it connected for the cancel request.</exception>
+    public static async Task CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        // Some proxies name no process, and Npgsql then has nothing to cancel.
+        if (connection.ProcessID == 0)
+            return;
+        await using var command = new NpgsqlCommand("SELECT 1", connection);
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        await reader.NextResultAsync(cancellationToken);
+        _interruptedAt = null;
+        command.Cancel();
+        // Npgsql cancels a command only once.
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_interruptedAt?.StartsWith("Attempting to connect", StringComparison.Ordinal) != true)
+        {
+            throw new DatabaseException(
+                $"cannot keep Npgsql {typeof(NpgsqlConnection).Assembly.GetName().Version} from sending cancel requests, which "
+                + "would commit writes without their standby. Use the lowest version of Npgsql that Coordination allows");
+        }
     }
 
     public ILogger CreateLogger(string categoryName) => categoryName == "Npgsql.Connection" ? this : NullLogger.Instance;
@@ -31,8 +57,10 @@ internal sealed class NoCancelRequests : ILoggerFactory, ILogger
     {
         bool isCancelling = _isCancelling;
         _isCancelling = eventId.Id == NpgsqlEventId.CancellingCommand;
-        if (isCancelling)
-            throw new NotSupportedException("commands are not cancelled");
+        if (!isCancelling)
+            return;
+        _interruptedAt = formatter(state, exception);
+        throw new NotSupportedException("commands are not cancelled");
     }
 
     public IDisposable? BeginScope<TState>(TState state)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using static Coordination.Storage.Sqlite.SqliteFile;
 using static Coordination.Storage.Sqlite.Native.SqliteApi;
+using static Coordination.Storage.Sqlite.SqliteFile;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -16,6 +16,8 @@ internal sealed class GatheredWrites
 {
     // On Unix, SQLite takes the length of a write modulo 128 kB.
     private const int Capacity = 124 << 10;
+    // SQLITE_FCNTL_POWERSAFE_OVERWRITE. Without it, SQLite pads a commit, and writes a part of that after the sync.
+    private const int PowersafeOverwrite = 13;
 
     private readonly SqliteFile _wal;
     private readonly TransferMethod _read;
@@ -29,9 +31,11 @@ internal sealed class GatheredWrites
     private int _length;
 
     /// <param name="database">A connection that syncs each commit, and has read from the file.</param>
+    /// <exception cref="PlatformNotSupportedException">SQLite would not end each commit with a sync of this WAL.</exception>
     public GatheredWrites(SqliteDatabase database)
     {
-        _wal = FindWal(database.Handle) ?? throw new InvalidOperationException($"the WAL of {database.Path} is not open");
+        _wal = FindWal(database.Handle) ?? throw Unsupported(database, "SQLite returns no open WAL");
+        CheckSyncIsLast(database);
         _read = _wal.GetMethod<TransferMethod>(Slot.Read);
         _write = _wal.GetMethod<TransferMethod>(Slot.Write);
         _sync = _wal.GetMethod<SyncMethod>(Slot.Sync);
@@ -62,6 +66,21 @@ internal sealed class GatheredWrites
         }
     }
 
+    private static void CheckSyncIsLast(SqliteDatabase database)
+    {
+        string? synchronous = database.QueryText("PRAGMA synchronous");
+        if (synchronous != "2")
+            throw Unsupported(database, $"SQLite has synchronous = {synchronous} instead of 2");
+        // A negative value asks for the setting.
+        int isPowersafe = -1;
+        int result = sqlite3_file_control(database.Handle, schema: 0, PowersafeOverwrite, ref isPowersafe);
+        if (result != SQLITE_OK || isPowersafe != 1)
+            throw Unsupported(database, "SQLite has no powersafe overwrite, so it would write after the sync");
+    }
+
+    private static PlatformNotSupportedException Unsupported(SqliteDatabase database, string cause) =>
+        new($"cannot gather the writes to {database.Path}: {cause}. Use the build of SQLite that comes with Coordination");
+
     private void Replace<T>(Slot slot, T method)
         where T : Delegate
     {
@@ -81,9 +100,11 @@ internal sealed class GatheredWrites
         return result == SQLITE_OK ? _sync(file, flags) : result;
     }
 
-    // SQLite writes at most a page at a time, which always fits into the empty buffer.
     private int Write(nint file, nint bytes, int length, long offset)
     {
+        // SQLite writes at most a page at a time. An exception must not cross its frames.
+        if (length > Capacity)
+            return SQLITE_IOERR;
         if (offset != _offset + _length || _length + length > Capacity)
         {
             int result = WriteBuffer();

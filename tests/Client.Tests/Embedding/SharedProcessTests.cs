@@ -4,6 +4,7 @@ using System.Diagnostics.Tracing;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using Coordination.Protocol;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Tests.Embedding;
@@ -17,7 +18,8 @@ public sealed class SharedProcessTests : EmbeddingTest
     [
         "Environment.Exit", "Environment.FailFast", "Environment.set_ExitCode", "Environment.SetEnvironmentVariable",
         "Environment.set_CurrentDirectory", "PosixSignalRegistration.", "Console.", "AppContext.SetSwitch", "AppContext.SetData",
-        "AppDomain.add_", "ThreadPool.SetM", "GCSettings.set_",
+        "AppDomain.add_", "ThreadPool.SetM", "GCSettings.set_", "Batteries_V2.", "raw.", "SqliteConnection.",
+        "DbProviderFactories.", "NpgsqlLoggingConfiguration.", "Encoding.RegisterProvider", "CultureInfo.set_Default",
     ];
 
     [Fact]
@@ -32,6 +34,24 @@ public sealed class SharedProcessTests : EmbeddingTest
         // The executable handles signals, and enables inline socket completions.
         Assert.Contains("PosixSignalRegistration.Create", ProcessWideCallsOf("Silo"));
         Assert.Contains("Environment.SetEnvironmentVariable", ProcessWideCallsOf("Silo"));
+    }
+
+    [Fact]
+    public async Task Settings_of_the_applications_SQLite_do_not_reach_the_server()
+    {
+        using var own = new SqliteConnection("Data Source=:memory:");
+        own.Open();
+        using var large = new SqliteCommand("SELECT randomblob(500000)", own);
+        SQLitePCL.raw.sqlite3_hard_heap_limit64(200_000);
+        try
+        {
+            await (await StartAsync([])).Client.CreateAsync("/large", new byte[500_000]);
+            Assert.Equal(SQLitePCL.raw.SQLITE_NOMEM, Assert.Throws<SqliteException>(large.ExecuteScalar).SqliteErrorCode);
+        }
+        finally
+        {
+            SQLitePCL.raw.sqlite3_hard_heap_limit64(0);
+        }
     }
 
     [LinuxFact]

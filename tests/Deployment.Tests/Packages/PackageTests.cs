@@ -55,8 +55,37 @@ public sealed class PackageTests(PackedLibraries packages)
         var references = s_serverProjects.SelectMany(static project =>
             XDocument.Load(Path.Combine(RepositoryRoot.Path, "src", project, $"Coordination.{project}.csproj"))
                 .Descendants("PackageReference").Select(static reference => reference.Attribute("Include")!.Value));
-        // ASP.NET Core contains it.
-        Assert.Empty(references.Except(dependencies).Except(["Microsoft.Extensions.Logging.Abstractions"]));
+        // ASP.NET Core contains the first, and the package itself the second.
+        Assert.Empty(references.Except(dependencies).Except(["Microsoft.Extensions.Logging.Abstractions", "SourceGear.sqlite3"]));
+    }
+
+    [Theory]
+    [InlineData("Coordination.Embedded")]
+    [InlineData("Orleans.Local")]
+    public void Package_contains_its_own_SQLite(string name)
+    {
+        using var package = ZipFile.OpenRead(Directory.GetFiles(packages.Folder, $"{name}.*").Single());
+        Assert.NotNull(package.GetEntry("runtimes/linux-musl-x64/native/libe_sqlite3_coordination.so"));
+        Assert.NotNull(package.GetEntry("runtimes/osx-arm64/native/libe_sqlite3_coordination.dylib"));
+        Assert.NotNull(package.GetEntry("runtimes/win-x64/native/e_sqlite3_coordination.dll"));
+    }
+
+    [Fact]
+    public void Packages_need_no_SQLite_and_allow_only_patches_of_hooked_ones()
+    {
+        var versions = Directory.GetFiles(packages.Folder).SelectMany(static file =>
+        {
+            using var package = ZipFile.OpenRead(file);
+            return Specification(package).Where(static element => element.Name.LocalName == "dependency");
+        }).ToLookup(static element => element.Attribute("id")!.Value, static element => element.Attribute("version")!.Value);
+        Assert.DoesNotContain(versions, static package => package.Key.Contains("sqlite", StringComparison.OrdinalIgnoreCase));
+        Assert.NotEmpty(versions["Microsoft.Orleans.Core"]);
+        Assert.NotEmpty(versions["Npgsql"]);
+        foreach (string package in ReadmeProgram.HookedPackages)
+        {
+            var lowest = Version.Parse(ReadmeProgram.VersionOf(package));
+            Assert.All(versions[package], range => Assert.Equal($"[{lowest}, {lowest.Major}.{lowest.Minor + 1}.0)", range));
+        }
     }
 
     [Fact]

@@ -21,6 +21,12 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         XDocument.Load(Path.Combine(RepositoryRoot.Path, "Directory.Packages.props")).Descendants("PackageVersion").ToDictionary(
             static package => package.Attribute("Include")!.Value, static package => package.Attribute("Version")!.Value));
 
+    /// <summary>The packages on whose internals we depend, and whose version an application chooses.</summary>
+    public static IEnumerable<string> HookedPackages =>
+        s_versions.Value.Keys.Where(static package => package.Split('.') is ["Microsoft", "Orleans", ..] or ["Npgsql"]);
+
+    public Func<string, string> ChooseVersion { get; init; } = VersionOf;
+
     public static async Task<ReadmeProgram> ReadAsync(string page)
     {
         var code = await DocumentationPage.ReadCodeAsync(page);
@@ -32,8 +38,9 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         return new ReadmeProgram($"First.{name}", packages, code["csharp"].First(), code["text"].First());
     }
 
-    /// <summary>The version of a package of this repository, or of one that it uses.</summary>
-    public static string VersionOf(string package) => IsOwn(package) ? s_version : s_versions.Value[package];
+    /// <summary>The version of a package of this repository, or the lowest of one that it uses.</summary>
+    public static string VersionOf(string package) =>
+        IsOwn(package) ? s_version : s_versions.Value[package].Split(',')[0].Trim('[');
 
     /// <summary>Writes a project with the program.</summary>
     /// <param name="folder">The folder above the project.</param>
@@ -76,10 +83,10 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
 
     private static bool IsOwn(string package) => package.Split('.') is ["Coordination", ..] or ["Orleans", "Local"];
 
-    private static string Reference(string package, bool isClone)
+    private string Reference(string package, bool isClone)
     {
         if (!isClone || !IsOwn(package))
-            return $"""<PackageReference Include="{package}" Version="{VersionOf(package)}" />""";
+            return $"""<PackageReference Include="{package}" Version="{ChooseVersion(package)}" />""";
         string project = Path.Combine(RepositoryRoot.Path, "src", package["Coordination.".Length..], $"{package}.csproj");
         return $"""<ProjectReference Include="{project}" />""";
     }

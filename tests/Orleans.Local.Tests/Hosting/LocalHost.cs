@@ -10,12 +10,14 @@ public sealed class LocalHost : IAsyncDisposable
     private readonly ServiceProvider _services;
     private IHostedService[] _started = [];
 
-    public LocalHost(Action<LocalOrleansOptions>? configure = null, TimeProvider? time = null)
+    public LocalHost(
+        Action<LocalOrleansOptions>? configure = null, TimeProvider? time = null, Action<IServiceCollection>? change = null)
     {
         ServiceCollection services = new();
         if (time is not null) services.AddSingleton(time);
         services.AddLocalOrleans(options => options.GrainAssemblies.Add(typeof(LocalHost).Assembly));
         if (configure is not null) services.AddLocalOrleans(configure);
+        change?.Invoke(services);
         _services = services.BuildServiceProvider();
     }
 

@@ -61,6 +61,16 @@ public sealed class GatewayPipeTests
     }
 
     [Fact]
+    public async Task Excessive_length_is_reported_with_its_limit()
+    {
+        await _fromClient.Writer.WriteAsync((byte[])[.. s_introduction, 1, 0, 0, 0, .. BitConverter.GetBytes(2_000_000_000)]);
+
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(ReadAllAsync);
+
+        Assert.EndsWith("has 2000000000 bytes; the limit is 1073741823", failure.Message);
+    }
+
+    [Fact]
     public async Task Calls_are_read_in_turns_and_not_while_responses_wait()
     {
         int length = Message("sys.client/a+silo+10.0.0.1+CN=a+b").Length;

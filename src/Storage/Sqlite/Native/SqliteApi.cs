@@ -104,6 +104,9 @@ internal static class SqliteApi
     public static extern int sqlite3_file_control(ConnectionHandle connection, nint schema, int operation, out nint value);
 
     [DllImport(Library, CallingConvention = Cdecl)]
+    public static extern int sqlite3_file_control(ConnectionHandle connection, nint schema, int operation, ref int value);
+
+    [DllImport(Library, CallingConvention = Cdecl)]
     public static extern int sqlite3_wal_autocheckpoint(ConnectionHandle connection, int pages);
 
     [DllImport(Library, CallingConvention = Cdecl)]
@@ -126,7 +129,8 @@ internal static class SqliteApi
 
     [DllImport(Library, CallingConvention = Cdecl)]
     public static extern int sqlite3_prepare_v3(
-        ConnectionHandle connection, [MarshalAs(Utf8)] string sql, int length, uint flags, out StatementHandle statement, nint rest = 0);
+        ConnectionHandle connection, [MarshalAs(Utf8)] string sql, int length, uint flags, out StatementHandle statement,
+        nint rest = 0);
 
     [DllImport(Library, CallingConvention = Cdecl)]
     public static extern int sqlite3_step(StatementHandle statement);
