@@ -35,18 +35,21 @@ namespace Coordination.Engine;
 internal sealed class CoordinationState
 {
     private const int MaxReusedBuffer = 64 << 10;
+    private const int BytesPerCounter = 72;
 
     private readonly Dictionary<long, Session> _sessions = [];
     private readonly Dictionary<string, long> _counters = [];
     private readonly ISessionListener? _listener;
     private readonly JuteBuffer _responseBuffer = new();
     private HashSet<Znode>? _unsettledAcls;
+    private long _bytesBesideTree;
 
     /// <summary>Creates an empty state, for a <see cref="StateLoader"/>.</summary>
     public CoordinationState(ISessionListener? listener = null)
     {
         _listener = listener;
         Quotas = new QuotaTable(Tree);
+        UpdateSubscribers = new UpdateSubscribers(Watches, Tree.Acls);
     }
 
     public ZnodeTree Tree { get; } = new();
@@ -55,7 +58,7 @@ internal sealed class CoordinationState
     public WatchTable Watches { get; } = new();
 
     /// <summary>The subscriptions of this silo's clients. Not determined by the log.</summary>
-    public UpdateSubscribers UpdateSubscribers { get; } = new();
+    public UpdateSubscribers UpdateSubscribers { get; }
 
     public ExpiringZnodes ExpiringZnodes { get; } = new();
 
@@ -80,6 +83,9 @@ internal sealed class CoordinationState
     internal QuotaTable Quotas { get; }
 
     public int EphemeralCount { get; private set; }
+
+    /// <summary>The memory of the znodes, the sessions and the counters.</summary>
+    public long MemoryBytes => Tree.MemoryBytes + _bytesBesideTree;
 
     /// <summary>The next number of a named counter; 0 for a new one.</summary>
     public long NextOfCounter(string name) => _counters.GetValueOrDefault(name);
@@ -148,7 +154,10 @@ internal sealed class CoordinationState
     internal void EndSession(long id)
     {
         if (_sessions.Remove(id, out var closed))
+        {
             SessionsBySilo.Remove(closed);
+            _bytesBesideTree -= closed.MemoryBytes;
+        }
         _listener?.SessionClosed(id);
     }
 
@@ -161,7 +170,12 @@ internal sealed class CoordinationState
             AddToOwner(node, record.Path.Length);
     }
 
-    internal void LoadCounter(string name, long next) => _counters[name] = next;
+    internal void SetCounter(string name, long next)
+    {
+        if (!_counters.ContainsKey(name))
+            _bytesBesideTree += BytesPerCounter + (2 * name.Length);
+        _counters[name] = next;
+    }
 
     internal void Loaded(CheckpointState checkpoint)
     {
@@ -242,7 +256,7 @@ internal sealed class CoordinationState
                 if (HasPartialEntry)
                     (_unsettledAcls ??= []).Add(node);
                 if (UpdateSubscribers.HasSubscriber(change.Path.Span))
-                    UpdateSubscribers.AclSet(change.Path.Span, node, header.Zxid, header.Time, AclOf(node));
+                    UpdateSubscribers.AclSet(change.Path.Span, node, header);
                 results.Add(new ChangeResult(change.Path, node.Stat));
                 break;
             case EntryKind.OpenSession:
@@ -264,7 +278,7 @@ internal sealed class CoordinationState
                 EndSession(change.SessionId);
                 break;
             case EntryKind.Counter:
-                _counters[Encoding.UTF8.GetString(change.Data.Span)] = change.LongNumber;
+                SetCounter(Encoding.UTF8.GetString(change.Data.Span), change.LongNumber);
                 break;
             case EntryKind.Epoch:
                 Epoch = change.Number;
@@ -287,14 +301,18 @@ internal sealed class CoordinationState
     {
         _responseBuffer.Clear(MaxReusedBuffer);
         ResponseCodec.Write(_responseBuffer, entry.Change, results);
-        (_sessions[entry.Header.SessionId].Responses ??= new StoredResponses())
-            .Add(entry.Once, entry.Header.Zxid, _responseBuffer.WrittenSpan);
+        var session = _sessions[entry.Header.SessionId];
+        long before = session.MemoryBytes;
+        session.Responses ??= new StoredResponses();
+        session.Responses.Add(entry.Once, entry.Header.Zxid, _responseBuffer.WrittenSpan);
+        _bytesBesideTree += session.MemoryBytes - before;
     }
 
     private Session AddSession(SessionRecord record)
     {
         var session = new Session(record);
         _sessions.Add(session.Id, session);
+        _bytesBesideTree += session.MemoryBytes;
         SessionsBySilo.Attach(session, record.Silo, record.AttachZxid);
         return session;
     }
@@ -311,7 +329,7 @@ internal sealed class CoordinationState
         if (Quotas.AreAffectedBy(path))
             Quotas.Created(path, node);
         if (UpdateSubscribers.HasSubscriber(path))
-            UpdateSubscribers.Created(path, node, AclOf(node));
+            UpdateSubscribers.Created(path, node, header);
         Watches.Created(path, header.Zxid, RestrictedAclOf(node), RestrictedAclOf(node.Parent!));
         return result;
     }
@@ -322,13 +340,13 @@ internal sealed class CoordinationState
         var node = NodeAt(path);
         int lengthBefore = node.Data.Length;
         bool hasSubscriber = UpdateSubscribers.HasSubscriber(path);
-        var before = hasSubscriber ? UpdateSubscribers.DataOf(node) : default;
+        var before = hasSubscriber ? UpdateSubscribers.PreviousDataOf(node) : default;
         Tree.SetData(node, change.Data.Span, change.HasData, change.Number, header.Zxid, header.Time);
         var result = new ChangeResult(change.Path, node.Stat);
         if (Quotas.AreAffectedBy(path))
             Quotas.DataSet(path, node, lengthBefore);
         if (hasSubscriber)
-            UpdateSubscribers.DataSet(path, node, before, AclOf(node));
+            UpdateSubscribers.DataSet(path, node, header, before);
         Watches.DataChanged(path, header.Zxid, RestrictedAclOf(node));
         return result;
     }
@@ -338,19 +356,18 @@ internal sealed class CoordinationState
         var node = NodeAt(path);
         var acl = RestrictedAclOf(node);
         if (UpdateSubscribers.HasSubscriber(path))
-            UpdateSubscribers.Deleted(path, node, header.Zxid, header.Time, AclOf(node));
+            UpdateSubscribers.Deleted(path, node, header);
         Tree.Delete(node, path, header.Zxid);
         if (Quotas.AreAffectedBy(path))
             Quotas.Deleted(path, node);
         if (node.Owner != 0)
             RemoveFromOwner(node, path.Length);
+        node.DropData();
         Watches.Deleted(path, header.Zxid, acl, RestrictedAclOf(node.Parent!));
     }
 
     // Null if everybody may read the znode.
     private Protocol.Acl[]? RestrictedAclOf(Znode node) => node.AclId == AclTable.OpenId ? null : Tree.Acls.ArrayOf(node.AclId);
-
-    private Protocol.Acl[] AclOf(Znode node) => Tree.Acls.ArrayOf(node.AclId);
 
     private void AddToOwner(Znode node, int pathLength)
     {

@@ -24,7 +24,6 @@ internal static class GatewayServices
         services.AddSingleton<ClientConnectionFactory>().AddSingleton<AttachedSession.Factory>();
         services.AddSingleton<ConnectionReads.Factory>().AddSingleton<ConnectionWrites.Factory>();
         services.AddSingleton<RequestExecutor.Factory>().AddSingleton<UpdateWatches.Factory>().AddSingleton<SaslLogin.Factory>();
-        services.AddSingleton<ReplayPlaces>();
         services.AddSingleton<ConnectionTable>().AddSingleton<ConnectionThrottle>().AddSingleton<SessionIds>();
         services.AddSingleton<ChildListCache>().AddSingleton<ClientBackups>().AddSingleton<LargeRequests>();
         services.AddSingleton<PastSearches>().AddSingleton<OperatorAudit>();

@@ -1,6 +1,7 @@
 using Coordination.Grains.Messages;
 using Coordination.Server;
 using Coordination.Server.Cluster;
+using Coordination.Server.Memory;
 using Coordination.Server.Terms;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
@@ -16,15 +17,12 @@ namespace Coordination.Grains;
 /// the single writer. That works on the silo's thread for commits, so no turn of the grain waits for the database. Without
 /// <c>--forward-writes</c>, there is no endpoint.</remarks>
 internal sealed class LogGrain(
-    GrainOptions options, ILog log, Replica replica, ClusterView cluster, ILogger<LogGrain> logger, GrainEndpoint? endpoint = null)
-    : Grain, ILogGrain, ILogWriterGrain
+    GrainOptions options, ILog log, Replica replica, ClusterView cluster, MemoryBudget memory, ILogger<LogGrain> logger,
+    GrainEndpoint? endpoint = null) : Grain, ILogGrain, ILogWriterGrain
 {
-    private const int MaxRowsWaiting = 1024;
-
     private static readonly TimeSpan _subscriptionDuration = TimeSpan.FromMinutes(5);
 
-    private readonly ObserverManager<ICommittedRowObserver, ObserverFeed<CommittedRow>> _observers =
-        new(_subscriptionDuration, logger);
+    private readonly ObserverManager<ICommittedRowObserver, ObserverFeed> _observers = new(_subscriptionDuration, logger);
     private TaskScheduler _scheduler = TaskScheduler.Default;
 
     private bool IsOnObserver => cluster.Role == SiloRole.Observer;
@@ -69,7 +67,7 @@ internal sealed class LogGrain(
         CheckIsEnabled();
         _observers.ClearExpired();
         if (!_observers.Observers.TryGetValue(replica, out var feed) || feed.HasFailed)
-            feed = new ObserverFeed<CommittedRow>(replica.CommittedAsync, MaxRowsWaiting);
+            feed = new ObserverFeed(replica, memory);
         _observers.Subscribe(replica, feed);
         return Task.CompletedTask;
     }

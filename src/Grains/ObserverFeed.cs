@@ -1,26 +1,33 @@
+using Coordination.Grains.Messages;
+using Coordination.Server.Memory;
+
 namespace Coordination.Grains;
 
-/// <summary>Sends messages to an observer in order, each after the observer has processed the previous one.</summary>
-/// <remarks>Used in turns of its grain only. A slow observer does not delay others.</remarks>
-/// <param name="send">Sends a message.</param>
-/// <param name="maxWaiting">How many messages may wait before the feed fails.</param>
-internal sealed class ObserverFeed<TMessage>(Func<TMessage, Task> send, int maxWaiting)
+/// <summary>Sends rows to an observer in order, each after the observer has processed the previous one.</summary>
+/// <remarks>Used in turns of its grain only. A slow observer does not delay others. All feeds share the latest rows, so the limit
+/// of one also holds for all together.</remarks>
+internal sealed class ObserverFeed(ICommittedRowObserver observer, MemoryBudget memory)
 {
-    private readonly Queue<TMessage> _waiting = new();
+    private const int MaxRows = 1024;
+
+    private readonly Queue<CommittedRow> _waiting = new();
+    private long _bytes;
     private bool _isSending;
     private Exception? _failure;
 
-    /// <summary>Whether the observer failed or was too slow, and receives no more messages.</summary>
+    /// <summary>Whether the observer failed or was too slow, and receives no more rows.</summary>
     public bool HasFailed => _failure is not null;
 
     /// <exception cref="InvalidOperationException">The observer has failed or was too slow.</exception>
-    public void Send(TMessage message)
+    public void Send(CommittedRow row)
     {
-        if (_waiting.Count >= maxWaiting)
-            Fail(new InvalidOperationException($"the observer is too slow: {maxWaiting} messages are waiting"));
+        if (_waiting.Count >= MaxRows || _bytes > memory.Limit / 4)
+            Fail(new InvalidOperationException($"the observer is too slow: {_waiting.Count} rows with {_bytes >> 10} kB wait"));
         if (_failure is not null)
             throw new InvalidOperationException("the observer no longer receives messages after an earlier failure", _failure);
-        _waiting.Enqueue(message);
+        _waiting.Enqueue(row);
+        _bytes += row.Body.Length;
+        memory.Values.Hold(new SharedValue(row.Body, null));
         if (!_isSending)
             _ = SendAllAsync();
     }
@@ -30,8 +37,8 @@ internal sealed class ObserverFeed<TMessage>(Func<TMessage, Task> send, int maxW
         _isSending = true;
         try
         {
-            while (_waiting.TryDequeue(out var message))
-                await send(message);
+            while (_waiting.Count > 0)
+                await observer.CommittedAsync(Take());
         }
         catch (Exception e)
         {
@@ -40,9 +47,18 @@ internal sealed class ObserverFeed<TMessage>(Func<TMessage, Task> send, int maxW
         _isSending = false;
     }
 
+    private CommittedRow Take()
+    {
+        var row = _waiting.Dequeue();
+        _bytes -= row.Body.Length;
+        memory.Values.Release(new SharedValue(row.Body, null));
+        return row;
+    }
+
     private void Fail(Exception failure)
     {
         _failure ??= failure;
-        _waiting.Clear();
+        while (_waiting.Count > 0)
+            Take();
     }
 }

@@ -26,6 +26,7 @@ internal sealed class ZnodeGrain(
 {
     // The length of a read's record without its path.
     private const int ReadLength = 5;
+    private const int BytesPerString = 32;
 
     private static readonly TimeSpan _sweepPeriod = TimeSpan.FromSeconds(5);
 
@@ -86,7 +87,7 @@ internal sealed class ZnodeGrain(
     }
 
     public Task<ZnodeData> GetAsync(SessionTicket? ticket = null) => ReadAsync(
-        ticket, Permissions.Read, static (_, node) => node.Data.Length,
+        ticket, Permissions.Read, static (_, node) => (node.Data.Length, 0),
         static (state, node, _) => new ZnodeData(node.HasData ? node.Data.ToArray() : null, node.Stat, state.LastZxid));
 
     public Task<ZnodeStat> FindAsync(SessionTicket? ticket = null) => LookAsync(
@@ -103,7 +104,7 @@ internal sealed class ZnodeGrain(
         (await WriteAsync(new DeleteOperation(_path, expectedVersion), ticket)).Zxid;
 
     public Task<Messages.ZnodeChildren> GetChildrenAsync(SessionTicket? ticket = null) => ReadAsync(
-        ticket, Permissions.Read, static (_, node) => node.Children.NameBytes + node.ChildCount,
+        ticket, Permissions.Read, static (_, node) => SizeOfNames(node),
         static (state, node, _) => new Messages.ZnodeChildren(CopyNames(node), node.Stat, state.LastZxid));
 
     public Task<ZnodeAcl> GetAclAsync(SessionTicket? ticket = null) =>
@@ -167,8 +168,12 @@ internal sealed class ZnodeGrain(
         return await OpenSubscriptions().SubscribeAsync(observer, subscriber, ticket?.Seen ?? 0);
     }
 
-    private static long SizeOfAcl(CoordinationState state, Znode node) =>
-        state.Tree.Acls[node.AclId].ToArray().Sum(static entry => entry.Identity.Id?.Length ?? 0);
+    private static (long Bytes, long Overhead) SizeOfAcl(CoordinationState state, Znode node) =>
+        (state.Tree.Acls[node.AclId].ToArray().Sum(static entry => entry.Identity.Id?.Length ?? 0), 0);
+
+    // A string has two bytes for each character.
+    private static (long Bytes, long Overhead) SizeOfNames(Znode node) =>
+        (node.Children.NameBytes + node.ChildCount, node.Children.NameBytes + ((long)BytesPerString * node.ChildCount));
 
     private static string[] CopyNames(Znode node)
     {
@@ -216,7 +221,7 @@ internal sealed class ZnodeGrain(
     // A missing znode may have been created on another silo, by a client that has notified this one. So it is looked up again after
     // a sync. FindAsync needs no sync, because a client that waits for a znode subscribes to it.
     private Task<T> ReadAsync<T>(
-        SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, long> sizeOf,
+        SessionTicket? ticket, Permissions needed, Func<CoordinationState, Znode, (long Bytes, long Overhead)> sizeOf,
         Func<CoordinationState, Znode, Identity[], T> read)
     {
         return LookAsync(
@@ -232,7 +237,7 @@ internal sealed class ZnodeGrain(
 
     private async Task<T> LookAsync<T>(
         SessionTicket? ticket, Func<CoordinationState, Identity[], T> look,
-        Func<CoordinationState, Identity[], long>? measure = null, bool confirmsMissing = false)
+        Func<CoordinationState, Identity[], (long Bytes, long Overhead)>? measure = null, bool confirmsMissing = false)
     {
         var caller = await host.Verifier.VerifyAsync(Path, ticket);
         long seen = ticket?.Seen ?? 0;
@@ -241,8 +246,8 @@ internal sealed class ZnodeGrain(
         {
             if (measure is not null)
             {
-                long size = await host.Reader.LookAsync(Path, seen, state => measure(state, caller.Identities));
-                await windows.ReserveAsync(Path, size);
+                var size = await host.Reader.LookAsync(Path, seen, state => measure(state, caller.Identities));
+                await windows.ReserveAsync(Path, size.Bytes, size.Overhead);
             }
             result = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
         }

@@ -54,7 +54,9 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     public int CheckpointedLevel { get; set; }
 
     /// <summary>How many watches the last entry has fired. The caller holds the lock.</summary>
-    public long EventsOfLastEntry => State.Watches.Fired - _firedBeforeEntry;
+    public long EventsOfLastEntry => Fired - _firedBeforeEntry;
+
+    private long Fired => State.Watches.Fired + State.UpdateSubscribers.Fired;
 
     /// <summary>Raised after a row was applied, on the thread that applies the log, which must not be blocked.</summary>
     public event Action<LogRow>? RowApplied;
@@ -71,7 +73,7 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     /// <returns>The rest of the work, after which the caller calls <see cref="End"/>; null if the entry is applied.</returns>
     internal IncrementalApply? Apply(in LogEntry entry, List<ChangeResult> results)
     {
-        _firedBeforeEntry = State.Watches.Fired;
+        _firedBeforeEntry = Fired;
         var rest = State.Begin(entry, results);
         if (rest is null)
             Volatile.Write(ref _lastZxid, State.LastZxid);

@@ -26,6 +26,7 @@ internal static class ServerServices
         services.AddSingleton<WriteAdmission>().AddSingleton<GrainAdmission>().AddSingleton<SlowedClients>();
         services.AddSingleton<SessionAdmission>().AddSingleton<MemoryBudget>();
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
+        services.AddSingleton(static provider => provider.GetRequiredService<MemoryBudget>().LogReads);
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
         services.AddSingleton<GrainReadiness>().AddSingleton<ExtensionsPublisher>().AddSingleton<ConfigPublisher>();
         services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>().AddSingleton<ActivityRecorder>();

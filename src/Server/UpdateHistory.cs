@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Coordination.Engine.Following;
 using Coordination.Server.History;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server;
@@ -11,59 +12,51 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
 {
     private const int PrecedingRows = 1024;
     private const int MaxSearches = 3;
-    private const int MaxAclSearches = 2;
+    private const int MaxReads = 4;
 
     private static readonly HistoryLimits _limits = new();
 
-    private readonly SemaphoreSlim _aclSearches = new(MaxAclSearches);
+    private readonly SemaphoreSlim _reads = new(MaxReads);
 
     /// <summary>Reads the updates that <see cref="PastAccess"/> allows a client to see, row by row.</summary>
     /// <param name="scope">The client and the znodes.</param>
     /// <param name="after">Only updates after this zxid are returned.</param>
     /// <param name="through">The last zxid to return; this silo has applied it.</param>
-    /// <returns>Parts of the stream. The list of a part is reused for the next one. The first gap is reported in its place, and
+    /// <param name="lease">Reserves the memory of the replay.</param>
+    /// <returns>Parts of the stream. The list of a part is emptied for the next one. The first gap is reported in its place, and
     /// all others together at the end, because clients read their znodes again after each report.</returns>
     /// <exception cref="LogHistoryChangedException">The log does not go back that far, or rows that are only read for previous
     /// values were trimmed meanwhile. <see cref="ReachesBackAsync"/> distinguishes the two.</exception>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async IAsyncEnumerable<ReplayPart> ReadAsync(
-        PastScope scope, long after, long through, [EnumeratorCancellation] CancellationToken cancellationToken)
+        PastScope scope, long after, long through, LogReadRoom.Lease lease,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var start = await FindAsync(after, cancellationToken);
+        // The search takes a turn like a chunk, because thousands of streams can resume together.
+        await lease.ReserveAsync(ReplayRows.ReadBytes, cancellationToken);
+        var (start, lastPreceding) = await FindAsync(after, cancellationToken);
+        lease.Release(ReplayRows.ReadBytes);
         var replay = new UpdateReplay(scope.Top, scope.IsRecursive);
-        // The search for later ACLs needs no limit of its own: it reads the rows that the replay reads.
-        var access = new ReplayAccess(
-            new PastAccess(log, replica, scope, long.MaxValue), scope,
-            new EarlierAcls(log, scope, HistoryCursor.EndOf(start.Position), _limits.PageCost), _aclSearches);
-        List<ZnodeUpdate> updates = [], visible = [];
-        long firstGap = 0, lastGap = 0;
-        await foreach (var row in log.ReadAsync(start, cancellationToken))
+        var chunk = new ReplayRows(log, start, replay, after, through, lease, _reads);
+        var access = AccessAfter(start);
+        while (await chunk.ReadNextAsync(cancellationToken))
         {
-            if (row.FirstZxid > through)
-                break;
-            updates.Clear();
-            visible.Clear();
-            replay.Read(row.Body, after, through, updates);
-            if (replay.HasForgottenAcls)
-                access.StopSearching();
-            for (int i = 0; i < updates.Count; i++)
-            {
-                long zxid = updates[i].Zxid;
-                if (!await access.TryAddAsync(updates[i], row.Position, visible, cancellationToken))
-                    (firstGap, lastGap) = (firstGap == 0 ? zxid : firstGap, zxid);
-                if (zxid != firstGap || (i + 1 < updates.Count && updates[i + 1].Zxid == zxid))
-                    continue;
-                yield return new ReplayPart(zxid, visible, HasGap: true);
-                visible.Clear();
-            }
-            if (row.LastZxid > after)
-                yield return new ReplayPart(Math.Min(row.LastZxid, through), visible, HasGap: false);
+            await foreach (var part in ReadChunkAsync(chunk.Rows, replay, access, after, through, cancellationToken))
+                yield return part;
+            var laterStart = await chunk.SkipLargeRowsAsync(lastPreceding, cancellationToken);
+            if (laterStart is not null)
+                access = AccessAfter(laterStart.Value);
         }
-        if (lastGap > firstGap)
+        if (access.LastGap > access.FirstGap)
             yield return new ReplayPart(through, [], HasGap: true);
+
+        // The search for later ACLs needs no limit of its own: it reads the rows that the replay reads.
+        ReplayAccess AccessAfter(LogTail row) => new(
+            new PastAccess(log, replica, scope, long.MaxValue, lease), scope,
+            new EarlierAcls(log, scope, HistoryCursor.EndOf(row.Position), _limits.PageCost, lease), replay);
     }
 
-    public void Dispose() => _aclSearches.Dispose();
+    public void Dispose() => _reads.Dispose();
 
     /// <summary>Whether the log contains all updates after a zxid.</summary>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
@@ -77,10 +70,48 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
         throw new LogUnavailableException("cannot find the beginning of the log, which is being trimmed");
     }
 
+    private static async IAsyncEnumerable<ReplayPart> ReadChunkAsync(
+        IReadOnlyList<LogRow> rows, UpdateReplay replay, ReplayAccess access, long after, long through,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        List<ZnodeUpdate> visible = [];
+        foreach (var row in rows)
+        {
+            // The zxid of the previous update of this row.
+            long zxid = -1;
+            foreach (var update in replay.Read(row.Body, after, through))
+            {
+                if (zxid == access.FirstGap && update.Zxid != zxid)
+                {
+                    yield return new ReplayPart(zxid, visible, HasGap: true);
+                    visible.Clear();
+                }
+                zxid = update.Zxid;
+                await access.AddAsync(update, row.Position, visible, cancellationToken);
+                if (visible.Count < ReplayRows.MaxUpdates)
+                    continue;
+                // One update stays, because it may turn out to be the last of its entry.
+                var kept = visible[^1];
+                visible.RemoveAt(visible.Count - 1);
+                yield return new ReplayPart(zxid - 1, visible, HasGap: false);
+                visible.Clear();
+                visible.Add(kept);
+            }
+            if (zxid == access.FirstGap)
+            {
+                yield return new ReplayPart(zxid, visible, HasGap: true);
+                visible.Clear();
+            }
+            if (row.LastZxid > after)
+                yield return new ReplayPart(Math.Min(row.LastZxid, through), visible, HasGap: false);
+            visible.Clear();
+        }
+    }
+
     private async ValueTask<LogTail?> ReadBeginningAsync(CancellationToken cancellationToken) =>
         await log.ReadTailAtAsync(await log.ReadFirstPositionAsync(cancellationToken) - 1, cancellationToken);
 
-    private async ValueTask<LogTail> FindAsync(long after, CancellationToken cancellationToken)
+    private async ValueTask<(LogTail Start, long LastPreceding)> FindAsync(long after, CancellationToken cancellationToken)
     {
         // Rows that are trimmed during a search make another one necessary.
         for (int searches = 0; searches < MaxSearches; searches++)
@@ -92,7 +123,7 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
             if (await FindAsync(kept, after, cancellationToken) is not { } last)
                 continue;
             long before = Math.Max(kept.Position, last.Position - PrecedingRows);
-            return await log.ReadTailAtAsync(before, cancellationToken) ?? last;
+            return (await log.ReadTailAtAsync(before, cancellationToken) ?? last, last.Position);
         }
         throw new LogUnavailableException($"cannot find zxid 0x{after:x} in the log, which is being trimmed");
     }
@@ -118,6 +149,16 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
 }
 
 /// <summary>A part of a replay.</summary>
-/// <param name="Through">The last zxid of the part.</param>
+/// <param name="Through">The last zxid that is complete with this part. The next part continues any later one.</param>
 /// <param name="HasGap">Whether updates up to that zxid are missing that the client may have been allowed to see then.</param>
-internal readonly record struct ReplayPart(long Through, IReadOnlyList<ZnodeUpdate> Updates, bool HasGap);
+internal readonly record struct ReplayPart(long Through, IReadOnlyList<ZnodeUpdate> Updates, bool HasGap)
+{
+    /// <summary>Whether a client can resume after an update.</summary>
+    /// <remarks>The report of a gap ends its zxid, so that a client cannot resume between the updates and the report.</remarks>
+    public bool IsLastOfZxid(int index)
+    {
+        long zxid = Updates[index].Zxid;
+        bool isComplete = HasGap ? zxid < Through : zxid <= Through;
+        return isComplete && (index + 1 == Updates.Count || Updates[index + 1].Zxid != zxid);
+    }
+}

@@ -25,7 +25,7 @@ internal sealed class StateLoader(CoordinationState state) : ICheckpointReceiver
 
     public void Session(SessionRecord session) => state.Load(session);
 
-    public void Counter(string name, long next) => state.LoadCounter(name, next);
+    public void Counter(string name, long next) => state.SetCounter(name, next);
 
     /// <summary>Called after the last row.</summary>
     public void Complete(CheckpointState checkpoint) => state.Loaded(checkpoint);

@@ -7,6 +7,9 @@ namespace Coordination.Engine.Sessions;
 /// <summary>An open session. The log does not record whether its client is alive.</summary>
 internal sealed class Session
 {
+    // The session, its password, and its places in the tables of the state and of the silo that owns it.
+    private const int Overhead = 448;
+
     internal Session(SessionRecord record)
     {
         Id = record.Id;
@@ -38,6 +41,8 @@ internal sealed class Session
     /// <summary>The sessions of the same silo, which contain this one at <see cref="Index"/>; null before the first
     /// attachment.</summary>
     internal AttachedSessions? Attached { get; set; }
+
+    internal long MemoryBytes => Overhead + (Responses?.MemoryBytes ?? 0);
 
     internal int Index { get; set; }
 

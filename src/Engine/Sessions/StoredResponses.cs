@@ -12,6 +12,8 @@ internal sealed class StoredResponses
     private const int InitialSlots = 16;
     private const int MaxReusedLength = 256;
     private const int MinEncodedLength = 8 + 8 + 4;
+    // A slot, and the small array that it keeps for reuse.
+    private const int BytesPerSlot = 160;
 
     private Slot[] _slots = new Slot[InitialSlots];
     private int _first;
@@ -47,6 +49,8 @@ internal sealed class StoredResponses
 
     /// <summary>The total length of the responses in bytes.</summary>
     public long Bytes { get; private set; }
+
+    public long MemoryBytes => Bytes + ((long)BytesPerSlot * _slots.Length);
 
     /// <summary>Adds the response to an executed write, and discards those that the client no longer needs.</summary>
     public void Add(OnceNumber once, long zxid, ReadOnlySpan<byte> response)

@@ -48,6 +48,9 @@ internal sealed class AclTable
 
     internal Acl[] ArrayOf(int id) => _slots[id].Acls;
 
+    /// <summary>The memory of an ACL, divided among the znodes that have it.</summary>
+    internal long BytesPerUse(int id) => id == OpenId ? 0 : _slots[id].Bytes / _slots[id].Uses;
+
     internal ReadOnlySpan<byte> EncodedOf(int id) => _slots[id].Encoded;
 
     internal int Acquire(ReadOnlySpan<byte> encoded)

@@ -11,6 +11,8 @@ internal sealed class Znode
     private const int NullDataFlag = int.MinValue;
     private const int SharedFlag = 1 << 30;
     private const int DeletedFlag = 1 << 29;
+    // Dropping less is not worth an allocation.
+    private const int MaxKeptData = 32;
 
     private byte[] _nameAndData;
     private int _nameLength;
@@ -123,6 +125,13 @@ internal sealed class Znode
     }
 
     internal void MarkDeleted() => _nameLength |= DeletedFlag;
+
+    /// <summary>Frees the data of a deleted znode. A snapshot of a list can keep the znode, but needs only its name.</summary>
+    internal void DropData()
+    {
+        if (Data.Length > MaxKeptData)
+            _nameAndData = Name.ToArray();
+    }
 
     internal void SetData(ReadOnlySpan<byte> data, bool hasData)
     {

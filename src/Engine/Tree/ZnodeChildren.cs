@@ -17,6 +17,9 @@ internal sealed class ZnodeChildren
     // The position after the last change, except additions at the end: chunk * MaxChunk + index. It is only a hint.
     private int _afterChanged;
 
+    // The memory of all children that were ever removed.
+    private long _removedBytes;
+
     internal ZnodeChildren()
     {
     }
@@ -92,6 +95,7 @@ internal sealed class ZnodeChildren
         chunk.Own();
         Count--;
         NameBytes -= child.Name.Length;
+        _removedBytes += ZnodeTree.MinBytesPerZnode + child.Name.Length;
         chunk.Count--;
         Array.Copy(chunk.Items, index + 1, chunk.Items, index, chunk.Count - index);
         chunk.Items[chunk.Count] = null!;
@@ -221,11 +225,19 @@ internal sealed class ZnodeChildren
     /// <remarks>Without the replica's lock, only the name and the path of a child may be read, which never change.</remarks>
     public sealed class Snapshot
     {
+        private const int BytesPerCopiedChunk = MaxChunk * sizeof(long);
+
         private readonly Chunk[] _chunks;
+        private readonly ZnodeChildren _source;
+        private readonly long _removedBefore;
+        private readonly int _createdBefore;
 
         internal Snapshot(ZnodeChildren children)
         {
             _chunks = children._chunks.AsSpan(0, children._chunkCount).ToArray();
+            _source = children;
+            _removedBefore = children._removedBytes;
+            _createdBefore = children.Created;
             Count = children.Count;
             NameBytes = children.NameBytes;
         }
@@ -234,6 +246,25 @@ internal sealed class ZnodeChildren
 
         /// <inheritdoc cref="ZnodeChildren.NameBytes"/>
         public long NameBytes { get; }
+
+        /// <summary>Returns the most memory that snapshots can keep beside the tree: removed children, and replaced chunks.
+        /// Needs no lock, if the result may be out of date.</summary>
+        public static long MeasureRetained(IEnumerable<Snapshot> snapshots)
+        {
+            long bytes = 0;
+            foreach (var lists in snapshots.GroupBy(static one => one._source))
+            {
+                long removed = lists.Key._removedBytes - lists.Min(static one => one._removedBefore);
+                long listed = lists.Sum(static one => one.NameBytes + ((long)ZnodeTree.MinBytesPerZnode * one.Count));
+                long created = lists.Max(one => unchecked((uint)(lists.Key.Created - one._createdBefore)));
+                // Snapshots of the same moment share their chunks.
+                long chunks = lists.DistinctBy(static one => (one._removedBefore, one._createdBefore))
+                    .Sum(static one => (long)one._chunks.Length);
+                long replacedChunks = Math.Min(chunks, created + (removed / ZnodeTree.MinBytesPerZnode));
+                bytes += Math.Min(removed, listed) + (BytesPerCopiedChunk * replacedChunks);
+            }
+            return bytes;
+        }
 
         /// <summary>The children whose names follow a name, which need not exist; all for an empty name.</summary>
         public IEnumerable<Znode> After(byte[] name)

@@ -7,7 +7,7 @@ namespace Coordination.Engine.Tree;
 internal sealed class ZnodeTree
 {
     // The object, the header of its array, and its places in the index and among its siblings, without unused capacity.
-    private const int MinBytesPerZnode = 144;
+    internal const int MinBytesPerZnode = 144;
 
     private readonly ZnodeIndex _index = new();
     // The part of ApproximateDataSize that is not stored: each path up to its last slash.

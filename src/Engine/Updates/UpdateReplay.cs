@@ -7,59 +7,114 @@ namespace Coordination.Engine.Following;
 /// <summary>Reads the updates of a znode, or of a znode and its descendants, from a part of the log.</summary>
 /// <remarks>
 /// Entries do not contain what they replace. So an update has the previous data and the Stat only if an earlier entry of the
-/// part has set them. To learn them, read the log from an earlier position than the first update that is needed. Memory is
-/// bounded: above the limits, all tracked data or all tracked znodes are forgotten.
+/// part has set them. To learn them, read the log from an earlier position than the first update that is needed. Above a
+/// limit, all tracked znodes are forgotten. The caller limits their values.
 /// </remarks>
 /// <param name="top">The path in UTF-8.</param>
 /// <param name="isRecursive">Whether the descendants are included.</param>
 internal sealed class UpdateReplay(byte[] top, bool isRecursive)
 {
-    private const int MaxZnodes = 100_000;
-    private const long MaxBytes = 32 << 20;
+    /// <summary>The limit of <see cref="Bytes"/>. It is enough for 100,000 znodes with usual paths.</summary>
+    public const long MaxBytes = 40 << 20;
 
-    private readonly Dictionary<byte[], TrackedZnode> _znodes = new(ByteSequenceComparer.Instance);
-    private long _bytes;
+    // A tracked znode, its place in the table, and the headers of its arrays.
+    private const int BytesPerZnode = 256;
+    // A decoded ACL has its text in UTF-16, and objects for each entry.
+    private const int BytesPerAclByte = 4;
+
+    private Dictionary<byte[], TrackedZnode> _znodes = new(ByteSequenceComparer.Instance);
 
     /// <summary>Whether ACLs were forgotten. Until then, an update has no ACL only if the part has not set it.</summary>
     public bool HasForgottenAcls { get; private set; }
 
-    /// <summary>Reads a row of the log.</summary>
-    /// <param name="body">The row's body. The updates do not refer to it.</param>
+    /// <summary>The memory of the tracked znodes, without their values.</summary>
+    public long Bytes { get; private set; }
+
+    public long ValueBytes { get; private set; }
+
+    /// <summary>Whether the values of the next rows are tracked, to be the previous data of later updates.</summary>
+    public bool KeepsValues { get; set; } = true;
+
+    /// <summary>Returns by how much a row can raise <see cref="Bytes"/> and <see cref="ValueBytes"/>, and the number of its
+    /// updates.</summary>
+    public (long Bytes, long ValueBytes, int Updates) Measure(ReadOnlyMemory<byte> body, long after, long through)
+    {
+        long bytes = 0;
+        long valueBytes = 0;
+        int updates = 0;
+        foreach (var (header, change) in ChangesOf(body, through))
+        {
+            if (!IsIncluded(change.Path.Span))
+                continue;
+            if (change.Kind != EntryKind.Delete)
+                bytes += BytesPerZnode + change.Path.Length + ((long)BytesPerAclByte * change.Acl.Length);
+            valueBytes += change.Data.Length;
+            updates += header.Zxid > after ? 1 : 0;
+        }
+        return (bytes, valueBytes, updates);
+    }
+
+    /// <summary>Reads a row of the log while the result is enumerated.</summary>
+    /// <param name="body">The row's body. The updates can refer to it.</param>
     /// <param name="after">Only entries after this zxid lead to updates. Earlier ones are tracked.</param>
     /// <param name="through">The last zxid to read.</param>
-    /// <param name="updates">Receives the updates.</param>
-    public void Read(ReadOnlyMemory<byte> body, long after, long through, List<ZnodeUpdate> updates)
+    public IEnumerable<ZnodeUpdate> Read(ReadOnlyMemory<byte> body, long after, long through)
+    {
+        foreach (var (header, change) in ChangesOf(body, through))
+        {
+            if (change.Kind is EntryKind.Create or EntryKind.Delete)
+                TrackParent(header, change);
+            if (!IsIncluded(change.Path.Span))
+                continue;
+            byte[] path = change.Path.ToArray();
+            _znodes.TryGetValue(path, out var before);
+            var now = After(header, change, before);
+            if (header.Zxid > after)
+                yield return UpdateOf(header, change, path, before, now);
+            if (change.Kind is EntryKind.Create or EntryKind.SetData && change.HasData)
+                now!.Data = KeepsValues ? new KnownData(true, change.Data.ToArray()) : KnownData.Unknown;
+            Track(path, before, now);
+        }
+    }
+
+    /// <summary>Begins another part of the log.</summary>
+    public void Reset()
+    {
+        _znodes = new Dictionary<byte[], TrackedZnode>(ByteSequenceComparer.Instance);
+        HasForgottenAcls = false;
+        Bytes = 0;
+        ValueBytes = 0;
+    }
+
+    public void ForgetValues()
+    {
+        if (ValueBytes == 0)
+            return;
+        foreach (var znode in _znodes.Values)
+            znode.Data = KnownData.Unknown;
+        ValueBytes = 0;
+    }
+
+    private static IEnumerable<(EntryHeader Header, Change Change)> ChangesOf(ReadOnlyMemory<byte> body, long through)
     {
         var reader = new BatchReader(body);
         while (reader.TryRead(out var entry) && entry.Header.Zxid <= through)
         {
-            var target = entry.Header.Zxid > after ? updates : null;
-            if (entry.Change.Kind is EntryKind.Multi or EntryKind.CloseSession)
+            if (IsOfZnode(entry.Change.Kind))
+                yield return (entry.Header, entry.Change);
+            if (entry.Change.Kind is not (EntryKind.Multi or EntryKind.CloseSession))
+                continue;
+            var items = entry.Change.Items.Read();
+            while (items.TryRead(out var item))
             {
-                foreach (var change in entry.Change.Items)
-                    Read(entry.Header, change, target);
-            }
-            else
-            {
-                Read(entry.Header, entry.Change, target);
+                if (IsOfZnode(item.Kind))
+                    yield return (entry.Header, item);
             }
         }
     }
 
-    private void Read(in EntryHeader header, in Change change, List<ZnodeUpdate>? updates)
-    {
-        if (change.Kind is not (EntryKind.Create or EntryKind.Delete or EntryKind.SetData or EntryKind.SetAcl))
-            return;
-        if (change.Kind is EntryKind.Create or EntryKind.Delete)
-            TrackParent(header, change);
-        if (!IsIncluded(change.Path.Span))
-            return;
-        byte[] path = change.Path.ToArray();
-        _znodes.TryGetValue(path, out var before);
-        var now = After(header, change, before);
-        updates?.Add(UpdateOf(header, change, path, before, now));
-        Track(path, before, now);
-    }
+    private static bool IsOfZnode(EntryKind kind) =>
+        kind is EntryKind.Create or EntryKind.Delete or EntryKind.SetData or EntryKind.SetAcl;
 
     private bool IsIncluded(ReadOnlySpan<byte> path) =>
         isRecursive ? ZnodePath.IsAtOrBelow(path, top) : path.SequenceEqual(top);
@@ -76,6 +131,7 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
                 {
                     Data = DataOf(change),
                     Acl = AclTable.Decode(change.Acl.Span),
+                    AclLength = change.Acl.Length,
                     Stat = new Stat(
                         header.Zxid, header.Zxid, header.Time, header.Time, 0, 0, 0, EphemeralType.SessionOf(change.SessionId),
                         change.Data.Length, 0, header.Zxid),
@@ -85,6 +141,7 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
                 {
                     Data = DataOf(change),
                     Acl = before?.Acl,
+                    AclLength = before?.AclLength ?? 0,
                     CreatedChildren = before?.CreatedChildren ?? 0,
                     Stat = before?.Stat is not { } stat ? null : stat with
                     {
@@ -96,6 +153,7 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
                 {
                     Data = before?.Data ?? KnownData.Unknown,
                     Acl = AclTable.Decode(change.Acl.Span),
+                    AclLength = change.Acl.Length,
                     CreatedChildren = before?.CreatedChildren ?? 0,
                     Stat = before?.Stat is not { } known ? null : known with { Aversion = change.Number },
                 };
@@ -116,8 +174,7 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
         _ => ZnodeUpdateKind.AclSet,
     };
 
-    private static KnownData DataOf(in Change change) =>
-        new(true, change.HasData ? change.Data.ToArray() : (ReadOnlyMemory<byte>?)null);
+    private static KnownData DataOf(in Change change) => new(true, change.HasData ? change.Data : (ReadOnlyMemory<byte>?)null);
 
     private void TrackParent(in EntryHeader header, in Change change)
     {
@@ -136,24 +193,20 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
 
     private void Track(byte[] path, TrackedZnode? before, TrackedZnode? now)
     {
-        _bytes += LengthOf(now) - LengthOf(before);
+        Bytes += BytesOf(path, now) - BytesOf(path, before);
+        ValueBytes += (now?.Data.Length ?? 0) - (before?.Data.Length ?? 0);
         if (now is null)
             _znodes.Remove(path);
         else
             _znodes[path] = now;
-        if (_znodes.Count <= MaxZnodes && _bytes <= MaxBytes)
+        if (Bytes <= MaxBytes)
             return;
-        if (_znodes.Count > MaxZnodes)
-        {
-            _znodes.Clear();
-            HasForgottenAcls = true;
-        }
-        foreach (var znode in _znodes.Values)
-            znode.Data = KnownData.Unknown;
-        _bytes = 0;
+        Reset();
+        HasForgottenAcls = true;
     }
 
-    private static int LengthOf(TrackedZnode? znode) => znode?.Data.Bytes?.Length ?? 0;
+    private static long BytesOf(byte[] path, TrackedZnode? znode) =>
+        znode is null ? 0 : BytesPerZnode + path.Length + ((long)BytesPerAclByte * znode.AclLength);
 
     /// <summary>What the entries read so far reveal about a znode.</summary>
     private sealed class TrackedZnode
@@ -162,6 +215,8 @@ internal sealed class UpdateReplay(byte[] top, bool isRecursive)
 
         /// <summary>Null if unknown.</summary>
         public Acl[]? Acl { get; set; }
+
+        public int AclLength { get; init; }
 
         /// <summary>Null unless an entry read so far has created the znode.</summary>
         public Stat? Stat { get; set; }

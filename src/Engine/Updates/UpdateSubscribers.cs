@@ -1,32 +1,47 @@
+using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
-using Coordination.Protocol;
+using Coordination.Engine.Watches;
 
 namespace Coordination.Engine.Following;
 
 /// <summary>Receives all updates of a znode, or of a znode and its descendants.</summary>
+/// <remarks>Its methods are called after an entry is applied, in the order of entries, while the state is locked. So they must not
+/// block.</remarks>
 internal abstract class UpdateSubscriber
 {
-    /// <summary>The updates of the entry that is being applied.</summary>
-    internal List<ZnodeUpdate> Pending { get; } = [];
+    /// <param name="batch">The updates of the entry. A subscriber that keeps them calls <see cref="UpdateBatch.Hold"/>.</param>
+    /// <param name="place">Their place among the events: see <see cref="SharedEvent.Number"/>.</param>
+    public abstract void Take(UpdateBatch batch, long place);
 
-    /// <summary>Called after an entry is applied, in the order of entries, while the state is locked, so it must not
-    /// block.</summary>
-    /// <param name="updates">The updates of the entry, in order. The list is reused after the call.</param>
-    public abstract void Take(IReadOnlyList<ZnodeUpdate> updates);
+    /// <summary>The updates of an entry did not fit into memory. The subscriber has to read them from the log.</summary>
+    public abstract void Miss(long zxid);
 }
 
 /// <summary>The subscribers to updates, by path. Without any, a change costs one comparison.</summary>
 /// <remarks>Subscribers are added and removed under the replica's read lock, and notified under its write lock.</remarks>
-internal sealed class UpdateSubscribers
+internal sealed class UpdateSubscribers(WatchTable watches, AclTable acls)
 {
+    private const int KeptCapacity = 1024;
+
     private readonly Lock _lock = new();
-    private readonly Dictionary<byte[], List<UpdateSubscriber>> _ofZnodes = new(ByteSequenceComparer.Instance);
-    private readonly Dictionary<byte[], List<UpdateSubscriber>> _ofTrees = new(ByteSequenceComparer.Instance);
+    private readonly Dictionary<byte[], Group> _ofZnodes = new(ByteSequenceComparer.Instance);
+    private readonly Dictionary<byte[], Group> _ofTrees = new(ByteSequenceComparer.Instance);
     private readonly PathLengths _lengths = new();
-    private readonly List<UpdateSubscriber> _withPending = [];
+    private readonly List<Group> _withPending = [];
     private int _count;
+    // The memory that the updates of the current entry may take, and what they have taken.
+    private long _room;
+    private long _used;
 
     public int Count => Volatile.Read(ref _count);
+
+    /// <summary>How many updates were passed to subscribers, each counted for each of them.</summary>
+    public long Fired { get; private set; }
+
+    /// <summary>Returns the memory that the updates of the next entry may take.</summary>
+    /// <remarks>A request of a few bytes can delete the whole tree. So the updates have no values from before the entry once three
+    /// quarters of this room are used. If they exceed the rest, too, their subscribers miss the entry.</remarks>
+    public Func<long> MeasureRoom { get; set; } = static () => long.MaxValue;
 
     /// <summary>Whether the entry that is being applied has updates for any subscriber.</summary>
     internal bool HasPending => _withPending.Count > 0;
@@ -37,9 +52,12 @@ internal sealed class UpdateSubscribers
         lock (_lock)
         {
             var byPath = Of(isRecursive).GetAlternateLookup<ReadOnlySpan<byte>>();
-            if (!byPath.TryGetValue(path, out var subscribers))
-                byPath[path] = subscribers = [];
-            subscribers.Add(subscriber);
+            if (!byPath.TryGetValue(path, out var group))
+            {
+                group = new Group();
+                byPath[path] = group;
+            }
+            group.Subscribers.Add(subscriber);
             _lengths.Add(path);
             _count++;
         }
@@ -50,10 +68,12 @@ internal sealed class UpdateSubscribers
         lock (_lock)
         {
             var byPath = Of(isRecursive).GetAlternateLookup<ReadOnlySpan<byte>>();
-            if (!byPath.TryGetValue(path, out var subscribers) || !subscribers.Remove(subscriber))
+            if (!byPath.TryGetValue(path, out var group) || !group.Subscribers.Remove(subscriber))
                 return;
-            if (subscribers.Count == 0)
+            if (group.Subscribers.Count == 0)
                 byPath.Remove(path);
+            if (byPath.Dictionary.Capacity > Math.Max(KeptCapacity, 4 * byPath.Dictionary.Count))
+                byPath.Dictionary.TrimExcess();
             _lengths.Remove(path);
             _count--;
         }
@@ -61,41 +81,67 @@ internal sealed class UpdateSubscribers
 
     internal bool HasSubscriber(ReadOnlySpan<byte> path) => _count > 0 && Publish(path, null);
 
-    internal void Created(ReadOnlySpan<byte> path, Znode node, Acl[] acl) => Publish(path, new ZnodeUpdate(
-        ZnodeUpdateKind.Created, path.ToArray(), node.Czxid, node.Ctime, DataOf(node), KnownData.None, node.Stat, acl));
+    internal void Created(ReadOnlySpan<byte> path, Znode node, in EntryHeader header) =>
+        Publish(ZnodeUpdateKind.Created, path, node, header, DataOf(node), KnownData.None);
 
-    internal void DataSet(ReadOnlySpan<byte> path, Znode node, KnownData before, Acl[] acl) => Publish(path, new ZnodeUpdate(
-        ZnodeUpdateKind.DataSet, path.ToArray(), node.Mzxid, node.Mtime, DataOf(node), before, node.Stat, acl));
+    internal void DataSet(ReadOnlySpan<byte> path, Znode node, in EntryHeader header, KnownData before) =>
+        Publish(ZnodeUpdateKind.DataSet, path, node, header, DataOf(node), before);
 
-    internal void AclSet(ReadOnlySpan<byte> path, Znode node, long zxid, long time, Acl[] acl)
+    internal void AclSet(ReadOnlySpan<byte> path, Znode node, in EntryHeader header)
     {
-        var data = DataOf(node);
-        Publish(path, new ZnodeUpdate(ZnodeUpdateKind.AclSet, path.ToArray(), zxid, time, data, data, node.Stat, acl));
+        var data = PreviousDataOf(node);
+        Publish(ZnodeUpdateKind.AclSet, path, node, header, data, data);
     }
 
-    internal void Deleted(ReadOnlySpan<byte> path, Znode node, long zxid, long time, Acl[] acl) => Publish(path, new ZnodeUpdate(
-        ZnodeUpdateKind.Deleted, path.ToArray(), zxid, time, KnownData.None, DataOf(node), node.Stat, acl));
+    internal void Deleted(ReadOnlySpan<byte> path, Znode node, in EntryHeader header) =>
+        Publish(ZnodeUpdateKind.Deleted, path, node, header, KnownData.None, PreviousDataOf(node));
 
-    /// <summary>Sends the updates of the entry that was just applied.</summary>
+    /// <summary>A znode's data before a change; unknown if the entry has no room for it.</summary>
+    internal KnownData PreviousDataOf(Znode node) =>
+        _used > _room / 4 * 3 && !node.Data.IsEmpty ? KnownData.Unknown : DataOf(node);
+
+    /// <summary>Sends the updates of the entry that was just applied, after its events.</summary>
     internal void SendPending()
     {
-        foreach (var subscriber in _withPending)
+        long place = watches.TakeEventNumber();
+        foreach (var group in _withPending)
         {
-            subscriber.Take(subscriber.Pending);
-            subscriber.Pending.Clear();
+            var batch = group.Pending!;
+            foreach (var subscriber in group.Subscribers)
+            {
+                if (group.IsIncomplete)
+                    subscriber.Miss(batch.Zxid);
+                else
+                    subscriber.Take(batch, place);
+            }
+            Fired += (long)batch.Count * group.Subscribers.Count;
+            batch.Release();
+            group.Pending = null;
+            group.IsIncomplete = false;
         }
         _withPending.Clear();
+        _used = 0;
     }
 
-    /// <summary>A znode's current data, which later sets do not change.</summary>
-    // Without the cast, null would become empty memory.
-    internal static KnownData DataOf(Znode node) => new(true, node.HasData ? node.ShareData() : (ReadOnlyMemory<byte>?)null);
+    // Later sets do not change the result. Without the cast, null would become empty memory.
+    private static KnownData DataOf(Znode node) => new(true, node.HasData ? node.ShareData() : (ReadOnlyMemory<byte>?)null);
 
-    private Dictionary<byte[], List<UpdateSubscriber>> Of(bool isRecursive) => isRecursive ? _ofTrees : _ofZnodes;
+    private Dictionary<byte[], Group> Of(bool isRecursive) => isRecursive ? _ofTrees : _ofZnodes;
+
+    private void Publish(
+        ZnodeUpdateKind kind, ReadOnlySpan<byte> path, Znode node, in EntryHeader header, KnownData data, KnownData previous)
+    {
+        if (!HasPending)
+            _room = MeasureRoom();
+        var update = new ZnodeUpdate(
+            kind, path.ToArray(), header.Zxid, header.Time, data, previous, node.Stat, acls.ArrayOf(node.AclId));
+        // The array of a value also contains the name.
+        Publish(path, new SharedUpdate(update, node.Name.Length + acls.BytesPerUse(node.AclId)));
+    }
 
     // Adds an update to the pending ones of all subscribers to the path. Returns whether there are any, which is all that it
     // does if the update is null.
-    private bool Publish(ReadOnlySpan<byte> path, ZnodeUpdate? update)
+    private bool Publish(ReadOnlySpan<byte> path, SharedUpdate? update)
     {
         bool any = Publish(_ofZnodes, path, update);
         if (_ofTrees.Count == 0)
@@ -109,18 +155,32 @@ internal sealed class UpdateSubscribers
         return any;
     }
 
-    private bool Publish(Dictionary<byte[], List<UpdateSubscriber>> byPath, ReadOnlySpan<byte> path, ZnodeUpdate? update)
+    private bool Publish(Dictionary<byte[], Group> byPath, ReadOnlySpan<byte> path, SharedUpdate? update)
     {
-        if (!_lengths.MayContain(path) || !byPath.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(path, out var subscribers))
+        if (!_lengths.MayContain(path) || !byPath.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(path, out var group))
             return false;
         if (update is null)
             return true;
-        foreach (var subscriber in subscribers)
+        if (group.Pending is null)
         {
-            if (subscriber.Pending.Count == 0)
-                _withPending.Add(subscriber);
-            subscriber.Pending.Add(update);
+            group.Pending = new UpdateBatch(watches.Events, update.Update.Zxid);
+            _withPending.Add(group);
         }
+        // The first update always has room, so that the watch of a single znode does not suffer from that of a large tree.
+        group.IsIncomplete = group.Pending.Count > 0 && _used > _room;
+        if (!group.IsIncomplete)
+            _used += group.Pending.Add(update);
         return true;
+    }
+
+    /// <summary>The subscribers to one path.</summary>
+    private sealed class Group
+    {
+        public HashSet<UpdateSubscriber> Subscribers { get; } = [];
+
+        /// <summary>The updates of the entry that is being applied.</summary>
+        public UpdateBatch? Pending { get; set; }
+
+        public bool IsIncomplete { get; set; }
     }
 }

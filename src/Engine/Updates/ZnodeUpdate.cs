@@ -12,7 +12,14 @@ namespace Coordination.Engine.Following;
 /// <param name="Stat">The new Stat, or the last one of a deleted znode; null if unknown.</param>
 /// <param name="Acl">The new ACL, or the last one of a deleted znode; null if unknown.</param>
 internal sealed record ZnodeUpdate(
-    ZnodeUpdateKind Kind, byte[] Path, long Zxid, long Time, KnownData Data, KnownData Previous, Stat? Stat, Acl[]? Acl);
+    ZnodeUpdateKind Kind, byte[] Path, long Zxid, long Time, KnownData Data, KnownData Previous, Stat? Stat, Acl[]? Acl)
+{
+    /// <summary>The memory of an update beside its <see cref="Length"/>: its objects, and the headers of its arrays.</summary>
+    public const int Overhead = 304;
+
+    /// <summary>The length of the path and of both values.</summary>
+    public long Length => (long)Path.Length + Data.Length + Previous.Length;
+}
 
 /// <summary>The kinds of updates. The numbers are part of the protocol: see docs/reference/protocol.md.</summary>
 internal enum ZnodeUpdateKind
@@ -32,4 +39,6 @@ internal readonly record struct KnownData(bool IsKnown, ReadOnlyMemory<byte>? By
 
     /// <summary>The data of a znode that does not exist.</summary>
     public static KnownData None => new(true, null);
+
+    public int Length => Bytes?.Length ?? 0;
 }

@@ -49,7 +49,7 @@ internal sealed class SharedEvents
     private long _bytes;
     private long _lastDispatched;
 
-    /// <summary>The memory of the events that wait for a watcher. Needs no lock.</summary>
+    /// <summary>The memory of the events and updates that wait for a watcher. Needs no lock.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>No watcher has been notified of an event with a higher number. Reading needs no lock.</summary>

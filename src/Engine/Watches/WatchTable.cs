@@ -35,6 +35,18 @@ internal sealed class WatchTable
     /// <inheritdoc cref="PathWatches.Fired"/>
     public long Fired => _data.Fired + _children.Fired + _persistent.Fired + _recursive.Fired;
 
+    /// <summary>Takes a place in the order of the events, after all so far. The caller holds the replica's lock, and no entry is
+    /// applied in part.</summary>
+    public long TakeEventNumber()
+    {
+        lock (_lock)
+        {
+            _lastEventNumber++;
+            Events.LastDispatched = _lastEventNumber;
+            return _lastEventNumber;
+        }
+    }
+
     public void Add(WatchKind kind, ReadOnlySpan<byte> path, Watcher watcher)
     {
         lock (_lock)

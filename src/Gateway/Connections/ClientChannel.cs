@@ -24,8 +24,6 @@ internal sealed class ClientChannel(
     private const int MaxCopied = 32 * 1024;
     // What is copied for one response, and for all unsent ones, while memory is short.
     private const int MaxCopiedWhenShort = 4 * 1024;
-    // Updates share their data with other connections. Reading them from the log instead would not.
-    private const int MaxRetainedByUpdates = 16 << 20;
 
     private static readonly TimeSpan _slowedAfterDisconnect = TimeSpan.FromSeconds(30);
 
@@ -65,12 +63,6 @@ internal sealed class ClientChannel(
     /// accepts a value that is out of date.</summary>
     public bool HasRoom => !outbox.HasDeferred
         && (outbox.Unsent <= MaxCopiedWhenShort || (outbox.Unsent <= options.ReadPauseThreshold && !IsMemoryShort));
-
-    /// <summary>Whether updates can be written as they are applied. Responses to queued reads do not count: they fill the outbox
-    /// before the client can read, and updates must precede them. The caller holds the outbox's gate, or accepts a value that is
-    /// out of date.</summary>
-    public bool HasRoomForUpdates => outbox.Unsent - outbox.UnsentOfQueuedReads <= options.ReadPauseThreshold
-        && (outbox.Retained <= MaxRetainedByUpdates || outbox.UnsentOfQueuedReads > 0);
 
     /// <summary>Begins to count the memory of the connection, including that of its watches.</summary>
     public void CountMemory(string principal, Watcher watcher)

@@ -37,11 +37,21 @@ internal sealed class ConnectionMemory : IMemoryHolder
     /// <summary>Whether the connection waits for the rest of a large request.</summary>
     public bool IsReceiving => _inputAtProgress is not null;
 
-    /// <summary>The updates that wait outside the outbox. Guarded by the outbox's gate.</summary>
+    /// <summary>The references to updates that wait outside the outbox. Guarded by the outbox's gate.</summary>
     public long BufferedUpdates { get; set; }
 
+    /// <summary>The update watches. Guarded by the outbox's gate.</summary>
+    public long UpdateWatchBytes { get; set; }
+
+    /// <summary>The buffers of a backup or a search that the client reads chunk by chunk.</summary>
+    public long TransferBytes { get; set; }
+
+    /// <summary>The results of a read that takes several turns.</summary>
+    public long ReadBytes { get; set; }
+
     /// <summary>The caller holds no lock.</summary>
-    public void Update() => Account.Update(_watcher.WatchedBytes, _outbox.HeldBytes + _inputBytes + BufferedUpdates);
+    public void Update() => Account.Update(
+        _watcher.WatchedBytes + UpdateWatchBytes + BufferedUpdates + TransferBytes, _outbox.HeldBytes + _inputBytes + ReadBytes);
 
     /// <summary>Counts the input that has arrived and is not handled. The caller holds no lock.</summary>
     /// <param name="bytes">Its length.</param>

@@ -30,6 +30,22 @@ internal sealed class ConnectionReads(
     public static bool IsBuiltAtOnce(OperationCode operation) =>
         operation is OperationCode.GetChildrenPage or OperationCode.MultiRead or OperationCode.GetEphemerals;
 
+    /// <summary>Estimates the memory of a response that <see cref="IsBuiltAtOnce"/>.</summary>
+    /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
+    public int Measure(OperationCode operation, JuteReader record)
+    {
+        using (replica.Lock.EnterRead())
+        {
+            var state = replica.State;
+            return int.CreateSaturating(operation switch
+            {
+                OperationCode.GetChildrenPage => ChildrenPage.Measure(record, state.Tree),
+                OperationCode.MultiRead => MultiRead.Measure(record, state.Tree),
+                _ => state.Sessions.GetValueOrDefault(authentication.Caller.SessionId)?.EphemeralBytes ?? 0,
+            });
+        }
+    }
+
     /// <summary>Answers requests until one needs something else first.</summary>
     /// <param name="maxTaken">The number of taken frames at which the connection's turn ends.</param>
     public RequestStep AnswerNext(ref FrameSplitter frames, long readAt, int maxTaken)

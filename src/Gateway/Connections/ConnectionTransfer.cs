@@ -25,6 +25,9 @@ internal sealed class ConnectionTransfer(ITransferSource source, EndPoint? remot
     private int _nextChunk;
     private bool _isComplete;
 
+    /// <summary>The memory that the source can fill before the client's next request.</summary>
+    public int Bytes => _reader is null || _isComplete ? 0 : MaxBufferedLength + MaxChunkLength;
+
     /// <summary>Reads a chunk for <see cref="WriteRecord"/>.</summary>
     /// <param name="chunk">The number of the chunk. 0 begins a new transfer.</param>
     /// <returns>Ok; LimitExceeded if too many transfers are running; HistoryLost if it is not the next chunk; RequestTimeout if

@@ -53,6 +53,8 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
     /// <summary>The memory that waits for the client, and that no other connection shares.</summary>
     public long HeldBytes => _isClosed ? 0 : Unsent + _queue.OwnRetained + Events.OwnBytes + _chunkMemory;
 
+    public bool IsClosed => _isClosed;
+
     /// <summary>The memory of the connection; null if the connection has no session.</summary>
     public MemoryAccount? Account { get; set; }
 

@@ -1,3 +1,5 @@
+using Coordination.Engine;
+using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 using Coordination.Gateway.Requests;
 using Coordination.Protocol;
@@ -68,7 +70,8 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         bool followAllFrames = Events.NextNumber > _openAfterEvent;
         if (followAllFrames && Events.Measure(MaxCopiedEvents) <= MaxCopiedEvents)
         {
-            Events.Write(Buffer, last, int.MaxValue);
+            Events.Write(Buffer, last, int.MaxValue, out var deferred);
+            Invariant.Check(deferred is null, "a large update was measured as small");
             return;
         }
         if (Buffer.Length > 0)
@@ -90,8 +93,7 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         _deferredCount++;
         Retained += response.RetainedBytes;
         OwnRetained += response.OwnBytes;
-        foreach (var value in response.Values)
-            values.Hold(value);
+        Hold(response);
     }
 
     /// <summary>Fills a chunk up to the header of a deferred response, which becomes <see cref="Incomplete"/>.</summary>
@@ -105,7 +107,9 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
             long afterEvent = NextAfterEvent;
             if (!Events.IsEmpty && Events.NextNumber <= afterEvent)
             {
-                left -= Events.Write(chunk, afterEvent, left);
+                left -= Events.Write(chunk, afterEvent, left, out var update);
+                Hold(update);
+                Incomplete = update;
                 continue;
             }
             int length = _segments is { Count: > 0 } segments ? segments.Peek().Frames.Length : Buffer.Length;
@@ -126,7 +130,8 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     /// <summary>Returns the memory of the events, and of the values that the tree has dropped.</summary>
     public long MeasureBacklog()
     {
-        long bytes = Events.Measure() + MeasureValues(Incomplete);
+        // Several watches of the connection can hold the same events.
+        long bytes = Math.Min(Events.Measure(), dispatched.Bytes) + MeasureValues(Incomplete);
         return _deferredCount == 0 ? bytes : bytes + _segments!.Sum(segment => MeasureValues(segment.Response));
     }
 
@@ -193,13 +198,25 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         long bytes = 0;
         foreach (var value in response is null ? [] : response.Values)
             bytes += values.BytesOf(value);
+        if (response is { Lists.Length: > 0 })
+            bytes += ZnodeChildren.Snapshot.MeasureRetained(response.Lists);
         return bytes;
+    }
+
+    private void Hold(DeferredResponse? response)
+    {
+        foreach (var value in response is null ? [] : response.Values)
+            values.Hold(value);
+        foreach (var list in response?.Lists ?? [])
+            values.Hold(list);
     }
 
     private void Release(DeferredResponse? response)
     {
         foreach (var value in response is null ? [] : response.Values)
             values.Release(value);
+        foreach (var list in response?.Lists ?? [])
+            values.Release(list);
     }
 
     /// <param name="Frames">Whole frames, and then the header of the response, if there is one.</param>

@@ -1,12 +1,14 @@
+using Coordination.Engine.Following;
 using Coordination.Engine.Watches;
 using Coordination.Gateway.Requests;
+using Coordination.Gateway.Updates;
 using Coordination.Protocol;
 
 namespace Coordination.Gateway.Connections;
 
 /// <summary>The events that a connection has yet to send. It holds only references, which other connections share.</summary>
-/// <remarks>The events come from the connection's own queue and from the feeds of its persistent watches. They are merged by their
-/// numbers, which are in the order of the log. Guarded by the outbox's gate.</remarks>
+/// <remarks>The events come from the connection's own queue, from the feeds of its persistent watches, and from its update
+/// watches. They are merged by their numbers, which are in the order of the log. Guarded by the outbox's gate.</remarks>
 internal sealed class PendingEvents
 {
     private const int BytesPerReference = 16;
@@ -24,13 +26,18 @@ internal sealed class PendingEvents
     /// <summary>Receives the path and the length of each event that is written.</summary>
     public Action<ReadOnlySpan<byte>, int>? Written { get; set; }
 
-    public bool IsEmpty => _queue is not { Count: > 0 } && _cursors is not { Count: > 0 };
+    /// <summary>Null until the connection has had an update.</summary>
+    public PendingUpdates? Updates { get; private set; }
+
+    public bool IsEmpty => _queue is not { Count: > 0 } && _cursors is not { Count: > 0 } && Updates is not { Count: > 0 };
 
     /// <summary>The number of the next event; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long NextNumber => Math.Min(NextQueued, NextOfFeeds);
+    public long NextNumber => Math.Min(NextOfUpdates, Math.Min(NextQueued, NextOfFeeds));
 
     /// <summary>The memory that no other connection shares.</summary>
-    public long OwnBytes => (long)BytesPerReference * (_queue?.Count ?? 0);
+    public long OwnBytes => ((long)BytesPerReference * (_queue?.Count ?? 0)) + (Updates?.OwnBytes ?? 0);
+
+    private long NextOfUpdates => Updates?.NextPlace ?? long.MaxValue;
 
     private long NextQueued => _queue is { Count: > 0 } queue ? queue.Peek().Number : long.MaxValue;
 
@@ -58,10 +65,19 @@ internal sealed class PendingEvents
         _cursors.Enqueue(cursor, cursor.Next!.Number);
     }
 
+    /// <inheritdoc cref="PendingUpdates.Add"/>
+    public void Add(UpdateBatch batch, long place, int watch, Watcher reader)
+    {
+        if (_hasEnded)
+            return;
+        Updates ??= new PendingUpdates(reader, Written);
+        Updates.Add(batch, place, watch);
+    }
+
     /// <summary>Returns the memory of the events, or some amount above a limit.</summary>
     public long Measure(long limit = long.MaxValue)
     {
-        long bytes = _queuedBytes;
+        long bytes = _queuedBytes + (Updates?.Bytes ?? 0);
         if (_cursors is null)
             return bytes;
         foreach (var (cursor, _) in _cursors.UnorderedItems)
@@ -77,15 +93,23 @@ internal sealed class PendingEvents
     /// <param name="buffer">Receives their frames.</param>
     /// <param name="lastNumber">No event with a higher number is written.</param>
     /// <param name="maxBytes">The work after which the caller gets control back. An event that is dropped counts, too.</param>
+    /// <param name="deferred">The rest of a large update, whose header is at the end of the buffer.</param>
     /// <returns>The work that was done, in the same unit.</returns>
-    public int Write(JuteBuffer buffer, long lastNumber, int maxBytes)
+    public int Write(JuteBuffer buffer, long lastNumber, int maxBytes, out DeferredResponse? deferred)
     {
+        deferred = null;
         int work = 0;
-        while (work < maxBytes && !IsEmpty && NextNumber <= lastNumber)
+        while (work < maxBytes && deferred is null && !IsEmpty)
         {
-            work += NextQueued <= NextOfFeeds
-                ? WriteQueued(buffer)
-                : WriteFromFeed(buffer, lastNumber, maxBytes - work);
+            long next = NextNumber;
+            if (next > lastNumber)
+                break;
+            if (next == NextQueued)
+                work += WriteQueued(buffer);
+            else if (next == NextOfFeeds)
+                work += WriteFromFeed(buffer, lastNumber, maxBytes - work);
+            else
+                work += Updates!.Write(buffer, maxBytes - work, out deferred);
         }
         return work;
     }
@@ -108,6 +132,7 @@ internal sealed class PendingEvents
             shared.Release();
         while (_cursors is not null && _cursors.TryDequeue(out var cursor, out _))
             cursor.Discard();
+        Updates?.Discard();
         _queue = null;
         _cursors = null;
         _queuedBytes = 0;

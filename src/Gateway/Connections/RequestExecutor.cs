@@ -154,6 +154,7 @@ internal sealed class RequestExecutor(
                 transfer!.WriteRecord(_outbox.Buffer);
             ResponseFrame.End(_outbox.Buffer, start);
         }
+        channel.Memory.TransferBytes = (_backup?.Bytes ?? 0) + (_search?.Bytes ?? 0);
         channel.Count(0, 1);
         _outbox.Flush();
     }
@@ -221,6 +222,8 @@ internal sealed class RequestExecutor(
 
     private async Task CompleteAsync(IncrementalRead read, CancellationToken cancellationToken)
     {
+        channel.Memory.ReadBytes = read.Bytes;
+        channel.Memory.Update();
         await share.Yield();
         try
         {
@@ -236,6 +239,7 @@ internal sealed class RequestExecutor(
             channel.LogClosing(e.Message);
             channel.End();
         }
+        channel.Memory.ReadBytes = 0;
         _outbox.Flush();
     }
 

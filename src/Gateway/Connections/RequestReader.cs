@@ -19,6 +19,7 @@ internal sealed class RequestReader(
     ConnectionShare share, GatewayOptions options, ServerStatistics statistics)
 {
     private const int LongRequestLength = 32 * 1024;
+    private const int MaxUnreservedResponse = 32 * 1024;
 
     private long OutputBytes => channel.Outbox.Unsent + channel.Outbox.Retained;
 
@@ -115,7 +116,7 @@ internal sealed class RequestReader(
         else if (WatchRenewal.IsRenewal(header.Operation))
             step = RequestStep.SetWatches(WatchRenewal.Read(header, ref record));
         else
-            return Answer(ref frames, header.Operation, readAt);
+            return Answer(ref frames, header.Operation, record, readAt);
         if (step.Kind is RequestStepKind.Sync or RequestStepKind.SetWatches)
         {
             channel.Activity.CountAlone(
@@ -126,12 +127,11 @@ internal sealed class RequestReader(
         return step;
     }
 
-    private RequestStep Answer(ref FrameSplitter frames, OperationCode operation, long readAt)
+    private RequestStep Answer(ref FrameSplitter frames, OperationCode operation, scoped JuteReader record, long readAt)
     {
-        bool needsRoom = ConnectionReads.IsBuiltAtOnce(operation) && channel.IsMemoryShort;
-        if (needsRoom && Reserve(ChildrenPage.MaxBytes, frames.Taken) is { } step)
-            return step;
-        return reads.AnswerNext(ref frames, readAt, share.Left);
+        int bytes = ConnectionReads.IsBuiltAtOnce(operation) && channel.IsMemoryShort ? reads.Measure(operation, record) : 0;
+        var wait = bytes > MaxUnreservedResponse ? Reserve(bytes, frames.Taken) : null;
+        return wait ?? reads.AnswerNext(ref frames, readAt, share.Left);
     }
 
     // Until there is room for the whole of a large request, its rest waits in the socket.

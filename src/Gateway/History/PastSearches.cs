@@ -1,20 +1,25 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
+using Coordination.Engine.Security;
 using Coordination.Gateway.Connections;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.History;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Gateway.History;
 
 /// <summary>Answers the searches of <c>coordination history</c>, <c>undo</c>, <c>get --at</c> and <c>watch --from</c>.</summary>
-internal sealed class PastSearches(ChangeHistory history, LogTailReader tail, Replica replica, GatewayLog log) : IDisposable
+internal sealed class PastSearches(ChangeHistory history, LogTailReader tail, Replica replica, LogReadRoom room, GatewayLog log)
+    : IDisposable
 {
     // A result stays in memory until its client has read it.
     private const int MaxResults = 4;
     private const int MaxRequestLength = 64 << 10;
+    private const int BytesPerItem = 128;
+    private const int BytesPerAclEntry = 64;
 
     private static readonly TimeSpan _maxWait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(10);
@@ -27,6 +32,16 @@ internal sealed class PastSearches(ChangeHistory history, LogTailReader tail, Re
 
     public void Dispose() => _results.Dispose();
 
+    private static long BytesOf(PastResponse response)
+    {
+        long changes = (response.Changes ?? []).Sum(static one => BytesOf(one.Path, one.Acl, one.Before.Bytes, one.After.Bytes));
+        return changes + (response.State?.Znodes ?? []).Sum(static one => BytesOf(one.Path, one.Acl, one.Data));
+    }
+
+    private static long BytesOf(string path, Acl[]? acl, byte[]? data, byte[]? otherData = null) =>
+        BytesPerItem + (2L * path.Length) + (data?.Length ?? 0) + (otherData?.Length ?? 0)
+        + (acl ?? []).Sum(static entry => BytesPerAclEntry + (2L * (entry.Identity.Id?.Length ?? 0)));
+
     private async Task WriteAsync(byte[] request, Identity[] reader, Stream destination, CancellationToken cancellationToken)
     {
         bool hasRoom = await _results.WaitAsync(_maxWait, cancellationToken);
@@ -35,6 +50,8 @@ internal sealed class PastSearches(ChangeHistory history, LogTailReader tail, Re
             var response = hasRoom
                 ? await TryAnswerAsync(request, reader, cancellationToken)
                 : new PastResponse { Error = "too many searches of the history are running" };
+            using var lease = room.Open(Principal.Of(reader));
+            lease.Adopt(BytesOf(response));
             await JsonSerializer.SerializeAsync(destination, response, PastJson.Default.PastResponse, cancellationToken);
         }
         finally

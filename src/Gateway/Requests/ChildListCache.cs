@@ -1,11 +1,12 @@
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Requests;
 
 /// <summary>Keeps the lists of children that clients read page by page, as of the zxid of the first page.</summary>
-/// <remarks>A list is a snapshot, so it costs memory only for what has changed since. The number of lists and of their children is
-/// bounded, and a list is dropped after a minute without use.</remarks>
+/// <remarks>A list is a snapshot, so it costs memory only for what has changed since. That counts in the budget, up to a quarter
+/// of it. The number of lists and of their children is bounded, too. A list is dropped after a minute without use.</remarks>
 internal sealed class ChildListCache : IDisposable
 {
     private const int MaxLists = 256;
@@ -17,17 +18,19 @@ internal sealed class ChildListCache : IDisposable
     private readonly Dictionary<(Znode Parent, long Zxid), LinkedListNode<Entry>> _entries = [];
     private readonly LinkedList<Entry> _byLastUse = new();
     private readonly TimeProvider _time;
-    private readonly ITimer _timer;
+    private readonly MemoryBudget _memory;
+    private long _countedBytes;
     private long _children;
 
-    public ChildListCache(TimeProvider time)
+    public ChildListCache(TimeProvider time, MemoryBudget memory)
     {
         _time = time;
-        _timer = time.CreateTimer(_ => RemoveIdle(), null, _idleTimeout, _idleTimeout);
+        _memory = memory;
+        memory.Checking += Check;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _timer.Dispose();
+    public void Dispose() => _memory.Checking -= Check;
 
     public void Add(Znode parent, long zxid, ChildList list)
     {
@@ -38,7 +41,7 @@ internal sealed class ChildListCache : IDisposable
             _entries.Add((parent, zxid), _byLastUse.AddLast(new Entry(parent, zxid, list, _time.GetTimestamp())));
             _children += list.Children.Count;
             while (_entries.Count > 1 && (_entries.Count > MaxLists || _children > MaxChildren))
-                RemoveFirst();
+                Remove(_byLastUse.First!.Value);
         }
     }
 
@@ -55,19 +58,31 @@ internal sealed class ChildListCache : IDisposable
         }
     }
 
-    private void RemoveIdle()
+    private void Check()
     {
         lock (_lock)
         {
-            while (_byLastUse.First is { } first && _time.GetElapsedTime(first.Value.LastUsed) >= _idleTimeout)
-                RemoveFirst();
+            // No request can continue the list of a deleted znode.
+            var unused = _byLastUse.Where(entry => entry.Parent.IsDeleted || _time.GetElapsedTime(entry.LastUsed) >= _idleTimeout);
+            foreach (var entry in unused.ToList())
+                Remove(entry);
+            long bytes = Measure(_byLastUse);
+            while (bytes > _memory.Limit / 4)
+            {
+                Remove(_byLastUse.MaxBy(static entry => Measure([entry])));
+                bytes = Measure(_byLastUse);
+            }
+            _memory.AddUnowned(bytes - _countedBytes);
+            _countedBytes = bytes;
         }
     }
 
-    private void RemoveFirst()
+    private static long Measure(IEnumerable<Entry> entries) =>
+        ZnodeChildren.Snapshot.MeasureRetained(entries.Select(static entry => entry.List.Children));
+
+    private void Remove(Entry entry)
     {
-        var entry = _byLastUse.First!.Value;
-        _byLastUse.RemoveFirst();
+        _byLastUse.Remove(_entries[(entry.Parent, entry.Zxid)]);
         _entries.Remove((entry.Parent, entry.Zxid));
         _children -= entry.List.Children.Count;
     }

@@ -25,6 +25,24 @@ internal static class ChildrenPage
         NotReadable,
     }
 
+    /// <summary>Estimates the length of a page from the present children.</summary>
+    /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
+    public static long Measure(JuteReader record, ZnodeTree tree)
+    {
+        var parent = tree.Find(record.ReadUtf8());
+        var children = (parent?.Children ?? ZnodeChildren.None).After(record.ReadUtf8());
+        int max = Math.Min(record.ReadInt(), MaxChildren);
+        int fields = record.ReadInt();
+        long bytes = 0;
+        for (int count = 0; count < max && bytes <= MaxBytes && children.MoveNext(); count++)
+        {
+            bytes += (3 * sizeof(int)) + children.Current.Name.Length;
+            bytes += (fields & WithData) == 0 ? 0 : children.Current.Data.Length;
+            bytes += (fields & WithStat) == 0 ? 0 : Stat.EncodedLength;
+        }
+        return bytes;
+    }
+
     /// <exception cref="MalformedRecordException">The record cannot be decoded; nothing was written.</exception>
     public static void WriteFrame(
         JuteBuffer buffer, RequestHeader header, ref JuteReader record, CoordinationState state, Identity[] identities,

@@ -26,6 +26,12 @@ internal abstract class DeferredResponse(long ownBytes, params SharedValue[] val
     /// <summary>Whether the next chunk takes much longer to write than to copy.</summary>
     public bool IsSlow => _parts is null && IsSlowToBegin;
 
+    /// <summary>Whether the last chunk is written.</summary>
+    public bool IsComplete => _parts?.Count == Volatile.Read(ref _next);
+
+    /// <summary>The lists that the record contains.</summary>
+    public virtual ZnodeChildren.Snapshot[] Lists { get; init; } = [];
+
     /// <summary>Receives the length of the record, when its first chunk is written.</summary>
     public Action<int>? Encoded { get; set; }
 
@@ -98,6 +104,8 @@ internal abstract class DeferredResponse(long ownBytes, params SharedValue[] val
 internal sealed class ChildrenResponse(ZnodeChildren.Snapshot children, Stat? stat)
     : DeferredResponse(RetainedByList(children.Count))
 {
+    public override ZnodeChildren.Snapshot[] Lists => [children];
+
     protected override List<ResponsePart> CreateParts() =>
         [new NamesPart(children), BytesPart.Encode(buffer => stat?.Write(buffer))];
 }

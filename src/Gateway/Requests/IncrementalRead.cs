@@ -7,6 +7,9 @@ namespace Coordination.Gateway.Requests;
 /// <summary>A read that may touch many znodes, so that the replica's lock is released between its parts.</summary>
 internal abstract class IncrementalRead
 {
+    /// <summary>The memory that the read needs until its response is written.</summary>
+    public virtual long Bytes => 0;
+
     /// <summary>Reads the next part. The caller holds the replica's lock, and no entry is applied in part.</summary>
     /// <returns>Whether all parts are read.</returns>
     /// <exception cref="MalformedRecordException">The response would be too long.</exception>

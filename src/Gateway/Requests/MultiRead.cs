@@ -21,6 +21,8 @@ internal sealed class MultiRead : IncrementalRead
     // After this many bytes of results, only data is copied that is shorter than a reference to it.
     private const int MaxCopiedResults = 256 << 10;
     private const int BytesPerDeferredPart = 160;
+    // A read in its list, and its part of the response.
+    private const int BytesPerRead = 176;
 
     private readonly RequestHeader _header;
     private readonly byte[] _operations;
@@ -39,6 +41,28 @@ internal sealed class MultiRead : IncrementalRead
         _operations = operations;
         _maxBytes = maxBytes;
         _maxCopiedBytes = maxCopiedBytes;
+    }
+
+    public override long Bytes => (long)_operations.Length + MaxCopiedResults
+        + (CountReads(new JuteReader(_operations))!.Value * (long)(BytesPerRead + BytesPerDeferredPart));
+
+    /// <summary>Estimates the memory that a request needs. The caller holds the replica's lock.</summary>
+    /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
+    public static long Measure(JuteReader record, ZnodeTree tree)
+    {
+        int count = CountReads(record) ?? 0;
+        long bytes = record.Remaining + (count * (long)(BytesPerRead + BytesPerDeferredPart));
+        if (count > MaxReadsPerLock)
+            return bytes + MaxCopiedResults;
+        long copied = 0;
+        for (int i = 0; i < count; i++)
+        {
+            TryReadOperation(ref record, out var operation, out var path, out _);
+            if (tree.Find(path) is not { } node)
+                continue;
+            copied += Math.Min(MaxBytesPerCopy, operation == OperationCode.GetData ? node.Data.Length : node.Children.NameBytes);
+        }
+        return bytes + Math.Min(copied, MaxCopiedResults);
     }
 
     /// <summary>Decodes a request.</summary>
@@ -102,8 +126,11 @@ internal sealed class MultiRead : IncrementalRead
     private static void WriteEnd(JuteBuffer buffer) => WriteResponse.WriteMultiHeader(buffer, OperationCode.Error, done: true, -1);
 
     private Response CreateResponse(DeferredPart[] parts) => new(
-        this, _operations.Length + _results.Length + parts.Sum(static part => part.OwnBytes),
-        [.. parts.Where(static part => part.Children is null).Select(static part => part.Value)]);
+        this, _operations.Length + _results.Length + ((long)BytesPerRead * _reads.Count) + parts.Sum(static part => part.OwnBytes),
+        [.. parts.Where(static part => part.Children is null).Select(static part => part.Value)])
+    {
+        Lists = [.. parts.Select(static part => part.Children).OfType<ZnodeChildren.Snapshot>()],
+    };
 
     private void ReadChangedZnodes(CoordinationState state, ReadOnlySpan<Identity> identities)
     {

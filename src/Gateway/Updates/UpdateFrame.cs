@@ -8,31 +8,32 @@ namespace Coordination.Gateway.Updates;
 /// <summary>Writes the frames of an update watch, whose format is described in docs/reference/protocol.md.</summary>
 internal static class UpdateFrame
 {
+    // An update of up to this length still fits the array of a full chunk.
+    private const int MaxCopiedLength = 15 * 1024;
+    // A frame with a Stat, without its path and its values.
+    private const int FixedLength = 120;
     private const int Progress = 0;
     private const int HistoryLost = -1;
 
-    /// <summary>Writes one update.</summary>
+    /// <summary>Writes one update. Of a large one it writes only the header, so that all watches share its data.</summary>
     /// <param name="watch">The client's number of the watch.</param>
     /// <param name="isLast">Whether no more updates of the same zxid follow.</param>
-    public static void Write(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
+    /// <returns>The rest of a large update; null for none.</returns>
+    public static DeferredResponse? Write(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
     {
         int start = ResponseFrame.Begin(buffer, ReservedXid.Update, update.Zxid, ErrorCode.Ok);
-        WriteBeforeData(buffer, watch, update, isLast);
+        if (update.Length > MaxCopiedLength)
+            return new DeferredUpdate(watch, update, isLast);
+        WriteBeforePath(buffer, watch, update, isLast);
+        buffer.WriteRaw(update.Path);
         Write(buffer, update.Data);
         Write(buffer, update.Previous);
         WriteAfterData(buffer, update);
         ResponseFrame.End(buffer, start);
+        return null;
     }
 
-    /// <summary>Writes only the header of an update, so that all watches share its data.</summary>
-    /// <inheritdoc cref="Write(JuteBuffer, int, ZnodeUpdate, bool)"/>
-    public static DeferredResponse Defer(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
-    {
-        ResponseFrame.Begin(buffer, ReservedXid.Update, update.Zxid, ErrorCode.Ok);
-        return new DeferredUpdate(watch, update, isLast);
-    }
-
-    public static int DataLengthOf(ZnodeUpdate update) => (update.Data.Bytes?.Length ?? 0) + (update.Previous.Bytes?.Length ?? 0);
+    public static int LengthOf(ZnodeUpdate update) => (int)(FixedLength + update.Length);
 
     /// <summary>Writes that all updates up to a zxid were sent.</summary>
     public static void WriteProgress(JuteBuffer buffer, int watch, long through) =>
@@ -50,13 +51,13 @@ internal static class UpdateFrame
         return start;
     }
 
-    private static void WriteBeforeData(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
+    private static void WriteBeforePath(JuteBuffer buffer, int watch, ZnodeUpdate update, bool isLast)
     {
         buffer.WriteInt(watch);
         buffer.WriteInt((int)update.Kind);
         buffer.WriteBool(isLast);
         buffer.WriteLong(update.Time);
-        buffer.WriteBuffer(update.Path);
+        buffer.WriteInt(update.Path.Length);
     }
 
     private static void WriteAfterData(JuteBuffer buffer, ZnodeUpdate update)
@@ -75,12 +76,12 @@ internal static class UpdateFrame
     }
 
     private sealed class DeferredUpdate(int watch, ZnodeUpdate update, bool isLast)
-        : DeferredResponse(update.Path.Length, [.. ValuesOf(update.Data), .. ValuesOf(update.Previous)])
+        : DeferredResponse(0, [new SharedValue(update.Path, null), .. ValuesOf(update.Data), .. ValuesOf(update.Previous)])
     {
         protected override List<ResponsePart> CreateParts() =>
         [
-            BytesPart.Encode(buffer => WriteBeforeData(buffer, watch, update, isLast)), .. PartsOf(update.Data),
-            .. PartsOf(update.Previous), BytesPart.Encode(buffer => WriteAfterData(buffer, update)),
+            BytesPart.Encode(buffer => WriteBeforePath(buffer, watch, update, isLast)), new BytesPart(update.Path),
+            .. PartsOf(update.Data), .. PartsOf(update.Previous), BytesPart.Encode(buffer => WriteAfterData(buffer, update)),
         ];
 
         private static SharedValue[] ValuesOf(KnownData data) =>

@@ -1,9 +1,9 @@
 using Coordination.Engine;
 using Coordination.Engine.Following;
 using Coordination.Gateway.Connections;
-using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.History;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Gateway.Updates;
@@ -16,23 +16,29 @@ namespace Coordination.Gateway.Updates;
 /// <para>The buffer is bounded. If it overflows, the watch reads the log again.</para>
 /// </remarks>
 internal sealed class UpdateWatch(
-    ClientChannel channel, ConnectionWatcher watcher, CancellationToken connectionEnded, int number, byte[] top, bool isRecursive,
-    long after, Replica replica, LogTailReader tail, UpdateHistory history, ReplayPlaces places, GatewayLog log)
-    : UpdateSubscriber
+    ClientChannel channel, ConnectionWatcher watcher, int number, byte[] top, bool isRecursive, long after, Replica replica,
+    LogTailReader tail, UpdateHistory history, MemoryBudget memory, GatewayLog log) : UpdateSubscriber
 {
-    private const int MaxBufferedBytes = 1 << 20;
+    // Waiting updates are shared with other connections, and reading them from the log is not. So a client may be far behind while
+    // memory is free.
+    private const int MaxLag = 32 << 20;
+    private const int MaxLagWhenScarce = 256 << 10;
+    private const int MaxWaitingBatches = 8192;
+    // The watch, its place among the subscribers, and the tasks of a replay that waits for memory.
+    private const int Overhead = 2560;
 
     private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Outbox _outbox = channel.Outbox;
+    private readonly CancellationTokenSource _stopped = new();
 
     // All fields below are guarded by the outbox's gate.
     // Every update up to this zxid was sent.
     private long _sentThrough = after;
     private Stage _stage;
-    private JuteBuffer? _buffer;
-    private long _bufferedThrough;
+    private List<UpdateBatch> _buffer = [];
+    private long _bufferedBytes;
 
     private enum Stage
     {
@@ -51,11 +57,15 @@ internal sealed class UpdateWatch(
 
     private CoordinationState State => replica.State;
 
+    // The subscribers have a copy of the path.
+    private long Bytes => Overhead + (2L * top.Length);
+
     /// <summary>Starts the watch. The caller holds the replica's lock and the outbox's gate, and no entry is applied in part.
     /// </summary>
     public void Start()
     {
         State.UpdateSubscribers.Add(top, isRecursive, this);
+        channel.Memory.UpdateWatchBytes += Bytes;
         if (_sentThrough < 0 || _sentThrough == State.LastZxid)
         {
             _stage = Stage.Live;
@@ -72,6 +82,8 @@ internal sealed class UpdateWatch(
     {
         State.UpdateSubscribers.Remove(top, isRecursive, this);
         Stop();
+        lock (_outbox.Gate)
+            channel.Memory.UpdateWatchBytes -= Bytes;
     }
 
     /// <summary>Sends nothing more.</summary>
@@ -81,6 +93,8 @@ internal sealed class UpdateWatch(
         {
             _stage = Stage.Stopped;
             ReleaseBuffer();
+            // The token changes at once. The replay ends on another thread, and so not under the locks of this one.
+            _ = _stopped.CancelAsync();
         }
     }
 
@@ -93,35 +107,55 @@ internal sealed class UpdateWatch(
     }
 
     /// <inheritdoc/>
-    public override void Take(IReadOnlyList<ZnodeUpdate> updates)
+    public override void Take(UpdateBatch batch, long place)
     {
-        using (_outbox.BeginFrames())
+        lock (_outbox.Gate)
         {
-            if (_stage == Stage.Live && channel.HasRoomForUpdates)
+            if (_stage == Stage.Live && KeepsUp())
             {
-                Write(updates, Send);
-                _sentThrough = updates[0].Zxid;
-                channel.FrameAdded();
+                _outbox.Events.Add(batch, place, number, watcher);
+                _sentThrough = batch.Zxid;
+                channel.EventsAdded();
             }
-            else if (_stage == Stage.Live)
+            else if (_stage == Stage.Joining && HasRoom(_buffer.Count, _bufferedBytes))
+            {
+                batch.Hold();
+                _buffer.Add(batch);
+                _bufferedBytes += batch.Bytes;
+                channel.CountBufferedUpdates(PendingUpdates.BytesPerBatch);
+            }
+            else
+            {
+                Miss(batch.Zxid);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public override void Miss(long zxid)
+    {
+        lock (_outbox.Gate)
+        {
+            if (_stage == Stage.Live)
             {
                 _stage = Stage.Behind;
-                _sentThrough = updates[0].Zxid - 1;
+                _sentThrough = zxid - 1;
                 _ = RunAsync();
             }
             else if (_stage == Stage.Joining)
             {
-                int before = _buffer!.Length;
-                Write(updates, (update, isLast) => Write(_buffer, update, isLast));
-                channel.CountBufferedUpdates(_buffer.Length - before);
-                _bufferedThrough = updates[0].Zxid;
-                if (_buffer.Length <= MaxBufferedBytes)
-                    return;
                 ReleaseBuffer();
                 _stage = Stage.Behind;
             }
         }
     }
+
+    // Responses to queued reads fill the outbox before the client can read, and updates must precede them.
+    private bool KeepsUp() =>
+        _outbox.Events.Updates is not { } waiting || HasRoom(waiting.Count, _outbox.UnsentOfQueuedReads > 0 ? 0 : waiting.Lag);
+
+    private bool HasRoom(int batches, long lag) =>
+        batches < MaxWaitingBatches && (lag <= MaxLagWhenScarce || (lag <= MaxLag && memory.Used <= memory.Limit / 2));
 
     private void WriteProgress(long through)
     {
@@ -135,11 +169,11 @@ internal sealed class UpdateWatch(
         {
             // The caller's thread applies entries or polls sockets.
             await Task.Yield();
-            while (!await TryJoinInTurnAsync())
+            while (!await TryJoinAsync())
             {
             }
         }
-        catch (OperationCanceledException) when (connectionEnded.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopped.IsCancellationRequested)
         {
         }
         catch (Exception e)
@@ -149,201 +183,133 @@ internal sealed class UpdateWatch(
         }
     }
 
-    private async Task<bool> TryJoinInTurnAsync()
-    {
-        await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
-        using var place = await places.TakeAsync(connectionEnded);
-        // Otherwise each watch of a client that has stopped reading would keep a place.
-        if (!channel.HasRoomForUpdates)
-            return false;
-        bool hasJoined = await TryJoinAsync();
-        // The copy of the last value stays in memory until it is sent.
-        await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
-        return hasJoined;
-    }
-
     private async Task<bool> TryJoinAsync()
     {
-        if (await StartBufferingAsync() is not { } now)
-            return true;
+        var writer = new ReplayWriter(channel, memory.LogReads, number, _sentThrough, _stopped.Token);
+        await writer.WaitForClientAsync();
+        long now = await BetweenEntriesAsync(StartBuffering);
         try
         {
-            if (_sentThrough <= now && await TryReplayAsync(now))
-                return CompleteJoin(now);
+            if (_sentThrough <= now && await TryReplayAsync(writer, now))
+                return await BetweenEntriesAsync(TryCompleteJoin);
             // The history is lost only if the log itself, not just this silo, lacks it. What was trimmed during the replay may be
             // older than what the client needs.
-            if (!await CatchUpAsync() || !await history.ReachesBackAsync(_sentThrough, connectionEnded))
-            {
-                await SkipLostHistoryAsync();
-                return true;
-            }
+            if (!await CatchUpAsync() || !await history.ReachesBackAsync(_sentThrough, _stopped.Token))
+                return await BetweenEntriesAsync(SkipLostHistory);
+        }
+        catch (Exception e) when (writer.IsInEntry && e is LogUnavailableException or LogHistoryChangedException)
+        {
+            // The client discards an incomplete entry only together with its connection.
+            channel.LogClosing($"a change stream cannot complete an entry: {e.Message}");
+            channel.Abort();
+            return true;
         }
         catch (LogUnavailableException)
         {
-            await Task.Delay(_retryDelay, connectionEnded);
+            // Frees the buffer, which the next attempt does not use.
+            Miss(now);
+            await Task.Delay(_retryDelay, _stopped.Token);
         }
         return false;
     }
 
-    // Returns the zxid after which applied entries are buffered, or null if the watch was stopped.
-    private async Task<long?> StartBufferingAsync()
+    // Runs a step under the replica's lock and the outbox's gate, while no entry is applied in part.
+    private async Task<T> BetweenEntriesAsync<T>(Func<T> step)
     {
         while (true)
         {
-            await replica.WhenSettledAsync(connectionEnded);
+            await replica.WhenSettledAsync(_stopped.Token);
+            T result;
             using (replica.Lock.EnterRead())
             {
                 if (State.HasPartialEntry)
                     continue;
-                lock (_outbox.Gate)
+                using (_outbox.BeginFrames())
                 {
-                    if (_stage == Stage.Stopped)
-                        return null;
-                    ReleaseBuffer();
-                    _buffer = new JuteBuffer();
-                    _bufferedThrough = 0;
-                    _stage = Stage.Joining;
-                    return State.LastZxid;
+                    _stopped.Token.ThrowIfCancellationRequested();
+                    result = step();
                 }
             }
+            _outbox.Flush();
+            return result;
         }
+    }
+
+    // Returns the zxid after which applied entries are buffered.
+    private long StartBuffering()
+    {
+        ReleaseBuffer();
+        _stage = Stage.Joining;
+        return State.LastZxid;
     }
 
     // Returns whether the log contains the client's zxid, which may be from another silo, or invalid.
     private async Task<bool> CatchUpAsync()
     {
         using var timeout = new CancellationTokenSource(_syncTimeout);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, connectionEnded);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopped.Token);
         try
         {
             await tail.SyncAsync(either.Token);
             return _sentThrough <= replica.LastZxid;
         }
-        catch (OperationCanceledException) when (!connectionEnded.IsCancellationRequested)
+        catch (OperationCanceledException) when (!_stopped.IsCancellationRequested)
         {
             throw new LogUnavailableException($"no response from the log within {_syncTimeout}");
         }
     }
 
-    private async Task<bool> TryReplayAsync(long through)
+    private async Task<bool> TryReplayAsync(ReplayWriter writer, long through)
     {
+        if (_sentThrough == through)
+            return true;
+        var scope = new PastScope(top, isRecursive, watcher.Identities);
+        using var lease = memory.LogReads.Open(channel.Memory.Account.Principal);
         try
         {
-            if (_sentThrough < through)
-                await ReplayAsync(through);
+            await foreach (var part in history.ReadAsync(scope, _sentThrough, through, lease, _stopped.Token))
+                await writer.WriteAsync(part);
             return true;
         }
-        catch (LogHistoryChangedException)
+        catch (LogHistoryChangedException) when (!writer.IsInEntry)
         {
             return false;
         }
-    }
-
-    private async Task ReplayAsync(long through)
-    {
-        var scope = new PastScope(top, isRecursive, watcher.Identities);
-        await foreach (var part in history.ReadAsync(scope, _sentThrough, through, connectionEnded))
+        finally
         {
-            using (_outbox.BeginFrames())
-            {
-                if (_stage == Stage.Stopped)
-                    return;
-                Write(part);
-                _sentThrough = part.Through;
-            }
-            _outbox.Flush();
-            if (!channel.HasRoom)
-                await _outbox.WaitUntilSentAsync().WaitAsync(connectionEnded);
+            lock (_outbox.Gate)
+                _sentThrough = writer.Through;
         }
     }
 
-    private bool CompleteJoin(long now)
+    private bool TryCompleteJoin()
     {
+        if (_stage != Stage.Joining)
+            return false;
+        // The buffer follows the frames of the replay, so it needs a later place than they have.
+        long place = State.Watches.TakeEventNumber();
+        foreach (var batch in _buffer)
+            _outbox.Events.Add(batch, place, number, watcher);
+        ReleaseBuffer();
+        _stage = Stage.Live;
         using (_outbox.BeginFrames())
-        {
-            if (_stage == Stage.Stopped)
-                return true;
-            _sentThrough = Math.Max(_sentThrough, now);
-            if (_stage != Stage.Joining)
-                return false;
-            _outbox.Buffer.WriteRaw(_buffer!.WrittenSpan);
-            ReleaseBuffer();
-            _stage = Stage.Live;
-            WriteProgress(Math.Max(_sentThrough, _bufferedThrough));
-        }
-        _outbox.Flush();
+            WriteProgress(State.LastZxid);
         return true;
     }
 
-    private async Task SkipLostHistoryAsync()
+    private bool SkipLostHistory()
     {
-        // The buffer may have overflowed.
-        if (await StartBufferingAsync() is not { } now)
-            return;
-        using (_outbox.BeginFrames())
-        {
-            if (_stage == Stage.Stopped)
-                return;
-            UpdateFrame.WriteHistoryLost(_outbox.Buffer, number, now);
-            _sentThrough = now;
-        }
-        if (!CompleteJoin(now))
-            _ = RunAsync();
-    }
-
-    private void Write(ReplayPart part)
-    {
-        var updates = part.Updates;
-        for (int i = 0; i < updates.Count; i++)
-        {
-            // The report of a gap ends its zxid, so that a client cannot resume between the updates and the report.
-            bool isLast = (i + 1 == updates.Count || updates[i + 1].Zxid != updates[i].Zxid)
-                && !(part.HasGap && updates[i].Zxid == part.Through);
-            Write(_outbox.Buffer, updates[i], isLast);
-        }
-        if (part.HasGap)
-            UpdateFrame.WriteHistoryLost(_outbox.Buffer, number, part.Through);
-    }
-
-    // The updates of an entry that is being applied, whose ACLs are the present ones.
-    private void Write(IReadOnlyList<ZnodeUpdate> updates, Action<ZnodeUpdate, bool> write)
-    {
-        ZnodeUpdate? last = null;
-        foreach (var update in updates)
-        {
-            if (update.Acl is null || !watcher.MayRead(update.Acl))
-                continue;
-            if (last is not null)
-                write(last, false);
-            last = update;
-        }
-        if (last is not null)
-            write(last, true);
-    }
-
-    private void Send(ZnodeUpdate update, bool isLast)
-    {
-        int length = UpdateFrame.DataLengthOf(update);
-        if (length <= channel.MaxCopiedBytes)
-        {
-            Write(_outbox.Buffer, update, isLast);
-            return;
-        }
-        _outbox.Defer(UpdateFrame.Defer(_outbox.Buffer, number, update, isLast));
-        channel.Activity.CountEvent(update.Path, length);
-    }
-
-    private void Write(JuteBuffer buffer, ZnodeUpdate update, bool isLast)
-    {
-        int start = buffer.Length;
-        UpdateFrame.Write(buffer, number, update, isLast);
-        channel.Activity.CountEvent(update.Path, buffer.Length - start);
+        long now = StartBuffering();
+        UpdateFrame.WriteHistoryLost(_outbox.Buffer, number, now);
+        return TryCompleteJoin();
     }
 
     private void ReleaseBuffer()
     {
-        channel.CountBufferedUpdates(-_buffer?.Length ?? 0);
-        _buffer?.Dispose();
-        _buffer = null;
+        channel.CountBufferedUpdates(-PendingUpdates.BytesPerBatch * _buffer.Count);
+        foreach (var batch in _buffer)
+            batch.Release();
+        _buffer = [];
+        _bufferedBytes = 0;
     }
 }

@@ -3,6 +3,7 @@ using Coordination.Gateway.Connections;
 using Coordination.Gateway.Requests;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Updates;
 
@@ -10,13 +11,12 @@ namespace Coordination.Gateway.Updates;
 /// <remarks>The caller holds the replica's lock.</remarks>
 internal sealed class UpdateWatches(
     ClientChannel channel, ConnectionWatcher watcher, Replica replica, LogTailReader tail, UpdateHistory history,
-    ReplayPlaces places, GatewayLog log)
+    MemoryBudget memory, GatewayLog log)
 {
     private const int MaxWatches = 256;
     private const int RemoveMode = -1;
 
     private Dictionary<int, UpdateWatch>? _watches;
-    private CancellationTokenSource? _connectionEnded;
 
     /// <summary>Answers a watchFrom, and starts or removes the watch. The response precedes all updates.</summary>
     public void Answer(RequestHeader header, ref JuteReader record)
@@ -51,7 +51,6 @@ internal sealed class UpdateWatches(
             return;
         foreach (var watch in _watches.Values)
             watch.Remove();
-        _connectionEnded!.Cancel();
     }
 
     private ErrorCode CarryOut(ref JuteReader record, out UpdateWatch? started)
@@ -62,7 +61,6 @@ internal sealed class UpdateWatches(
         int mode = record.ReadInt();
         long after = record.ReadLong();
         _watches ??= [];
-        _connectionEnded ??= new CancellationTokenSource();
         if (mode == RemoveMode)
         {
             if (!_watches.Remove(number, out var removed))
@@ -75,15 +73,14 @@ internal sealed class UpdateWatches(
         if (_watches.Count >= MaxWatches)
             return ErrorCode.LimitExceeded;
         started = new UpdateWatch(
-            channel, watcher, _connectionEnded.Token, number, path.ToArray(), isRecursive: mode == 1, after,
-            replica, tail, history, places, log);
+            channel, watcher, number, path.ToArray(), isRecursive: mode == 1, after, replica, tail, history, memory, log);
         _watches.Add(number, started);
         return ErrorCode.Ok;
     }
 
-    public sealed class Factory(Replica replica, LogTailReader tail, UpdateHistory history, ReplayPlaces places, GatewayLog log)
+    public sealed class Factory(Replica replica, LogTailReader tail, UpdateHistory history, MemoryBudget memory, GatewayLog log)
     {
         public UpdateWatches Create(ClientChannel channel, ConnectionWatcher watcher) =>
-            new(channel, watcher, replica, tail, history, places, log);
+            new(channel, watcher, replica, tail, history, memory, log);
     }
 }

@@ -6,10 +6,11 @@ namespace Coordination.Grains.Clients;
 /// <summary>The output of an Orleans client's connection. Large reads wait here until the client has taken earlier responses.
 /// </summary>
 /// <remarks>Orleans queues responses without a limit, and it has read a whole burst of calls before the first response fills the
-/// socket. So a read reserves its bytes before it copies them. Each flush frees as many bytes as it has sent.</remarks>
-internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : PipeWriter
+/// socket. So a read reserves its bytes before it copies them. Each flush frees as many bytes as it has sent. The window
+/// takes its memory from the <see cref="MemoryBudget"/>, so it is smaller while many clients read.</remarks>
+internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
 {
-    public const int Size = MemoryLimits.OrleansResponses;
+    public const int Size = 2 << 20;
     public const int MaxWaiting = 10_000;
 
     /// <summary>Less than Orleans' default timeout of a call, so that the caller learns the cause.</summary>
@@ -19,31 +20,59 @@ internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : Pip
     /// client has taken everything, and no room has become free for this long.</summary>
     public static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(1);
 
+    // A waiting call: its message, its tasks, and perhaps an activation.
+    private const int BytesPerWaiter = 4096;
+    private const int MaxWaitingUnderPressure = 16;
+    // Like the usual buffers of a connection, this much needs no room in the budget.
+    private const int MaxUnreservedMemory = 64 << 10;
+
+    // One flush can contain the whole window, and shows no progress before its end. So a slow link gets this much time first.
+    private static readonly TimeSpan s_maxFlush = TimeSpan.FromSeconds(10);
+
+    private readonly PipeWriter _output;
+    private readonly TimeProvider _time;
+    private readonly MemoryBudget _budget;
+    private readonly MemoryAccount _account;
+    private readonly Action _abort;
     private readonly Lock _lock = new();
     private readonly Queue<Waiter> _waiting = [];
     private volatile Task<FlushResult>? _flushing;
     private ITimer? _timer;
     private long _unflushed;
     private long _reserved;
+    // The memory of the responses whose bytes are reserved.
+    private long _memory;
+    // The place in the budget's queue, for the first waiter.
+    private MemoryBudget.Reservation? _reservation;
     private long _lastProgress;
     private bool _isClosed;
+
+    public ResponseWindow(PipeWriter output, TimeProvider time, MemoryBudget budget, string principal, Action abort)
+    {
+        _output = output;
+        _time = time;
+        _budget = budget;
+        _abort = abort;
+        _account = new MemoryAccount(budget, principal, this);
+    }
 
     /// <summary>The last flush that had to wait for the client.</summary>
     public Task? Flushing => _flushing;
 
     /// <summary>Waits for room, in the order of the calls. May be called on any thread.</summary>
+    /// <param name="bytes">The length of the response.</param>
+    /// <param name="overhead">The memory of its objects, beside a copy of its bytes and their encoding.</param>
     /// <returns>False if too many reads wait, the wait was too long, or the connection has ended.</returns>
-    public Task<bool> ReserveAsync(long bytes)
+    public Task<bool> ReserveAsync(long bytes, long overhead = 0)
     {
         lock (_lock)
         {
-            if (_isClosed || _waiting.Count >= MaxWaiting)
+            if (_isClosed || _waiting.Count >= (_budget.Used > _budget.Target ? MaxWaitingUnderPressure : MaxWaiting))
                 return Task.FromResult(false);
-            var waiter = new Waiter(bytes, time.GetTimestamp());
+            var waiter = new Waiter(bytes, (2 * bytes) + overhead, _time.GetTimestamp());
             _waiting.Enqueue(waiter);
             Admit();
-            if (_waiting.Count > 0)
-                _timer ??= time.CreateTimer(_ => Sweep(), null, MaxIdle, MaxIdle);
+            _timer ??= _time.CreateTimer(_ => Sweep(), null, MaxIdle, MaxIdle);
             return waiter.Task;
         }
     }
@@ -53,11 +82,20 @@ internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : Pip
         lock (_lock)
             _isClosed = true;
         Sweep();
+        _account.Dispose();
+    }
+
+    long IMemoryHolder.MeasureBacklog() => 0;
+
+    void IMemoryHolder.Disconnect(DisconnectCause cause, long bytes)
+    {
+        Close();
+        ThreadPool.UnsafeQueueUserWorkItem(static abort => abort(), _abort, preferLocal: false);
     }
 
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        var flush = output.FlushAsync(cancellationToken);
+        var flush = _output.FlushAsync(cancellationToken);
         if (flush.IsCompleted)
         {
             Free();
@@ -70,21 +108,22 @@ internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : Pip
     public override void Advance(int bytes)
     {
         _unflushed += bytes;
-        output.Advance(bytes);
+        _output.Advance(bytes);
     }
 
-    public override Memory<byte> GetMemory(int sizeHint = 0) => output.GetMemory(sizeHint);
+    public override Memory<byte> GetMemory(int sizeHint = 0) => _output.GetMemory(sizeHint);
 
-    public override Span<byte> GetSpan(int sizeHint = 0) => output.GetSpan(sizeHint);
+    public override Span<byte> GetSpan(int sizeHint = 0) => _output.GetSpan(sizeHint);
 
-    public override void CancelPendingFlush() => output.CancelPendingFlush();
+    public override void CancelPendingFlush() => _output.CancelPendingFlush();
 
-    public override void Complete(Exception? exception = null) => output.Complete(exception);
+    public override void Complete(Exception? exception = null) => _output.Complete(exception);
 
     private async Task<FlushResult> FreeWhenFlushedAsync(ValueTask<FlushResult> flush)
     {
         var result = await flush;
-        Volatile.Write(ref _lastProgress, time.GetTimestamp());
+        _account.Sending.End();
+        Volatile.Write(ref _lastProgress, _time.GetTimestamp());
         Free();
         return result;
     }
@@ -93,42 +132,90 @@ internal sealed class ResponseWindow(PipeWriter output, TimeProvider time) : Pip
     {
         lock (_lock)
         {
-            _reserved = Math.Max(0, _reserved - _unflushed);
+            long sent = Math.Min(_reserved, _unflushed);
             _unflushed = 0;
+            if (sent == 0)
+                return;
+            _memory -= _memory * sent / _reserved;
+            _reserved -= sent;
             Admit();
         }
     }
 
     private void Admit()
     {
-        while (!_isClosed && _reserved < Size && _waiting.TryDequeue(out var next))
+        while (!_isClosed && _reserved < Size && _waiting.TryPeek(out var next))
         {
+            bool hasMemory = TryReserveMemory(next.Memory);
+            if (!hasMemory)
+                break;
+            _waiting.Dequeue();
             _reserved += next.Bytes;
-            _lastProgress = time.GetTimestamp();
+            _memory += next.Memory;
+            _lastProgress = _time.GetTimestamp();
             next.SetResult(true);
         }
+        _budget.Settle(_account, (long)BytesPerWaiter * _waiting.Count, _memory, keepsReservation: _reservation is not null);
+    }
+
+    private bool TryReserveMemory(long bytes)
+    {
+        if (_reservation is null)
+        {
+            bool hasRoom = _memory + bytes <= MaxUnreservedMemory || _budget.TryReserve(_account, _memory + bytes);
+            // A client that holds memory first takes its own responses.
+            if (hasRoom || _memory > 0)
+                return hasRoom;
+            _reservation = _budget.Reserve(_account, bytes);
+            _reservation.Task.ContinueWith(_ => Sweep(), TaskScheduler.Default);
+        }
+        if (!_reservation.Task.IsCompleted)
+            return false;
+        _reservation = null;
+        return true;
+    }
+
+    private void RejectFirst()
+    {
+        _waiting.Dequeue().SetResult(false);
+        if (_reservation is not null)
+            _budget.Release(_account, _reservation);
+        _reservation = null;
     }
 
     private void Sweep()
     {
         lock (_lock)
         {
-            while (_waiting.TryPeek(out var oldest) && (_isClosed || time.GetElapsedTime(oldest.Began) >= MaxWait))
-                _waiting.Dequeue().SetResult(false);
-            if (_flushing is not { IsCompleted: false } && time.GetElapsedTime(_lastProgress) >= MaxIdle)
+            while (_waiting.TryPeek(out var oldest) && (_isClosed || _time.GetElapsedTime(oldest.Began) >= MaxWait))
+                RejectFirst();
+            if (_reservation is not null && _time.GetElapsedTime(_waiting.Peek().Began) >= MaxWait / 8)
+                _budget.Expedite(_reservation);
+            var idle = _time.GetElapsedTime(_lastProgress);
+            bool isFlushing = _flushing is { IsCompleted: false };
+            if (!isFlushing || idle < s_maxFlush)
+                _account.Sending.End();
+            else if (_account.Sending.Checks == 0)
+                _account.Sending.Begin();
+            if (_isClosed || (!isFlushing && idle >= MaxIdle))
+            {
                 _reserved = 0;
+                _memory = 0;
+            }
             Admit();
-            if (_waiting.Count > 0)
+            if (_waiting.Count > 0 || _reserved > 0)
                 return;
             _timer?.Dispose();
             _timer = null;
         }
     }
 
-    private sealed class Waiter(long bytes, long began)
+    private sealed class Waiter(long bytes, long memory, long began)
         : TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public long Bytes => bytes;
+
+        public long Memory => memory;
 
         public long Began => began;
     }

@@ -1,4 +1,6 @@
+using System.Text;
 using Coordination.Engine.Security;
+using Coordination.Engine.Watches;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
@@ -12,17 +14,15 @@ namespace Coordination.Grains.Subscriptions;
 internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObserver observer, Subscriber subscriber, long start)
     : IMemoryHolder
 {
-    private const int MaxWaitingBytes = 8 << 20;
-    private const int BytesPerEvent = 96;
-
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_graceAfterChange = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(30);
 
     private readonly TaskScheduler _scheduler = TaskScheduler.Current;
-    private Queue<ZnodeEvent> _waiting = new();
+    private readonly EventQueue _waiting = new();
+    // The report of a gap, which precedes the waiting events.
+    private ZnodeEvent? _gap;
     private MemoryAccount? _memory;
-    private long _bytes;
     private long _lastZxid = start;
     private bool _isSending;
     private bool _hasEnded;
@@ -38,25 +38,34 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     public long RenewedAt { get; set; }
 
     /// <summary>Sends an event, unless it is older than the subscription, or the observer may not read the znode.</summary>
-    /// <param name="znodeEvent">The event.</param>
-    /// <param name="acl">The ACL that the znode had at the time of the event.</param>
-    public void Send(ZnodeEvent znodeEvent, Acl[] acl)
+    public void Send(SharedEvent shared)
     {
-        if (znodeEvent.Zxid <= Start || !AccessRules.Allows(acl, Permissions.Read, Subscriber.Identities))
+        long zxid = shared.Event.Zxid;
+        if (zxid <= Start || (shared.Acl is { } acl && !AccessRules.Allows(acl, Permissions.Read, Subscriber.Identities)))
             return;
-        _lastZxid = znodeEvent.Zxid;
-        if (_bytes > MaxWaitingBytes)
+        _lastZxid = zxid;
+        if (_waiting.IsFull)
+        {
             ReportGap();
-        else
-            Enqueue(znodeEvent);
+            return;
+        }
+        _waiting.Add(shared);
+        _memory ??= new MemoryAccount(host.Memory, Principal.Of([.. Subscriber.Identities, .. Subscriber.Peer]), this);
+        _memory.Update(_waiting.OwnBytes);
+        host.Memory.Enforce();
+        BeginSending();
     }
 
     /// <summary>Tells the observer that events may be missing. That includes all that wait.</summary>
-    public void ReportGap()
+    /// <param name="through">The zxid of the last missing event, if this subscription has not seen it.</param>
+    public void ReportGap(long through = 0)
     {
         Clear();
-        if (!_hasEnded)
-            Enqueue(new ZnodeEvent(WatchEventType.None, path, _lastZxid));
+        if (_hasEnded)
+            return;
+        _lastZxid = Math.Max(_lastZxid, through);
+        _gap = new ZnodeEvent(WatchEventType.None, path, _lastZxid);
+        BeginSending();
     }
 
     public void End()
@@ -65,35 +74,53 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
         Clear();
     }
 
-    long IMemoryHolder.MeasureBacklog() => 0;
+    long IMemoryHolder.MeasureBacklog() => _waiting.Bytes;
 
-    void IMemoryHolder.Disconnect(DisconnectCause cause, long bytes) =>
-        Task.Factory.StartNew(ReportGap, CancellationToken.None, TaskCreationOptions.None, _scheduler);
-
-    private static long SizeOf(ZnodeEvent znodeEvent) => BytesPerEvent + (2L * znodeEvent.Path.Length);
-
-    private void Enqueue(ZnodeEvent znodeEvent)
+    // The events are released at once. Otherwise the budget would disconnect further clients before the grain's next turn.
+    void IMemoryHolder.Disconnect(DisconnectCause cause, long bytes)
     {
-        _waiting.Enqueue(znodeEvent);
-        _memory ??= new MemoryAccount(host.Memory, Principal.Of([.. Subscriber.Identities, .. Subscriber.Peer]), this);
-        _memory.Update(_bytes += SizeOf(znodeEvent));
+        _waiting.Drop();
+        Task.Factory.StartNew(() => ReportGap(), CancellationToken.None, TaskCreationOptions.None, _scheduler);
+    }
+
+    private static ZnodeEvent EventOf(WatchEvent watchEvent) =>
+        new(watchEvent.Type, Encoding.UTF8.GetString(watchEvent.Path), watchEvent.Zxid);
+
+    private void BeginSending()
+    {
         if (!_isSending)
             _ = SendAllAsync();
     }
 
     private void Clear()
     {
+        _waiting.Clear();
+        _gap = null;
+        CloseAccount();
+    }
+
+    private void CloseAccount()
+    {
         _memory?.Dispose();
-        (_waiting, _memory, _bytes) = (new Queue<ZnodeEvent>(), null, 0);
+        _memory = null;
+    }
+
+    private ZnodeEvent? TakeNext()
+    {
+        var gap = _gap;
+        _gap = null;
+        if (gap is not null)
+            return gap;
+        var shared = _waiting.Take();
+        return shared is null ? null : EventOf(shared.Event);
     }
 
     private async Task SendAllAsync()
     {
         _isSending = true;
         var delay = s_firstDelay;
-        while (_waiting.TryDequeue(out var next))
+        while (TakeNext() is { } next)
         {
-            _memory!.Update(_bytes -= SizeOf(next));
             if (await TrySendAsync(next))
             {
                 delay = s_firstDelay;
@@ -104,7 +131,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
             ReportGap();
         }
         // The budget keeps each open account, and a grain can leave without ending its subscriptions.
-        Clear();
+        CloseAccount();
         _isSending = false;
     }
 

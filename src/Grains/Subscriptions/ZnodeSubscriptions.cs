@@ -1,7 +1,5 @@
 using System.Text;
 using Coordination.Engine.Watches;
-using Coordination.Grains.Messages;
-using Coordination.Protocol;
 using Orleans.Runtime;
 
 namespace Coordination.Grains.Subscriptions;
@@ -120,8 +118,8 @@ internal sealed class ZnodeSubscriptions
         if (watch.Users++ > 0)
             return;
         // Called on the thread that applies the log. Observers are notified in a turn of the grain.
-        watch.Watcher = new ZnodeWatcher(_host.Replica, events => Task.Factory.StartNew(
-            () => Publish(isRecursive, events), CancellationToken.None, TaskCreationOptions.None, _scheduler));
+        watch.Watcher = new ZnodeWatcher(_host.Replica, watcher => Task.Factory.StartNew(
+            () => Publish(isRecursive, watcher), CancellationToken.None, TaskCreationOptions.None, _scheduler));
         _host.Replica.State.Watches.Add(
             isRecursive ? WatchKind.Recursive : WatchKind.Persistent, Encoding.UTF8.GetBytes(_path), watch.Watcher);
     }
@@ -137,7 +135,7 @@ internal sealed class ZnodeSubscriptions
         _record?.Change();
         ref var watch = ref _watches[subscriber.IsRecursive ? 1 : 0];
         if (--watch.Users == 0)
-            _host.Replica.State.Watches.RemoveAll(watch.Watcher!);
+            watch.Watcher!.End();
     }
 
     private void RemoveEnded()
@@ -151,14 +149,19 @@ internal sealed class ZnodeSubscriptions
         ended.ForEach(Remove);
     }
 
-    private void Publish(bool isRecursive, IReadOnlyList<(ZnodeEvent Event, Acl[] Acl)> events)
+    private void Publish(bool isRecursive, ZnodeWatcher watcher)
     {
+        // The events are taken first. So none of them follows the end of a session that is still open afterwards.
+        var (events, lostThrough) = watcher.Take();
         RemoveEnded();
-        foreach (var subscription in _all.Values.Where(one => one.Subscriber.IsRecursive == isRecursive))
+        var subscriptions = _all.Values.Where(one => one.Subscriber.IsRecursive == isRecursive).ToList();
+        while (events?.Take() is { } shared)
         {
-            foreach (var (znodeEvent, acl) in events)
-                subscription.Send(znodeEvent, acl);
+            foreach (var subscription in subscriptions)
+                subscription.Send(shared);
         }
+        if (lostThrough is { } zxid)
+            subscriptions.ForEach(subscription => subscription.ReportGap(zxid));
     }
 
     // The events that the last activation sent are unknown, so each subscriber is told. A subscriber that is here already has

@@ -1,6 +1,9 @@
 using System.Net;
+using Coordination.Engine.Security;
 using Coordination.Gateway.Tls;
 using Coordination.Grains.Clients;
+using Coordination.Protocol;
+using Coordination.Server.Memory;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -25,12 +28,12 @@ internal static class GatewayPort
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>>(
             new ConfigureOptions<SiloConnectionOptions>(connections => connections.ConfigureGatewayInboundConnection(
                 gateway => gateway.Use(next => connection => ScreenAsync(connection, usesTls, next))))));
-        services.AddOptions<SiloConnectionOptions>().Configure<ILocalSiloDetails, ResponseWindows>(
-            static (connections, self, windows) =>
+        services.AddOptions<SiloConnectionOptions>().Configure<ILocalSiloDetails, ResponseWindows, MemoryBudget>(
+            static (connections, self, windows, memory) =>
             {
                 connections.ConfigureSiloInboundConnection(static silo => silo.Use(LingerAfterRejection));
                 connections.ConfigureGatewayInboundConnection(gateway => gateway.Use(LingerAfterRejection)
-                    .Use(next => connection => ServeAsync(connection, self, windows, next)));
+                    .Use(next => connection => ServeAsync(connection, self, windows, memory, next)));
             });
     }
 
@@ -75,15 +78,16 @@ internal static class GatewayPort
     }
 
     private static async Task ServeAsync(
-        ConnectionContext connection, ILocalSiloDetails self, ResponseWindows windows, ConnectionDelegate next)
+        ConnectionContext connection, ILocalSiloDetails self, ResponseWindows windows, MemoryBudget memory, ConnectionDelegate next)
     {
         var address = ((IPEndPoint)connection.RemoteEndPoint!).Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate;
-        string origin = CallingClient.OriginOf(
-            self.SiloAddress, (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString(),
-            certificate is null ? null : SubjectName.Of(certificate));
+        string host = (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
+        string? subject = certificate is null ? null : SubjectName.Of(certificate);
+        string origin = CallingClient.OriginOf(self.SiloAddress, host, subject);
+        var peer = subject is null ? new Identity(AuthenticationScheme.Ip, host) : new Identity(AuthenticationScheme.X509, subject);
         var transport = connection.Transport;
-        var window = new ResponseWindow(transport.Output, TimeProvider.System);
+        var window = new ResponseWindow(transport.Output, TimeProvider.System, memory, Principal.NameOf(peer), connection.Abort);
         IdSpan client = default;
         var rewriter = new HeaderRewriter(self.GatewayAddress, origin, name =>
         {

@@ -7,9 +7,10 @@ namespace Coordination.Server.History;
 /// rows.</remarks>
 internal sealed class BackwardLogReader(ILog log, long position)
 {
+    public const int MaxWindowBytes = 4 * WindowBytes;
+
     private const int MaxWindowRows = 4096;
     private const int WindowBytes = 4 << 20;
-    private const int MaxWindowBytes = 4 * WindowBytes;
     private const int MaxTrims = 8;
     // A window that is too large has to be read again, and a few small rows say little about the earlier ones.
     private const int MaxGrowth = 4;
@@ -20,6 +21,16 @@ internal sealed class BackwardLogReader(ILog log, long position)
 
     /// <summary>The cost of the rows that were read, in the unit of <see cref="HistoryLimits.PageCost"/>.</summary>
     public long Cost { get; private set; }
+
+    /// <summary>Whether the next row is in memory.</summary>
+    public bool HasWindow => _window.Count > 0;
+
+    /// <summary>Frees the rows in memory. They are read again if they are needed.</summary>
+    public void DropWindow()
+    {
+        _window.Clear();
+        _window.TrimExcess();
+    }
 
     /// <summary>Reads the next older row; null at the beginning of the log.</summary>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>

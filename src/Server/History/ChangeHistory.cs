@@ -1,6 +1,8 @@
 using System.Text;
 using Coordination.Engine;
+using Coordination.Engine.Security;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -8,7 +10,7 @@ namespace Coordination.Server.History;
 /// <summary>Reads from the log which client changed a znode or a subtree, when, and with which data before and after.</summary>
 /// <remarks>The log has no index by path, so a call searches it backwards, up to <see cref="HistoryLimits"/>. The log of a data
 /// folder is read on the caller's thread, which must not be that of a socket.</remarks>
-internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? limits = null) : IDisposable
+internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room, HistoryLimits? limits = null) : IDisposable
 {
     private const int MaxSearches = 2;
 
@@ -56,12 +58,12 @@ internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? li
     public Task<PastState> ReadStateAsync(
         string path, bool isRecursive, long zxid, Identity[] reader, CancellationToken cancellationToken)
     {
-        var search = new PastStateSearch(log, replica, ScopeOf(path, isRecursive, reader), zxid, _limits);
-        return LimitAsync(SearchAsync, cancellationToken);
+        var scope = ScopeOf(path, isRecursive, reader);
+        return LimitAsync(reader, SearchAsync, cancellationToken);
 
-        async Task<PastState> SearchAsync()
+        async Task<PastState> SearchAsync(LogReadRoom.Lease lease)
         {
-            var state = await search.RunAsync(cancellationToken);
+            var state = await new PastStateSearch(log, replica, scope, zxid, _limits, lease).RunAsync(cancellationToken);
             var roots = state.Znodes.Where(znode => isRecursive && znode.Existed).Select(static znode => znode.Path);
             var deletions = new DeletionSearch(log, replica, _limits.ChangeCost);
             return state with { Deletion = await deletions.FindAroundAsync(zxid, roots, cancellationToken) };
@@ -75,13 +77,15 @@ internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? li
             ? new PastScope(top, isRecursive, reader)
             : throw new ArgumentException("the path is not a valid path of a znode", nameof(path));
 
-    private async Task<T> LimitAsync<T>(Func<Task<T>> search, CancellationToken cancellationToken)
+    private async Task<T> LimitAsync<T>(Identity[] reader, Func<LogReadRoom.Lease, Task<T>> search, CancellationToken cancellationToken)
     {
         if (!await _searches.WaitAsync(_maxWait, cancellationToken))
             throw new LogUnavailableException("too many searches of the history are running");
         try
         {
-            return await search();
+            using var lease = room.Open(Principal.Of(reader));
+            await lease.GrowAsync(BackwardLogReader.MaxWindowBytes, cancellationToken);
+            return await search(lease);
         }
         finally
         {
@@ -95,7 +99,8 @@ internal sealed class ChangeHistory(ILog log, Replica replica, HistoryLimits? li
         var scope = ScopeOf(query.Path, query.IsRecursive, query.Reader);
         if (query.Limit is < 1 or > HistoryQuery.MaxLimit)
             throw new ArgumentException($"the limit must be between 1 and {HistoryQuery.MaxLimit}", nameof(query));
-        var search = new PageSearch(log, replica, scope, query, _limits, maxCost);
-        return LimitAsync(() => search.RunAsync(cancellationToken), cancellationToken);
+        return LimitAsync(
+            query.Reader, lease => new PageSearch(log, replica, scope, query, _limits, maxCost, lease).RunAsync(cancellationToken),
+            cancellationToken);
     }
 }

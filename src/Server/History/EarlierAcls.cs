@@ -1,48 +1,59 @@
 using Coordination.Engine;
 using Coordination.Engine.Log;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
 
 /// <summary>Searches the log backwards for the ACLs that the znodes of a scope had at a place in it.</summary>
 /// <remarks>Each search continues the previous one, so each row is read once at most, and all searches share the limits.</remarks>
-internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place, long maxCost)
+internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place, long maxCost, LogReadRoom.Lease lease)
 {
     // Whether the ACL allows the reader to read. Null from the deletion of a znode back to its creation.
     private readonly Dictionary<byte[], bool?>.AlternateLookup<ReadOnlySpan<byte>> _paths =
         new Dictionary<byte[], bool?>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private readonly BackwardLogReader _rows = new(log, place.Position);
-    private readonly RowChanges _changes = new(long.MaxValue, scope.Includes);
     private long _repeatedBytes;
     private long _bytes;
+    private long _reserved;
     private bool _isLogExhausted;
 
     private bool CanContinue => !_isLogExhausted && _rows.Cost + _repeatedBytes < maxCost && _bytes < HistoryLimits.AclBytes;
-
-    /// <summary>Whether <see cref="AllowedAsync"/> would read the log.</summary>
-    public bool NeedsSearch(byte[] path) => CanContinue && !_paths.ContainsKey(path);
 
     /// <summary>Whether the reader could read a znode that existed at the place; null if its ACL is not found.</summary>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async ValueTask<bool?> AllowedAsync(byte[] path, CancellationToken cancellationToken)
     {
-        while (NeedsSearch(path))
-        {
-            if (await _rows.ReadAsync(cancellationToken) is { } row)
-                Read(row);
-            else
-                _isLogExhausted = true;
-        }
+        if (CanContinue && !_paths.ContainsKey(path))
+            await SearchAsync(path, cancellationToken);
         return _paths.Dictionary.GetValueOrDefault(path);
     }
 
-    private void Read(in LogRow row)
+    // Reads to the end of the window, so that no rows stay in memory between searches.
+    private async ValueTask SearchAsync(byte[] path, CancellationToken cancellationToken)
+    {
+        await lease.GrowAsync(BackwardLogReader.MaxWindowBytes, cancellationToken);
+        var changes = new RowChanges(long.MaxValue, scope.Includes);
+        while (CanContinue && (_rows.HasWindow || !_paths.ContainsKey(path)))
+        {
+            if (await _rows.ReadAsync(cancellationToken) is { } row)
+                Read(row, changes);
+            else
+                _isLogExhausted = true;
+            await lease.GrowAsync(Math.Max(0, _bytes - _reserved), cancellationToken);
+            _reserved = Math.Max(_reserved, _bytes);
+        }
+        _rows.DropWindow();
+        lease.Release(BackwardLogReader.MaxWindowBytes);
+    }
+
+    private void Read(in LogRow row, RowChanges changes)
     {
         int before = row.Position == place.Position ? place.Index : int.MaxValue;
         bool hasMore;
         do
         {
-            foreach (var logged in _changes.Read(row, before, out hasMore))
+            foreach (var logged in changes.Read(row, before, out hasMore))
             {
                 Read(logged.Change);
                 before = logged.Cursor.Index;

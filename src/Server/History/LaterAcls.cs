@@ -1,5 +1,6 @@
 using Coordination.Engine;
 using Coordination.Engine.Log;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -7,8 +8,11 @@ namespace Coordination.Server.History;
 /// <summary>Finds in the log which ACLs were set after a change, in a scope and above it.</summary>
 /// <remarks>Each row is read once at most. After a limit is reached or the rows were trimmed, what was not found is
 /// unknown.</remarks>
-internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost)
+internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost, LogReadRoom.Lease lease)
 {
+    // What the log reads ahead.
+    private const int ReadBytes = 2 << 20;
+
     private readonly Dictionary<byte[], AclChanges>.AlternateLookup<ReadOnlySpan<byte>> _paths =
         new Dictionary<byte[], AclChanges>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private LogTail? _read;
@@ -27,11 +31,14 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost)
             _read = await log.ReadTailAtAsync(position - 1, cancellationToken);
         if (_read is not { } start)
             return;
+        await lease.GrowAsync(ReadBytes, cancellationToken);
         try
         {
             await foreach (var row in log.ReadAsync(start, cancellationToken))
             {
+                long before = _bytes;
                 Read(row);
+                await lease.GrowAsync(_bytes - before, cancellationToken);
                 _isIncomplete = row.LastZxid < through;
                 if (!_isIncomplete || _cost >= maxCost || _bytes >= HistoryLimits.AclBytes)
                     return;
@@ -40,6 +47,10 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost)
         catch (LogHistoryChangedException)
         {
             // The rows were trimmed meanwhile.
+        }
+        finally
+        {
+            lease.Release(ReadBytes);
         }
     }
 

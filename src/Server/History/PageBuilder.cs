@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Log;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -10,9 +11,10 @@ namespace Coordination.Server.History;
 /// its znodes.</remarks>
 /// <param name="groups">The groups of a grouped page; otherwise null.</param>
 internal sealed class PageBuilder(
-    ILog log, Replica replica, PastScope scope, ChangeSelector selector, ChangeGroups? groups, int limit, HistoryLimits limits)
+    ILog log, Replica replica, PastScope scope, ChangeSelector selector, ChangeGroups? groups, int limit, HistoryLimits limits,
+    LogReadRoom.Lease lease)
 {
-    private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost);
+    private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost, lease);
     private readonly List<ChangeDraft> _drafts = [];
     private readonly Dictionary<byte[], List<ChangeDraft>>.AlternateLookup<ReadOnlySpan<byte>> _incomplete =
         new Dictionary<byte[], List<ChangeDraft>>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
@@ -75,7 +77,7 @@ internal sealed class PageBuilder(
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async Task<List<PastChange>> EndAsync(HistoryCursor? end, CancellationToken cancellationToken)
     {
-        var earlier = end is { } place ? new EarlierAcls(log, scope, place, limits.ChangeCost) : null;
+        var earlier = end is { } place ? new EarlierAcls(log, scope, place, limits.ChangeCost, lease) : null;
         var changes = new List<PastChange>();
         foreach (var draft in Enumerable.Reverse(_drafts))
         {

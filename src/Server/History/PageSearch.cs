@@ -1,3 +1,4 @@
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -6,7 +7,8 @@ namespace Coordination.Server.History;
 /// <remarks>Only an earlier change may show that a filter excludes a change, and a group can have any number of changes. So such a
 /// page takes several rounds, each with a <see cref="PageBuilder"/>.</remarks>
 /// <param name="maxCost">How much of the log one round reads.</param>
-internal sealed class PageSearch(ILog log, Replica replica, PastScope scope, HistoryQuery query, HistoryLimits limits, long maxCost)
+internal sealed class PageSearch(
+    ILog log, Replica replica, PastScope scope, HistoryQuery query, HistoryLimits limits, long maxCost, LogReadRoom.Lease lease)
 {
     private const int MaxRounds = 32;
     private const int MaxChangesPerRound = 4096;
@@ -23,6 +25,9 @@ internal sealed class PageSearch(ILog log, Replica replica, PastScope scope, His
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async Task<(List<PastChange> Changes, HistoryCursor? Next)> RunAsync(CancellationToken cancellationToken)
     {
+        // The changes so far, and those of a round with their earlier data.
+        await lease.GrowAsync(3 * limits.PageBytes, cancellationToken);
+        long reserved = lease.Bytes;
         var (selector, before) = await ResolveAsync(cancellationToken);
         int rounds = _groups is null && query.Filter == HistoryFilter.None ? 1 : MaxRounds;
         var deletions = query.FindsDeletionStarts ? new DeletionSearch(log, replica, MaxTotalCost * maxCost) : null;
@@ -30,9 +35,11 @@ internal sealed class PageSearch(ILog log, Replica replica, PastScope scope, His
         int limit = _groups is null ? query.Limit : MaxChangesPerRound;
         do
         {
-            var page = new PageBuilder(log, replica, scope, selector, _groups, limit, limits);
+            var page = new PageBuilder(log, replica, scope, selector, _groups, limit, limits, lease);
             var end = await FillAsync(page, before, cancellationToken);
             var changes = await page.EndAsync(end, cancellationToken);
+            // Each round searches for its own ACLs.
+            lease.Release(lease.Bytes - reserved);
             if (deletions is not null)
                 await deletions.AddStartsAsync(changes, one => _groups?.FindDeletion(one, _changes) is null, cancellationToken);
             foreach (var change in changes)

@@ -2,6 +2,7 @@ using Coordination.Engine;
 using Coordination.Engine.Security;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -29,9 +30,9 @@ internal enum PastVisibility
 /// unless its ACL is still that of the time of the change: ACLs are not inherited.</para>
 /// <para>An instance serves one request, and decides on changes in the order of the log.</para>
 /// </remarks>
-internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, long maxCost)
+internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, long maxCost, LogReadRoom.Lease lease)
 {
-    private readonly LaterAcls _later = new(log, scope, maxCost);
+    private readonly LaterAcls _later = new(log, scope, maxCost, lease);
 
     /// <summary>Whether the current tree leaves it possible that the reader sees a change. Does not read the log.</summary>
     /// <param name="zxid">Its zxid, which the replica has applied.</param>

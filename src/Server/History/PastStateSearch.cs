@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Log;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 
 namespace Coordination.Server.History;
@@ -8,14 +9,16 @@ namespace Coordination.Server.History;
 /// <summary>Reads the log backwards to find how the znodes of a scope differed from the present at a zxid.</summary>
 /// <remarks>The changes after the zxid show which znodes differ. Entries do not contain what they replace, so the search then
 /// continues for the last earlier data and ACL of these znodes.</remarks>
-internal sealed class PastStateSearch(ILog log, Replica replica, PastScope scope, long zxid, HistoryLimits limits)
+internal sealed class PastStateSearch(
+    ILog log, Replica replica, PastScope scope, long zxid, HistoryLimits limits, LogReadRoom.Lease lease)
 {
     private const int ZnodeOverhead = 192;
 
     private readonly Dictionary<byte[], PastZnodeDraft>.AlternateLookup<ReadOnlySpan<byte>> _drafts =
         new Dictionary<byte[], PastZnodeDraft>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
-    private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost);
+    private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost, lease);
     private long _bytes;
+    private long _reserved;
     private int _incomplete;
 
     // The position of the oldest row with an entry after the zxid.
@@ -47,6 +50,8 @@ internal sealed class PastStateSearch(ILog log, Replica replica, PastScope scope
                 }
                 if (_bytes > limits.StateBytes)
                     return PastGaps.TooLarge;
+                await lease.GrowAsync(Math.Max(0, _bytes - _reserved), cancellationToken);
+                _reserved = Math.Max(_reserved, _bytes);
             }
             _position = row.LastZxid > zxid ? row.Position : _position;
             hasReachedZxid = row.FirstZxid - 1 <= zxid;

@@ -18,6 +18,8 @@ internal static class DisconnectRules
     // One second. At the limit a client must be disconnected in any case, so weaker evidence is enough.
     private const int ChecksUntilStalledAtLimit = 4;
 
+    public static bool HasStoppedReading(MemoryAccount account) => account.Sending.Checks >= ChecksUntilStalled;
+
     /// <summary>The periodic check.</summary>
     public static void Check(MemoryBudget budget, MemoryAccount[] accounts)
     {

@@ -71,6 +71,9 @@ internal sealed class MemoryAccount : IDisposable
     /// <summary>The room for a large request or response, which <see cref="Transit"/> then fills.</summary>
     internal long Reserved { get; set; }
 
+    /// <summary>The application for which <see cref="LargeTransit"/> counts. A login can change the principal meanwhile.</summary>
+    internal string? ChargedPrincipal { get; set; }
+
     internal bool IsAmongLargest { get; set; }
 
     internal bool IsClosed { get; set; }

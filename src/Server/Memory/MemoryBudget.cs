@@ -1,26 +1,30 @@
 using Coordination.Engine.Watches;
-using Coordination.Server.Fairness;
 
 namespace Coordination.Server.Memory;
 
-/// <summary>The memory that all clients hold together: requests, responses, events, watches, subscriptions and grain calls.
-/// </summary>
+/// <summary>The memory that all clients hold together: requests, responses, events, updates, watches, subscriptions, grain calls,
+/// kept lists and reads of the log.</summary>
 /// <remarks>
 /// <para>What clients share counts once. Requests and responses wait, or are sent in smaller chunks, so they stay near a quarter of
 /// the limit. Watches and events cannot wait. <see cref="DisconnectRules"/> decides which clients lose them at the limit.</para>
 /// <para>A large request or response reserves all its room in one step, and holds no lock meanwhile. It always gets the room if it
 /// is the only one. Those that hold room wait only for the log or for their client, and a stalled client is disconnected. So
 /// waiting cannot deadlock.</para>
+/// <para>An upload keeps its room for as long as its client's link needs. So an application that holds no room does not wait for
+/// the others: it gets its first reservation beyond the quarter, up to three quarters of the limit.</para>
 /// </remarks>
-internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
+internal sealed class MemoryBudget
 {
-    private readonly SharedEvents _events = replica.State.Watches.Events;
+    private const long MaxFirstReservation = 4 << 20;
+    // Both values of the largest usual set fit.
+    private const long MinRoomForUpdates = 4 << 20;
+
+    private readonly MemoryLimits _limits;
+    private readonly SharedEvents _events;
     private readonly Lock _lock = new();
     private readonly HashSet<MemoryAccount> _accounts = [];
-    private readonly FairQueue<Reservation> _waiting = new();
-    // The shares of the applications in _waiting, since it was last empty.
-    private readonly Dictionary<string, FairTag> _tags = [];
-    private long _limit = limits.ClientsBeside(limits.Base);
+    private readonly ReservationQueue _waiting = new();
+    private long _limit;
     private long _accounted;
     private long _transit;
     private long _largeTransit;
@@ -31,12 +35,28 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
     // The least lasting memory since the largest holders were last marked.
     private long _lastingAtMarking;
 
+    public MemoryBudget(MemoryLimits limits, Replica replica)
+    {
+        _limits = limits;
+        _events = replica.State.Watches.Events;
+        _limit = limits.ClientsBeside(limits.Base);
+        LogReads = new LogReadRoom(() => Limit);
+        replica.State.UpdateSubscribers.MeasureRoom = () => RoomForUpdates;
+    }
+
+    /// <summary>Raised before each <see cref="Check"/>, for those whose memory grows by changes of the tree.</summary>
+    public event Action? Checking;
+
     public long Limit => Volatile.Read(ref _limit);
 
     /// <inheritdoc cref="MemoryLimits.MinClients"/>
-    public long MinLimit { get; } = limits.MinClients;
+    public long MinLimit => _limits.MinClients;
 
-    public long Used => Owned + Volatile.Read(ref _unowned);
+    /// <remarks>One read of the log can be larger than a small budget. That must not cost other clients their connections.
+    /// </remarks>
+    public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
+
+    public LogReadRoom LogReads { get; }
 
     /// <summary>The part of <see cref="Used"/> that disconnections can free.</summary>
     public long Owned => Volatile.Read(ref _accounted) + _events.Bytes + Values.Bytes;
@@ -52,10 +72,13 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
     public bool IsShort => Volatile.Read(ref _transit) > Limit / 4 || IsUnderPressure;
 
     /// <summary>Whether large requests or responses wait for room.</summary>
-    public bool HasWaiters => _waiting.Count > 0;
+    public bool HasWaiters => !_waiting.IsEmpty;
 
     /// <summary>The use down to which memory is freed, so that the next change does not exceed the limit again.</summary>
     public long Target => Limit / 8 * 7;
+
+    // The updates of one entry neither use up the budget, nor make a client that reads count as too far behind.
+    private long RoomForUpdates => Math.Clamp((Target - Used) / 2, MinRoomForUpdates, DisconnectRules.MaxBacklog / 4 * 3);
 
     private long Lasting => Volatile.Read(ref _accounted) - Volatile.Read(ref _transit);
 
@@ -70,7 +93,8 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
     /// often it is called.</summary>
     public void Check(long treeUse)
     {
-        Volatile.Write(ref _limit, limits.ClientsBeside(treeUse));
+        Volatile.Write(ref _limit, _limits.ClientsBeside(treeUse));
+        Checking?.Invoke();
         Values.Refresh();
         Volatile.Write(ref _peak, Math.Max(_peak, Used));
         // A connection has bytes in transit while it has a backlog, or while the silo waits for its client.
@@ -100,7 +124,7 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
     {
         lock (_lock)
         {
-            if (_waiting.Count > 0 || !HasRoomFor(account, bytes))
+            if (HasWaiters || !HasRoomFor(account, bytes))
                 return false;
             Set(account, account.Lasting, account.Transit, bytes);
             return true;
@@ -114,13 +138,7 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
         var reservation = new Reservation(account, bytes);
         lock (_lock)
         {
-            if (!_tags.TryGetValue(account.Principal, out var tag))
-            {
-                tag = new FairTag();
-                _tags.Add(account.Principal, tag);
-            }
-            _waiting.Enqueue(reservation, tag);
-            _waiting.Charge(tag, bytes);
+            _waiting.Add(reservation);
             GrantWaiting();
         }
         return reservation;
@@ -145,6 +163,18 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
         {
             waiting?.TrySetCanceled();
             Set(account, account.Lasting, account.Transit, reserved: 0);
+            GrantWaiting();
+        }
+    }
+
+    /// <summary>Reports what an account holds in place of its reservation. It disconnects no client, so the caller may hold a
+    /// lock of its own.</summary>
+    /// <param name="keepsReservation">Whether the account has a reservation that it has not used yet.</param>
+    public void Settle(MemoryAccount account, long lasting, long transit, bool keepsReservation)
+    {
+        lock (_lock)
+        {
+            Set(account, lasting, transit, keepsReservation ? account.Reserved : 0);
             GrantWaiting();
         }
     }
@@ -184,6 +214,7 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
             return;
         Interlocked.Increment(ref _disconnects);
         account.Holder.Disconnect(cause, bytes);
+        Values.RefreshLists();
     }
 
     // One thread at a time applies the rules. The others do not wait for it, and the next change or check applies them again.
@@ -217,6 +248,7 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
         _accounted += account.Bytes - bytes;
         _transit += account.CountedTransit - counted;
         _largeTransit += account.LargeTransit - large;
+        _waiting.Count(account, account.LargeTransit - large);
     }
 
     private bool HasRoomFor(MemoryAccount account, long bytes)
@@ -227,14 +259,12 @@ internal sealed class MemoryBudget(MemoryLimits limits, Replica replica)
 
     private void GrantWaiting()
     {
-        while (_waiting.TryPeek(out var next) && (next.Task.IsCompleted || HasRoomFor(next.Account, next.Bytes)))
-        {
-            _waiting.Dequeue();
-            if (!next.Task.IsCompleted)
-                Grant(next);
-            if (_waiting.Count == 0)
-                _tags.Clear();
-        }
+        if (!HasWaiters)
+            return;
+        while (_waiting.FindUnserved(MaxFirstReservation) is { } first && Used + first.Bytes <= Limit / 4 * 3)
+            Grant(first);
+        while (_waiting.FindNext() is { } next && HasRoomFor(next.Account, next.Bytes))
+            Grant(next);
     }
 
     private void Grant(Reservation reservation)

@@ -5,10 +5,6 @@ namespace Coordination.Server.Memory;
 /// <param name="Heap">The memory that the runtime may use.</param>
 internal sealed record MemoryLimits(long Heap)
 {
-    /// <summary>The responses to direct calls of grains that can wait for one Orleans client. Like the buffer of a socket, it
-    /// belongs to the connection, and is outside <see cref="Total"/>.</summary>
-    public const int OrleansResponses = 2 << 20;
-
     private const long Megabyte = 1 << 20;
 
     private readonly long? _soft;
@@ -50,10 +46,6 @@ internal sealed record MemoryLimits(long Heap)
 
     /// <summary>What clients may hold even beside a full tree.</summary>
     public long MinClients => FixedClients ?? Math.Max(8 * Megabyte, PercentOfHeap(15));
-
-    /// <summary>How many update watches can begin to read the log together. One with large values holds about 4 MB, and all get a
-    /// quarter of what clients may hold.</summary>
-    public int Replays => (int)Math.Clamp(MinClients / 4 / (4 * Megabyte), 4, 256);
 
     /// <summary>The room for requests that wait for the log, at a silo or at the log grain.</summary>
     public long Log => Math.Clamp(PercentOfHeap(5), 8 * Megabyte, 128 * Megabyte);

@@ -111,7 +111,7 @@ internal sealed partial class MemoryMonitor(
         using (replica.Lock.EnterRead())
         {
             var state = replica.State;
-            return new StateSize(state.Tree.MemoryBytes, state.Sessions.Count, state.Watches.Count);
+            return new StateSize(state.MemoryBytes, state.Sessions.Count, state.Watches.Count);
         }
     }
 

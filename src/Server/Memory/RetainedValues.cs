@@ -12,16 +12,37 @@ internal readonly record struct SharedValue(ReadOnlyMemory<byte> Data, Znode? No
     public static SharedValue Of(Znode node) => new(node.ShareData(), node);
 }
 
-/// <summary>Counts the values that unsent responses keep alive. A value counts once, and only after the tree has dropped it.
-/// </summary>
+/// <summary>Counts the values and lists that unsent responses keep alive. Each counts once, and only after the tree has dropped
+/// it.</summary>
 /// <remarks>The lock is taken last.</remarks>
 internal sealed class RetainedValues
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<byte[], Entry> _values = new(ReferenceEqualityComparer.Instance);
+    private readonly HashSet<ZnodeChildren.Snapshot> _lists = [];
     private long _bytes;
+    private long _listBytes;
 
-    public long Bytes => Volatile.Read(ref _bytes);
+    public long Bytes => Volatile.Read(ref _bytes) + Volatile.Read(ref _listBytes);
+
+    public void Hold(ZnodeChildren.Snapshot list)
+    {
+        lock (_lock)
+            _lists.Add(list);
+    }
+
+    /// <remarks>What the list has retained counts until <see cref="RefreshLists"/>.</remarks>
+    public void Release(ZnodeChildren.Snapshot list)
+    {
+        lock (_lock)
+            _lists.Remove(list);
+    }
+
+    public void RefreshLists()
+    {
+        lock (_lock)
+            _listBytes = _lists.Count == 0 ? 0 : ZnodeChildren.Snapshot.MeasureRetained(_lists);
+    }
 
     public void Hold(in SharedValue value)
     {
@@ -60,6 +81,7 @@ internal sealed class RetainedValues
     /// <summary>Begins to count the values that the tree has dropped since the last call.</summary>
     public void Refresh()
     {
+        RefreshLists();
         lock (_lock)
         {
             foreach (var (array, entry) in _values)

@@ -76,7 +76,7 @@ public sealed class UpdateProperties(ITestOutputHelper output)
             }
         }
         state.UpdateSubscribers.Remove(top, isRecursive, subscriber);
-        Assert.Equal(0, state.UpdateSubscribers.Count);
+        Assert.Equal((0, 0), (state.UpdateSubscribers.Count, state.Watches.Events.Bytes));
         return subscriber.Received;
     }
 
@@ -95,7 +95,7 @@ public sealed class UpdateProperties(ITestOutputHelper output)
         var replay = new UpdateReplay(top, isRecursive);
         var replayed = new List<ZnodeUpdate>();
         foreach (byte[] body in log.Skip(firstRow))
-            replay.Read(body, after, long.MaxValue, replayed);
+            replayed.AddRange(replay.Read(body, after, long.MaxValue));
         return replayed;
     }
 
@@ -125,11 +125,13 @@ public sealed class UpdateProperties(ITestOutputHelper output)
 
         public int Checked { get; set; }
 
-        public override void Take(IReadOnlyList<ZnodeUpdate> updates)
+        public override void Miss(long zxid) => Assert.Fail($"the entry {zxid} was missed");
+
+        public override void Take(UpdateBatch batch, long place)
         {
             // Copied now, so that the test detects if the data changes later.
-            foreach (var update in updates)
-                Received.Add(update with { Data = Copy(update.Data), Previous = Copy(update.Previous) });
+            for (int i = 0; i < batch.Count; i++)
+                Received.Add(batch[i] with { Data = Copy(batch[i].Data), Previous = Copy(batch[i].Previous) });
         }
 
         private static KnownData Copy(KnownData data) => data.Bytes is { } bytes ? data with { Bytes = bytes.ToArray() } : data;

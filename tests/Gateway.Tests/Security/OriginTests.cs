@@ -2,6 +2,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Requests;
 using Coordination.Server;
 using Coordination.Server.History;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 using Coordination.Storage.Postgres;
 
@@ -61,7 +62,7 @@ public sealed class OriginTests
     private static async Task<PastChange[]> ReadHistoryAsync(IDataStore store, long sessionId)
     {
         var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), store.Log, store.Checkpoint, null, default);
-        using var history = new ChangeHistory(store.Log, replica);
+        using var history = new ChangeHistory(store.Log, replica, new LogReadRoom(static () => 1 << 30));
         var page = await history.ReadAsync(new HistoryQuery("/", Caller.Service.Identities) { IsRecursive = true }, default);
         return [.. page.Changes.Where(change => change.SessionId == sessionId)];
     }

@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using Coordination.Engine;
 using Coordination.Grains.Clients;
+using Coordination.Server.Memory;
 using Orleans.Runtime;
 using Orleans.Serialization.Buffers;
 
@@ -17,10 +19,12 @@ public sealed class GatewayPipeTests
     private readonly GatewayPipe _pipe;
     private readonly ManualTimeProvider _time = new();
     private readonly ResponseWindow _window;
+    private readonly MemoryBudget _memory =
+        new(new MemoryLimits(Heap: 768 << 20), new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default));
 
     public GatewayPipeTests()
     {
-        _window = new ResponseWindow(_toClient.Writer, _time);
+        _window = new ResponseWindow(_toClient.Writer, _time, _memory, "client", abort: () => _toClient.Reader.Complete());
         _pipe = new GatewayPipe(_fromClient.Reader, _window, CreateRewriter());
     }
 
@@ -122,6 +126,25 @@ public sealed class GatewayPipeTests
             _time.Advance(ResponseWindow.MaxWait);
 
         Assert.All(await Wait.ForAsync(Task.WhenAll(reads)), Assert.False);
+    }
+
+    [Fact]
+    public async Task Windows_of_many_clients_share_the_budget_and_delay_no_other_application()
+    {
+        var windows = Enumerable.Range(0, 500)
+            .Select(_ => new ResponseWindow(new Pipe().Writer, _time, _memory, "flood", static () => { })).ToList();
+        var reads = windows.ConvertAll(static window => window.ReserveAsync(1 << 20));
+        Assert.InRange(_memory.Used, reads.Count(static read => read.IsCompleted) << 20, _memory.Limit / 3);
+
+        Assert.True(await Wait.ForAsync(_window.ReserveAsync(1 << 20)));
+
+        _window.Close();
+        foreach (var (window, read) in windows.Zip(reads))
+        {
+            Assert.True(await Wait.ForAsync(read));
+            window.Close();
+        }
+        Assert.Equal((0, false), (_memory.Used, _memory.HasWaiters));
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
     {
         await _silo.DisposeAsync();
         await StartAsync(new SiloSettings { ConnectionMemory = budget });
-        string child = $"{Path}/{new string('c', 2000)}";
+        string child = $"{Path}/{new string('c', 6000)}";
         await _silo.Znode(child).CreateAsync(new ZnodeCreation(null));
         var stuck = new TaskCompletionSource();
         var slow = new ZnodeListener { OnEvent = _ => stuck.Task };

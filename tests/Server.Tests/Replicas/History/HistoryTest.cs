@@ -2,6 +2,7 @@ using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.History;
+using Coordination.Server.Memory;
 using Coordination.Server.Tests.Hosting;
 
 namespace Coordination.Server.Tests.Replicas.History;
@@ -16,6 +17,9 @@ public abstract class HistoryTest : IAsyncLifetime
     private readonly TempFolder _folder = new();
 
     private protected SiloInProcess Silo { get; private set; } = null!;
+
+    /// <summary>Smaller than most searches, which must succeed nevertheless.</summary>
+    private protected LogReadRoom Room { get; } = new(static () => 8 << 20);
 
     public async Task InitializeAsync() => Silo = await SiloInProcess.StartAsync(_folder.Path);
 
@@ -36,7 +40,7 @@ public abstract class HistoryTest : IAsyncLifetime
 
     private protected async Task<HistoryPage> ReadAsync(HistoryQuery query, HistoryLimits? limits = null)
     {
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, limits);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, limits);
         return await history.ReadAsync(query, default);
     }
 

@@ -37,7 +37,8 @@ public abstract class PastAccessTest : HistoryTest
     {
         using var history = new UpdateHistory(Silo.Log, Silo.Replica);
         var scope = new PastScope(Writes.Utf8(top), IsRecursive: true, reader);
-        await foreach (var part in history.ReadAsync(scope, Start, Silo.Replica.LastZxid, default))
+        using var lease = Room.Open("reader");
+        await foreach (var part in history.ReadAsync(scope, Start, Silo.Replica.LastZxid, lease, default))
         {
             foreach (var update in part.Updates)
             {

@@ -117,13 +117,15 @@ public sealed class MemoryBudgetTests
     {
         var flood = Enumerable.Range(0, 200).Select(_ => _budget.Reserve(Open("flood", 0), Megabyte)).ToList();
         Assert.Equal(22, flood.Count(static one => one.Task.IsCompleted));
+        var first = _budget.Reserve(Open("quiet", 0), Megabyte);
+        Assert.True(first.Task.IsCompleted);
         var quiet = _budget.Reserve(Open("quiet", 0), Megabyte);
         Assert.False(quiet.Task.IsCompleted);
 
-        _budget.Release(flood[0].Account);
-        _budget.Release(flood[1].Account);
+        flood[..4].ForEach(reservation => _budget.Release(reservation.Account));
 
         Assert.True(quiet.Task.IsCompleted);
+        _budget.Release(first.Account);
         _budget.Release(quiet.Account);
         foreach (var reservation in flood)
         {
@@ -132,6 +134,33 @@ public sealed class MemoryBudgetTests
         }
         Assert.Equal((0, false), (_budget.Used, _budget.HasWaiters));
         Assert.Empty(_disconnected);
+    }
+
+    [Fact]
+    public void Application_waits_only_for_its_own_request_beside_uploads_that_never_end()
+    {
+        for (int i = 0; i < 200; i++)
+            _budget.Expedite(_budget.Reserve(Open("uploads", 0), Megabyte));
+        var own = Enumerable.Range(0, 3).Select(_ => _budget.Reserve(Open("quiet", 0), Megabyte)).ToList();
+
+        for (int i = 0; i < own.Count; i++)
+        {
+            Assert.Equal(i + 1, own.Count(static one => one.Task.IsCompleted));
+            _budget.Release(own[i].Account);
+        }
+    }
+
+    [Fact]
+    public void First_requests_of_many_applications_stay_within_the_budget()
+    {
+        var firsts = Enumerable.Range(0, 200).Select(index => _budget.Reserve(Open($"{index}", 0), Megabyte)).ToList();
+
+        foreach (var reservation in firsts)
+        {
+            Assert.InRange(_budget.Used, Megabyte, _budget.Limit / 4 * 3);
+            Assert.True(reservation.Task.IsCompleted);
+            _budget.Release(reservation.Account);
+        }
     }
 
     [Fact]
@@ -158,7 +187,7 @@ public sealed class MemoryBudgetTests
         Check(100);
         Assert.Empty(_disconnected);
 
-        var waiting = _budget.Reserve(Open("waiting", 0), Megabyte);
+        var waiting = _budget.Reserve(Open("stalled", 0), Megabyte);
         Check(1);
 
         Assert.Equal([("stalled", DisconnectCause.Stalled)], _disconnected);

@@ -1,0 +1,210 @@
+using Coordination.Storage;
+
+namespace Coordination.Server.Memory;
+
+/// <summary>The part of the <see cref="MemoryBudget"/> for clients that read the log: replays of change streams, and the history.
+/// </summary>
+/// <remarks>
+/// <para>Readers get a quarter of the budget, and wait only for each other. Applications take turns. One that holds little need not
+/// wait for the others, as long as all together stay within three eighths.</para>
+/// <para>A reader learns from the log how much it needs, so it waits for more while it holds some. All could then wait for each
+/// other. So one reader at a time has an overdraft, with which it never waits. It has limits of its own. If it is slow, the others
+/// give up after <see cref="MaxWait"/>, which frees their memory.</para>
+/// </remarks>
+/// <param name="limit">Returns the limit of the budget.</param>
+internal sealed class LogReadRoom(Func<long> limit)
+{
+    /// <summary>What an application can hold without waiting for others.</summary>
+    public const long Allowance = 8 << 20;
+
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Application> _applications = [];
+    // The applications with waiting readers, the next one first.
+    private readonly LinkedList<Application> _turns = [];
+    private Lease? _overdrawn;
+    private long _needed;
+    private long _optional;
+
+    public long Bytes => Volatile.Read(ref _needed) + Volatile.Read(ref _optional);
+
+    public bool HasWaiters => _turns.Count > 0;
+
+    private long Limit => limit();
+
+    public Lease Open(string principal)
+    {
+        lock (_lock)
+        {
+            if (!_applications.TryGetValue(principal, out var application))
+            {
+                application = new Application(principal);
+                _applications.Add(principal, application);
+            }
+            application.Leases++;
+            return new Lease(this, application);
+        }
+    }
+
+    private bool TryGrant(Lease lease, long bytes)
+    {
+        long max = lease.Application.Bytes + bytes <= Allowance ? Limit / 8 * 3 : Limit / 4;
+        if (_needed + bytes > max && _overdrawn != lease)
+        {
+            if (_overdrawn is not null || _needed - lease.Bytes > Limit / 2)
+                return false;
+            _overdrawn = lease;
+        }
+        Count(lease, bytes);
+        return true;
+    }
+
+    private void Count(Lease lease, long bytes)
+    {
+        lease.Bytes += bytes;
+        lease.Application.Bytes += bytes;
+        _needed += bytes;
+        Engine.Invariant.Check(lease.Bytes >= 0, "a reader of the log has released more memory than it held");
+    }
+
+    private void GrantWaiting()
+    {
+        if (_needed <= Limit / 4 || _overdrawn?.Bytes == 0)
+            _overdrawn = null;
+        var turn = _turns.First;
+        while (turn is not null)
+        {
+            var next = turn.Next;
+            var waiter = turn.Value.Waiters.First!;
+            bool isGranted = TryGrant(waiter.Value.Lease, waiter.Value.Bytes);
+            if (isGranted)
+            {
+                Remove(waiter);
+                waiter.Value.SetResult();
+                next ??= turn.List is null ? null : turn;
+            }
+            turn = next;
+        }
+    }
+
+    // Also moves the waiter's application behind the others.
+    private void Remove(LinkedListNode<Waiter> waiter)
+    {
+        var application = waiter.Value.Lease.Application;
+        application.Waiters.Remove(waiter);
+        _turns.Remove(application.Turn);
+        if (application.Waiters.Count > 0)
+            _turns.AddLast(application.Turn);
+    }
+
+    private async ValueTask ReserveAsync(Lease lease, long bytes, bool goesFirst, CancellationToken cancellationToken)
+    {
+        var waiters = lease.Application.Waiters;
+        LinkedListNode<Waiter> waiter;
+        lock (_lock)
+        {
+            bool isNext = goesFirst || waiters.Count == 0 || _overdrawn == lease;
+            bool isGranted = bytes == 0 || (isNext && TryGrant(lease, bytes));
+            if (isGranted)
+                return;
+            if (waiters.Count == 0)
+                _turns.AddLast(lease.Application.Turn);
+            waiter = goesFirst ? waiters.AddFirst(new Waiter(lease, bytes)) : waiters.AddLast(new Waiter(lease, bytes));
+        }
+        await waiter.Value.Task.WaitAsync(MaxWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            if (waiter.Value.Task.IsCompleted)
+                return;
+            Remove(waiter);
+            GrantWaiting();
+        }
+        cancellationToken.ThrowIfCancellationRequested();
+        throw new LogUnavailableException(
+            $"other readers of the log hold {Bytes >> 20} MB, and no {bytes >> 10} kB became free in {MaxWait.TotalSeconds} s");
+    }
+
+    /// <summary>The memory of one reader, which makes one call at a time.</summary>
+    internal sealed class Lease(LogReadRoom room, Application application) : IDisposable
+    {
+        private long _optional;
+
+        internal Application Application => application;
+
+        internal long Bytes { get; set; }
+
+        /// <summary>Waits for the memory of a new piece of work, after the other readers of the application.</summary>
+        /// <exception cref="LogUnavailableException">The wait was too long.</exception>
+        public ValueTask ReserveAsync(long bytes, CancellationToken cancellationToken) =>
+            room.ReserveAsync(this, bytes, goesFirst: false, cancellationToken);
+
+        /// <summary>Waits for more memory for work that has begun. That goes first, because its end frees memory.</summary>
+        /// <inheritdoc cref="ReserveAsync" path="/exception"/>
+        public ValueTask GrowAsync(long bytes, CancellationToken cancellationToken) =>
+            room.ReserveAsync(this, bytes, goesFirst: true, cancellationToken);
+
+        /// <summary>Counts memory that was allocated under another lease.</summary>
+        public void Adopt(long bytes)
+        {
+            lock (room._lock)
+                room.Count(this, bytes);
+        }
+
+        public void Release(long bytes)
+        {
+            lock (room._lock)
+            {
+                room.Count(this, -bytes);
+                room.GrantWaiting();
+            }
+        }
+
+        /// <summary>Sets the amount of memory that the reader could do without. All readers get an eighth of the budget for it.
+        /// </summary>
+        public bool TrySetOptional(long bytes)
+        {
+            lock (room._lock)
+            {
+                long total = room._optional - _optional + bytes;
+                if (bytes > _optional && total > room.Limit / 8)
+                    return false;
+                room._optional = total;
+                _optional = bytes;
+                return true;
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (room._lock)
+            {
+                TrySetOptional(0);
+                Release(Bytes);
+                application.Leases--;
+                if (application.Leases == 0)
+                    room._applications.Remove(application.Principal);
+            }
+        }
+    }
+
+    internal sealed class Application(string principal)
+    {
+        public string Principal => principal;
+
+        public LinkedListNode<Application> Turn => field ??= new LinkedListNode<Application>(this);
+
+        public LinkedList<Waiter> Waiters { get; } = [];
+
+        public int Leases { get; set; }
+
+        public long Bytes { get; set; }
+    }
+
+    internal sealed class Waiter(Lease lease, long bytes) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public Lease Lease => lease;
+
+        public long Bytes => bytes;
+    }
+}
