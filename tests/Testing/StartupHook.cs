@@ -14,6 +14,11 @@ internal static class StartupHook
 
     public static void Initialize()
     {
+        if (Environment.GetEnvironmentVariable(HeapProbe.Variable) is { } probe)
+        {
+            new Thread(() => HeapProbe.Serve(probe)) { IsBackground = true }.Start();
+            return;
+        }
         new Thread(ReadRequests) { IsBackground = true }.Start();
         foreach (string[] arguments in s_commandLines.GetConsumingEnumerable())
         {

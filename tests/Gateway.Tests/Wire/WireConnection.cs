@@ -13,9 +13,10 @@ public sealed class WireConnection : IDisposable
 
     private WireConnection(Socket socket) => _socket = socket;
 
-    public static async Task<WireConnection> OpenAsync(IPEndPoint server)
+    public static async Task<WireConnection> OpenAsync(IPEndPoint server, Action<Socket>? configure = null)
     {
         var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        configure?.Invoke(socket);
         using var timeout = new CancellationTokenSource(s_timeout);
         await socket.ConnectAsync(server, timeout.Token);
         return new WireConnection(socket);
@@ -24,7 +25,7 @@ public sealed class WireConnection : IDisposable
     /// <summary>Sends frames together.</summary>
     public async Task SendAsync(params byte[][] frames)
     {
-        byte[] together = [.. frames.SelectMany(static frame => frame)];
+        byte[] together = frames.SelectMany(static frame => frame).ToArray();
         using var timeout = new CancellationTokenSource(s_timeout);
         for (int sent = 0; sent < together.Length;)
             sent += await _socket.SendAsync(together.AsMemory(sent), timeout.Token);

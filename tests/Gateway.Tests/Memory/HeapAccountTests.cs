@@ -1,0 +1,65 @@
+namespace Coordination.Gateway.Tests.Memory;
+
+/// <summary>Compares a silo's accounts with its real heap, for each thing that a client can make it hold.</summary>
+[Trait("Length", "long")]
+public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : IClassFixture<HeapSilo>
+{
+    private const double MaxRatio = 1.5;
+    // Pools keep the buffers of past traffic, and tables their capacity.
+    private const long Allowance = 16 << 20;
+    // Idle connections report their memory in steps, and the sessions of connection grains expire later.
+    private const long MaxStillCounted = 1 << 20;
+
+    private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_rows =
+        ConnectionHoldings.All.Concat(GrainHoldings.All).ToDictionary();
+
+    private static readonly Dictionary<string, LoadShape> s_shapes = new()
+    {
+        ["count"] = new(Count: 100_000, Size: 100, NameLength: 16, Clients: 2),
+        ["size"] = new(Count: 48, Size: 900_000, NameLength: 16, Clients: 2),
+        ["path"] = new(Count: 1200, Size: 100, NameLength: 30_000, Clients: 2),
+        ["clients"] = new(Count: 1200, Size: 10_000, NameLength: 200, Clients: 200),
+    };
+
+    public static IEnumerable<object[]> Rows => s_rows.Keys.SelectMany(_ => s_shapes.Keys, (row, shape) => (object[])[row, shape]);
+
+    [SiloTheory(Timeout = 300_000)]
+    [InlineData("updates", "clients")]
+    [InlineData("replays", "size")]
+    [InlineData("pages", "size")]
+    [InlineData("history", "size")]
+    public Task Extensions_count_what_they_hold(string row, string growth) => CompareAsync(row, growth);
+
+    [SiloTheory(Timeout = 300_000), Trait("Length", "release"), Trait("Part", "memory")]
+    [MemberData(nameof(Rows))]
+    public Task Heap_grows_with_the_accounts_and_returns(string row, string growth) => CompareAsync(row, growth);
+
+    private async Task CompareAsync(string row, string growth)
+    {
+        long countedBefore = await silo.WaitUntilSteadyAsync();
+        long heapBefore = await silo.MeasureHeapAsync();
+        await using (var load = await MemoryLoad.StartAsync(silo, s_shapes[growth]))
+        {
+            await s_rows[row](load);
+            long counted = await silo.WaitUntilSteadyAsync() - countedBefore;
+            long grown = await silo.MeasureHeapAsync() - heapBefore;
+            // A waiting client can get its turn during the collection.
+            counted = Math.Max(counted, await silo.ReadCountedAsync() - countedBefore);
+            string figures = $"{row} by {growth}: the heap has grown by {grown >> 10} kB, and {counted >> 10} kB are counted";
+            output.WriteLine(figures);
+            Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+        }
+
+        long left = 0;
+        long stillCounted = 0;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                stillCounted = await silo.WaitUntilSteadyAsync() - countedBefore;
+                left = await silo.MeasureHeapAsync() - heapBefore;
+                return left <= Allowance && stillCounted <= MaxStillCounted;
+            },
+            () => $"{left >> 10} kB have stayed in the heap, and {stillCounted >> 10} kB in the accounts");
+        output.WriteLine($"{left >> 10} kB have stayed in the heap");
+    }
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+using System.Net;
+using Coordination.Server.Memory;
+
+namespace Coordination.Gateway.Tests.Memory;
+
+/// <summary>A silo with the chart's heap and default limits, whose heap and accounts can be measured.</summary>
+public sealed class HeapSilo : RunningSilo
+{
+    public const int SessionTimeout = 300_000;
+
+    private readonly HeapProbe _probe;
+    private readonly HttpClient _http;
+
+    public HeapSilo()
+        : this(new HeapProbe(), FreePort.Take(), FreePort.Take())
+    {
+    }
+
+    private HeapSilo(HeapProbe probe, int httpPort, int gatewayPort)
+        : base(new SiloOptions
+        {
+            NeedsNewProcess = true,
+            Environment = new Dictionary<string, string>(probe.Environment) { ["DOTNET_GCHeapHardLimit"] = $"{768 << 20:x}" },
+            Arguments =
+            [
+                "--http-port", $"{httpPort}", "--gateway-port", $"{gatewayPort}", "--max-session-timeout", $"{SessionTimeout}",
+                "--log-grain", "true",
+            ],
+        })
+    {
+        _probe = probe;
+        _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = Soon };
+        Gateway = new IPEndPoint(IPAddress.Loopback, gatewayPort);
+    }
+
+    public IPEndPoint Gateway { get; }
+
+    // Apache ZooKeeper, which can replace the silo, has no such accounts.
+    public override Task InitializeAsync() => SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
+
+    public Task<long> MeasureHeapAsync() => _probe.MeasureAsync();
+
+    /// <summary>Reads the sum of the accounts of the tree and of the clients.</summary>
+    public Task<long> ReadCountedAsync() => ReadMetricsAsync("memory_use_bytes", "connection_memory_bytes");
+
+    /// <summary>Waits until the checkpoint has caught up, and the accounts have not changed for two of the silo's checks.</summary>
+    /// <returns>The result of <see cref="ReadCountedAsync"/>.</returns>
+    public async Task<long> WaitUntilSteadyAsync()
+    {
+        long counted = await ReadCountedAsync();
+        await Wait.UntilAsync(async () =>
+        {
+            long before = counted;
+            await Task.Delay(2 * DisconnectRules.CheckInterval);
+            counted = await ReadCountedAsync();
+            return Math.Abs(counted - before) <= MemoryAccount.Step && await ReadMetricsAsync("checkpoint_lag_rows") == 0;
+        });
+        return counted;
+    }
+
+    /// <summary>Reads the sum of the metrics with these names.</summary>
+    public async Task<long> ReadMetricsAsync(params string[] names)
+    {
+        var lines = (await _http.GetStringAsync("/metrics")).Split('\n').Select(static line => line.Split(' ')).ToList();
+        return names.Sum(name => (long)double.Parse(lines.Single(line => line[0] == name)[1], CultureInfo.InvariantCulture));
+    }
+}
