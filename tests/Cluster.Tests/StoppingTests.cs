@@ -4,13 +4,11 @@ namespace Coordination.Cluster.Tests;
 
 /// <summary>A shutdown without the log or the other silos.</summary>
 [Trait("Length", "long")]
-public sealed class StoppingTests
+public sealed class StoppingTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(5);
     // 15 s longer, since writes in flight may still be committed.
     private static readonly TimeSpan s_maxStopWithPausedLog = TimeSpan.FromSeconds(20);
-    // The log grain's silo also tries to end its term, and Orleans to remove the grain from a directory whose silos are stopping.
-    private static readonly TimeSpan s_maxEndOfTerm = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(4);
 
     [Theory]
@@ -19,7 +17,7 @@ public sealed class StoppingTests
     {
         await using var cluster = await StartAsync(mode);
         await cluster.KillLogAsync();
-        await ExpectStopAsync(SilosWithoutLog(cluster), mode == ClusterMode.LogGrain ? s_maxStop + s_maxEndOfTerm : s_maxStop);
+        await ExpectStopAsync(SilosWithoutLog(cluster), s_maxStop);
     });
 
     [Theory]
@@ -47,12 +45,14 @@ public sealed class StoppingTests
     private static IEnumerable<SiloProcess> SilosWithoutLog(ITestCluster cluster) =>
         cluster.Mode.HasDatabase ? cluster.Silos : cluster.Silos.Take(1);
 
-    private static async Task ExpectStopAsync(IEnumerable<SiloProcess> silos, TimeSpan within)
+    private async Task ExpectStopAsync(IEnumerable<SiloProcess> silos, TimeSpan within)
     {
         long requested = Stopwatch.GetTimestamp();
         int[] exitCodes = await Task.WhenAll(silos.Select(static silo => silo.TerminateAsync(Wait.Timeout)));
         Assert.All(exitCodes, static exitCode => Assert.Equal(0, exitCode));
-        Timing.ExpectAtMost(Stopwatch.GetElapsedTime(requested), within + s_slack, "the stop");
+        var elapsed = Stopwatch.GetElapsedTime(requested);
+        output.WriteLine($"The stop took {elapsed.TotalSeconds:0.0} s.");
+        Timing.ExpectAtMost(elapsed, within + s_slack, "the stop");
     }
 
     // The configuration is the last write of a starting silo.

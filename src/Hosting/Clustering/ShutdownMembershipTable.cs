@@ -1,4 +1,4 @@
-using Coordination.Storage;
+using System.Data.Common;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
@@ -21,11 +21,12 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
 
     private readonly IMembershipTable _table;
     private readonly ILocalSiloDetails _self;
+    private readonly ClusterMembershipOptions _membership;
     private readonly StartRetry _retry;
     private readonly OrleansIncarnation _orleans;
     private readonly TimeSpan _maxSilence;
     private readonly CancellationToken _stopping;
-    private volatile bool _hasTimedOut;
+    private volatile bool _isUnavailable;
 
     public ShutdownMembershipTable(
         IMembershipTable table, IHostApplicationLifetime lifetime, ILocalSiloDetails self,
@@ -33,12 +34,13 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
     {
         _table = table;
         _self = self;
+        _membership = membership.Value;
         _retry = retry;
         _orleans = orleans;
-        _maxSilence = membership.Value.IAmAliveTablePublishTimeout * membership.Value.NumMissedTableIAmAliveLimit;
+        _maxSilence = _membership.IAmAliveTablePublishTimeout * _membership.NumMissedTableIAmAliveLimit;
         _stopping = lifetime.ApplicationStopping;
         // Orleans uses this option for each change of its own status, not only for joining.
-        _stopping.Register(() => membership.Value.MaxJoinAttemptTime = _attemptsTimeout);
+        _stopping.Register(() => _membership.MaxJoinAttemptTime = _attemptsTimeout);
     }
 
     public static void Install<TTable>(IServiceCollection services)
@@ -129,31 +131,40 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
 
     private async Task<TResult> WithTimeout<TResult>(Func<Task<TResult>> call)
     {
-        if (_hasTimedOut)
+        if (_isUnavailable)
             throw new TimeoutException("the Orleans membership table did not respond during shutdown");
-        var called = _retry.CallAsync(call);
-        try
-        {
-            return await called.WaitAsync(_stopping);
-        }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
-        {
-            return await WaitForEndAsync(called);
-        }
-    }
-
-    private async Task<TResult> WaitForEndAsync<TResult>(Task<TResult> called)
-    {
+        var called = CallAsync(call);
+        await ((Task)called).WaitAsync(_stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             return await called.WaitAsync(_callTimeout);
         }
-        catch (Exception failure) when (failure is TimeoutException or LogUnavailableException)
+        catch (Exception failure) when (_stopping.IsCancellationRequested && StartRetry.IsOutage(failure))
         {
-            _hasTimedOut = true;
-            // Without the table, no silo can be declared dead. A graceful stop would wait for those that are.
-            _orleans.Hurry();
+            GiveUp();
             throw;
         }
+    }
+
+    private async Task<TResult> CallAsync<TResult>(Func<Task<TResult>> call)
+    {
+        try
+        {
+            return await _retry.CallAsync(call);
+        }
+        catch (DbException) when (_stopping.IsCancellationRequested)
+        {
+            // One broken connection of the pool is no outage. Changes name a version, so none is applied twice.
+            return await call();
+        }
+    }
+
+    private void GiveUp()
+    {
+        _isUnavailable = true;
+        // Orleans also waits after its last attempt, so it gets none for further changes of its status. Zero means no limit.
+        _membership.MaxJoinAttemptTime = TimeSpan.FromTicks(1);
+        // Without the table, no silo can be declared dead. A graceful stop would wait for those that are.
+        _orleans.Hurry();
     }
 }

@@ -31,7 +31,7 @@ internal sealed class StartRetry(OrleansIncarnation orleans, IHostApplicationLif
     }
 
     // Other errors, such as a missing privilege, are not retried. A server that stops closes its connections with 57P01 or 57P02.
-    private static bool IsOutage(Exception failure) =>
+    public static bool IsOutage(Exception failure) =>
         failure is TimeoutException or LogUnavailableException or DbException { IsTransient: true }
             or DbException { SqlState: "57P01" or "57P02" };
 
