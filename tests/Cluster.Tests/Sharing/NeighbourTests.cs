@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Coordination.Cluster.Tests.Sharing;
 
 /// <summary>The loads of bench/neighbours.py in a short form, without timing.</summary>
@@ -33,6 +35,33 @@ public sealed class NeighbourTests
 
     private static async Task ServeBesideNoiseAsync(ITestCluster cluster, int index)
     {
+        if (cluster.Mode != ClusterMode.LogGrain)
+        {
+            await ServeBesideEachNoiseAsync(cluster, index, static () => Task.CompletedTask);
+            return;
+        }
+
+        // Silos stop forwarding if only one of them has writes.
+        int writer = await LogGrainTerms.FindWriterAsync(cluster.Silos);
+        await using var other = await cluster.ConnectAsync((index + 1) % cluster.Silos.Count);
+        var serving = ServeBesideEachNoiseAsync(cluster, index, ExpectTermAsync);
+        await Task.WhenAll(serving, Task.Run(WriteAsync));
+        await ExpectTermAsync();
+        Assert.DoesNotContain("only one silo has writes", cluster.Output);
+
+        // It waits, because one slow decision ends a term.
+        Task ExpectTermAsync() => Wait.UntilAsync(
+            () => LogGrainTerms.WriterOf(cluster.Silos) == writer, () => $"silo {writer} writes no term{cluster.Output}");
+
+        async Task WriteAsync()
+        {
+            while (!serving.IsCompleted)
+                Assert.True((await Wait.ForAsync(other.SetDataAsync("/", null))).IsOk);
+        }
+    }
+
+    private static async Task ServeBesideEachNoiseAsync(ITestCluster cluster, int index, Func<Task> beforeNoise)
+    {
         var silo = cluster.Silos[index];
         await using var quiet = await cluster.ConnectAsync(index);
         quiet.KeepAlive(TimeSpan.FromSeconds(2));
@@ -54,13 +83,20 @@ public sealed class NeighbourTests
         }
 
         byte[] events = Flood.Repeat(Flood.Set(s_longPath, 1), 50);
-        await BesideAsync(
-            async flood =>
-            {
-                await flood.StartAsync(20, static number => number == 0 ? Flood.WatchTree("/noisy") : null, reads: false);
-                await flood.StartAsync(1, _ => events);
-            },
-            "has disconnected ip:127.0.0.1");
+        // With an address of their own, no finding about an earlier noise counts for the watchers. They are stalled if the memory
+        // lasts for a second, and otherwise behind.
+        await using (var watchers = new Flood(silo.ClientEndPoint, IPAddress.Parse("127.0.0.2")))
+        {
+            await BesideAsync(
+                async flood =>
+                {
+                    await watchers.StartAsync(20, static number => number == 0 ? Flood.WatchTree("/noisy") : null, reads: false);
+                    await flood.StartAsync(1, _ => events);
+                },
+                "has disconnected ip:127.0.0.2: it held memory, and had stopped reading or sending",
+                "has disconnected ip:127.0.0.2: it received more events than the silo could send");
+        }
+
         byte[] unread = Flood.Repeat([.. Flood.Set("/noisy/small", 1), .. Flood.Get("/noisy/large")], 50);
         await BesideAsync(flood => flood.StartAsync(50, _ => unread, reads: false));
         await BesideAsync(
@@ -70,13 +106,19 @@ public sealed class NeighbourTests
         Assert.All(cluster.Silos, static each => Assert.False(each.HasExited));
         Assert.Equal(leaders, silo.Output.AsSpan().Count("leads the ensemble"));
 
-        async Task BesideAsync(Func<Flood, Task> start, string finding = "")
+        async Task BesideAsync(Func<Flood, Task> start, params string[] findings)
         {
+            await beforeNoise();
             await using var flood = new Flood(silo.ClientEndPoint);
             await start(flood);
+            string diagnosis = "";
             await Wait.UntilAsync(
-                async () => (await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout)).Contains(finding),
-                () => $"no finding '{finding}'{cluster.Output}");
+                async () =>
+                {
+                    diagnosis = await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout);
+                    return findings is [] || findings.Any(diagnosis.Contains);
+                },
+                () => $"no finding '{string.Join("' or '", findings)}' in:\n{diagnosis}{cluster.Output}");
             for (int i = 0; i < 10; i++)
             {
                 Assert.True((await Wait.ForAsync(quiet.SetDataAsync("/quiet", [1]))).IsOk);
