@@ -14,8 +14,8 @@ internal static class ClusterSettings
     /// <summary>How often a random place in a file of an ensemble is damaged.</summary>
     internal static int Damages { get; } = Read("COORDINATION_CLUSTER_DAMAGES") ?? 10;
 
-    /// <summary>How many rows of the table of failing files run in each mode.</summary>
-    internal static int FileFaults { get; } = Read("COORDINATION_CLUSTER_FILE_FAULTS") ?? 4;
+    /// <summary>How many rows of the table of failing files run in each mode; all by default.</summary>
+    internal static int FileFaults { get; } = Read("COORDINATION_CLUSTER_FILE_FAULTS") ?? int.MaxValue;
 
     /// <summary>The duration of an outage of the log, or of a pause of a silo.</summary>
     internal static TimeSpan Outage { get; } = TimeSpan.FromSeconds(Read("COORDINATION_CLUSTER_OUTAGE_SECONDS") ?? 6);
