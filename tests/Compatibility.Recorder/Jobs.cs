@@ -3,7 +3,7 @@ using Coordination.Client.Recipes;
 
 namespace Coordination.Compatibility.Recorder;
 
-/// <summary>Leaves jobs with a pause, requests, a retry, a wait and a cancellation.</summary>
+/// <summary>Leaves jobs with a pause, requests, a retry, a wait, a cancellation and records of ticks.</summary>
 internal static class Jobs
 {
     private static readonly JobSchedule s_schedule = JobSchedule.Every(TimeSpan.FromSeconds(1));
@@ -13,6 +13,7 @@ internal static class Jobs
     {
         await RecordPausedAsync(client);
         await RecordDependentAsync(client);
+        await RecordTicksAsync(client);
     }
 
     private static async Task RecordPausedAsync(ICoordinationClient client)
@@ -52,6 +53,29 @@ internal static class Jobs
             new DistributedJobController(client, job.Path).GetStatusAsync();
     }
 
+    // Of four days, the extract of the first succeeds, and that of the second is marked. The report of the last is forced.
+    private static async Task RecordTicksAsync(ICoordinationClient client)
+    {
+        var daily = JobSchedule.Every(TimeSpan.FromDays(1));
+        DistributedJob[] jobs =
+        [
+            new(client, "/daily/extract", daily),
+            new(client, "/daily/report", daily, new DistributedJobOptions { DependsOn = ["extract"] }),
+        ];
+        DistributedJobController extract = new(client, jobs[0].Path), report = new(client, jobs[1].Path);
+        foreach (var (job, controller) in jobs.Zip([extract, report]))
+        {
+            await RunUntilAsync([job], async () => await client.ExistsAsync(job.Path) is { DataLength: > 0 });
+            await controller.PauseAsync();
+            await controller.FillAsync(s_newYear, s_newYear.AddDays(3));
+        }
+
+        await RunUntilAsync([jobs[0]], async () => (await extract.GetResultsAsync()).Count == 4);
+        await extract.MarkSucceededAsync(s_newYear.AddDays(1));
+        await RunUntilAsync([jobs[1]], async () => (await report.GetResultsAsync()).Count == 2);
+        await report.RunWithoutDependenciesAsync(s_newYear.AddDays(3));
+    }
+
     private static async Task RunUntilAsync(DistributedJob[] jobs, Func<Task<bool>> condition)
     {
         using var stop = new CancellationTokenSource();
@@ -62,5 +86,7 @@ internal static class Jobs
     }
 
     private static Task WorkAsync(JobTick tick, CancellationToken cancellationToken) =>
-        tick.JobPath == "/jobs/failed" ? throw new IOException("the disk is full") : Task.CompletedTask;
+        tick.JobPath == "/jobs/failed" || (tick.JobPath == "/daily/extract" && tick.Time > s_newYear)
+            ? throw new IOException("the disk is full")
+            : Task.CompletedTask;
 }

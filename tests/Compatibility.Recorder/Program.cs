@@ -3,10 +3,11 @@ using System.Net;
 using Coordination.Client;
 using Coordination.Compatibility.Recorder;
 
-// Records the data for OperatedDataTests with the silo, the tool and the libraries of this clone. Argument: the output folder.
+// Records the operated and large data with the silo, the tool and the libraries of this clone. Argument: the output folder.
 string output = Directory.CreateDirectory(args[0]).FullName;
 await RecordDatabaseAsync();
 await RecordEnsembleAsync();
+await RecordStandaloneAsync();
 
 async Task RecordDatabaseAsync()
 {
@@ -43,17 +44,41 @@ async Task RecordEnsembleAsync()
     await RunAsync($"tar c -C '{folder.Path}' . | gzip -9n > operated-ensemble.tgz");
 }
 
+async Task RecordStandaloneAsync()
+{
+    using var folder = new TemporaryDirectory();
+    await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Path });
+    await using (var client = await ConnectAsync(silo))
+    {
+        await LargeValues.RaiseLevelAsync(client, silo);
+        // Rows get digests only after the checkpoint has the level. That is written a second after the last write.
+        await Task.Delay(TimeSpan.FromSeconds(10));
+        await LargeValues.RecordAsync(client);
+    }
+
+    await RunFillScriptAsync(silo, "large-folder");
+    await silo.KillAsync();
+    await RunAsync($"tar c -C '{folder.Path}' . | gzip -9n > large-folder.tgz");
+}
+
 async Task FillAsync(SiloProcess silo, int gateway, string name)
 {
     await using (var client = await ConnectAsync(silo))
     {
         await Jobs.RecordAsync(client);
         await Orders.RecordAsync(client);
+        await Invoices.RecordAsync(client);
+        await LargeValues.RecordAsync(client);
     }
 
     await Subscribers.RecordAsync(new IPEndPoint(IPAddress.Loopback, gateway));
     await RestrictAsync(silo, "127.0.0.7", "--block");
     await RestrictAsync(silo, "sasl:billing", "--rate", "100");
+    await RunFillScriptAsync(silo, name);
+}
+
+async Task RunFillScriptAsync(SiloProcess silo, string name)
+{
     string script = Path.Combine(RepositoryRoot.Path, "tests/Compatibility.Tests/Released/fill.py");
     // Debian installs kazoo for this Python.
     await RunAsync($"/usr/bin/python3 '{script}' {silo.HostAndPort} {name}.json && gzip -9nf {name}.json");

@@ -117,4 +117,7 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
 
     public sealed class FourthRelease()
         : ReleasedApplicationTests("ad3b60ab", "Silo_48f82", new(2026, 12, 30, 13, 35, 55, TimeSpan.Zero), tickCount: 5);
+
+    public sealed class FifthRelease()
+        : ReleasedApplicationTests("d4f0b3ed", "Silo_38e37", new(2027, 1, 1, 11, 4, 9, TimeSpan.Zero), tickCount: 6);
 }

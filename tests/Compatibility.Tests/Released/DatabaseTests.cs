@@ -41,4 +41,6 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
     public sealed class ThirdRelease() : DatabaseTests("bb7997ad/database");
 
     public sealed class FourthRelease() : DatabaseTests("ad3b60ab/database");
+
+    public sealed class FifthRelease() : DatabaseTests("d4f0b3ed/database");
 }

@@ -10,13 +10,15 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     private readonly TemporaryDirectory _folders = new();
     private readonly List<SiloProcess> _others = [];
-    private FileStream? _portLock;
+    private IDisposable? _portLock;
 
     protected override SiloOptions Options => OptionsOf(1);
 
     public override async Task InitializeAsync()
     {
-        await Wait.UntilAsync(TryLockPorts, TimeSpan.FromMinutes(15), static () => "another test process keeps the ports");
+        // The classes of two releases can run in different processes.
+        _portLock = await FileLock.TakeAsync(
+            Path.Combine(Path.GetTempPath(), $"coordination-released-ports-{Environment.UserName}"), TimeSpan.FromMinutes(15));
         await ReleasedContents.ExtractAsync($"{release}/ensemble.tgz", _folders);
     }
 
@@ -32,21 +34,6 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
     {
         await StartOthersAsync();
         return await base.StartAsync();
-    }
-
-    // The classes of two releases can run in different processes.
-    private bool TryLockPorts()
-    {
-        try
-        {
-            string file = Path.Combine(Path.GetTempPath(), $"coordination-released-ports-{Environment.UserName}");
-            _portLock = new FileStream(file, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-            return true;
-        }
-        catch (IOException)
-        {
-            return false;
-        }
     }
 
     private async Task StartOthersAsync()
@@ -69,20 +56,23 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     public sealed class SecondRelease() : EnsembleFolderTests("d91c693");
 
-    public sealed class ThirdRelease() : WithMemberFile("bb7997ad");
+    public sealed class ThirdRelease() : WithMemberFile("bb7997ad", level: 6);
 
-    public sealed class FourthRelease() : WithMemberFile("ad3b60ab");
+    public sealed class FourthRelease() : WithMemberFile("ad3b60ab", level: 6);
 
-    /// <summary>These folders have format level 6 and the file <c>member</c>.</summary>
-    public abstract class WithMemberFile(string release) : EnsembleFolderTests(release)
+    public sealed class FifthRelease() : WithMemberFile("d4f0b3ed", level: 7);
+
+    /// <summary>These folders have format level 6 or higher, and the file <c>member</c>.</summary>
+    public abstract class WithMemberFile(string release, int level) : EnsembleFolderTests(release)
     {
         [Fact]
-        public async Task Format_level_6_stays_in_force()
+        public async Task Format_level_stays_in_force()
         {
             await StartOthersAsync();
-            await using var silo = SiloProcess.Launch(Options with { Arguments = [.. Options.Arguments, "--format-level", "5"] });
+            await using var silo = SiloProcess.Launch(
+                Options with { Arguments = [.. Options.Arguments, "--format-level", $"{level - 1}"] });
             Assert.NotEqual(0, await silo.WaitForExitAsync(MaxStart));
-            Assert.Contains("level 6, which is above --format-level", silo.Output);
+            Assert.Contains($"level {level}, which is above --format-level", silo.Output);
         }
 
         [Fact]

@@ -12,30 +12,33 @@ public sealed class OperatedDataTests
     [Theory]
     [InlineData("ad3b60ab", true)]
     [InlineData("ad3b60ab", false)]
+    [InlineData("d4f0b3ed", true)]
+    [InlineData("d4f0b3ed", false)]
     public async Task Database_of_forwarding_silos_continues(string release, bool forwards)
     {
         await using var database = await PostgresServer.StartAsync();
         await using (var dump = ReleasedContents.OpenFile($"{release}/operated-database.sql.gz"))
             await database.RunScriptAsync(dump);
         await CheckAsync(
-            ReleasedContents.Read($"{release}/operated-database.json.gz"),
+            release, ReleasedContents.Read($"{release}/operated-database.json.gz"),
             new SiloOptions { Arguments = ["--database", database.ConnectionString, "--forward-writes", $"{forwards}"] }, forwards);
     }
 
     [Theory]
     [InlineData("ad3b60ab")]
+    [InlineData("d4f0b3ed")]
     public async Task Folder_of_an_ensemble_continues(string release)
     {
         using var folder = new TemporaryDirectory();
         await ReleasedContents.ExtractAsync($"{release}/operated-ensemble.tgz", folder);
         // The folder contains this address.
         await CheckAsync(
-            ReleasedContents.Read($"{release}/operated-ensemble.json.gz"),
+            release, ReleasedContents.Read($"{release}/operated-ensemble.json.gz"),
             new SiloOptions { DataDirectory = folder.Path, Arguments = ["--ensemble", "1=127.0.0.1:24874", "--server-id", "1"] },
             usesLogGrain: false);
     }
 
-    private static async Task CheckAsync(ReleasedContents contents, SiloOptions store, bool usesLogGrain)
+    private static async Task CheckAsync(string release, ReleasedContents contents, SiloOptions store, bool usesLogGrain)
     {
         // Restrictions and retries depend on the date, so the clocks of silo and client show a time soon after the recording.
         var recorded = DateTimeOffset.FromUnixTimeMilliseconds(contents.Znodes.Values.Max(static znode => znode.Stat.Mtime));
@@ -61,6 +64,11 @@ public sealed class OperatedDataTests
         await OperatedRecipes.ExpectPausedJobAsync(client);
         await OperatedRecipes.ExpectDependentJobsAsync(client);
         await OperatedRecipes.ExpectDeadLettersAsync(client);
+        // 0.3.0 has neither.
+        if (release == "ad3b60ab")
+            return;
+        await OperatedRecipes.ExpectRecordsOfTicksAsync(client);
+        await OperatedInvoices.ExpectAsync(client);
     }
 
     // Without the long interval, the silo could remove the recipes' empty containers before the comparison.

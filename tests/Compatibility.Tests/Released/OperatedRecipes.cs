@@ -63,6 +63,35 @@ internal static class OperatedRecipes
         }
     }
 
+    internal static async Task ExpectRecordsOfTicksAsync(ICoordinationClient client)
+    {
+        var daily = JobSchedule.Every(TimeSpan.FromDays(1));
+        DistributedJob[] jobs =
+        [
+            new(client, "/daily/extract", daily),
+            new(client, "/daily/report", daily, new DistributedJobOptions { DependsOn = ["extract"] }),
+        ];
+        DistributedJobController extract = new(client, jobs[0].Path), report = new(client, jobs[1].Path);
+        // The second extract has failed, too, and was marked.
+        Assert.Equal([Days(0, 2, TickState.Succeeded), Days(2, 4, TickState.Failed)], (await extract.GetStatusAsync()).Periods);
+        Assert.Equal([Days(0, 2, TickState.Succeeded)], (await report.GetStatusAsync()).Periods);
+
+        // No instance has run yet, so only the released record names the dependency. The last report was forced.
+        await extract.RunAgainWithDependentsAsync(s_newYear, "/daily");
+        var ticks = await RunUntilAsync(jobs, async () => (await report.GetResultsAsync()).Count >= 4);
+        Assert.Equal(["/daily/extract 0", "/daily/report 0", "/daily/report 3"], ticks.Select(Describe).Order());
+
+        await extract.RunAgainAsync(s_newYear.AddDays(2));
+        ticks = await RunUntilAsync(jobs, async () => await report.GetStatusAsync() is { Requested: [], Running: [] });
+        Assert.Equal(["/daily/extract 2", "/daily/report 2"], ticks.Select(Describe));
+        Assert.Equal([Days(0, 4, TickState.Succeeded)], (await report.GetStatusAsync()).Periods);
+
+        static JobPeriod Days(int from, int until, TickState state) =>
+            new(s_newYear.AddDays(from), s_newYear.AddDays(until), state);
+
+        static string Describe(JobTick tick) => $"{tick.JobPath} {(tick.Time - s_newYear).Days}";
+    }
+
     internal static async Task ExpectDeadLettersAsync(ICoordinationClient client)
     {
         var options = new DistributedQueueOptions { MaxAttempts = 2 };

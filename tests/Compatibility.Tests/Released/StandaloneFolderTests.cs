@@ -2,13 +2,13 @@ namespace Coordination.Compatibility.Tests.Released;
 
 /// <summary>The data folder of a standalone silo of a release after the first.</summary>
 [Trait("Length", "long")]
-public abstract class StandaloneFolderTests(string release) : ReleasedDataTests($"{release}/folder.json.gz")
+public abstract class StandaloneFolderTests(string release, string name = "folder") : ReleasedDataTests($"{release}/{name}.json.gz")
 {
     private readonly TemporaryDirectory _folder = new();
 
     protected override SiloOptions Options => new() { DataDirectory = _folder.Path };
 
-    public override Task InitializeAsync() => ReleasedContents.ExtractAsync($"{release}/folder.tgz", _folder);
+    public override Task InitializeAsync() => ReleasedContents.ExtractAsync($"{release}/{name}.tgz", _folder);
 
     public override Task DisposeAsync()
     {
@@ -21,4 +21,8 @@ public abstract class StandaloneFolderTests(string release) : ReleasedDataTests(
     public sealed class ThirdRelease() : StandaloneFolderTests("bb7997ad");
 
     public sealed class FourthRelease() : StandaloneFolderTests("ad3b60ab");
+
+    public sealed class FifthRelease() : StandaloneFolderTests("d4f0b3ed");
+
+    public sealed class FifthReleaseWithLargeRows() : StandaloneFolderTests("d4f0b3ed", "large-folder");
 }

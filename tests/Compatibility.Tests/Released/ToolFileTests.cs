@@ -41,4 +41,6 @@ public abstract class ToolFileTests(string release)
     public sealed class ThirdRelease() : ToolFileTests("bb7997ad");
 
     public sealed class FourthRelease() : ToolFileTests("ad3b60ab");
+
+    public sealed class FifthRelease() : ToolFileTests("d4f0b3ed");
 }
