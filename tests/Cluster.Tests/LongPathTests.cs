@@ -15,7 +15,7 @@ public sealed class LongPathTests
     [Fact]
     [Trait("Length", "long")]
     public async Task Checkpoint_continues_after_a_long_path_once_the_format_level_is_raised() => await UpgradeAsync(
-        (await ReleasedVersion.LatestAsync()).Silo with { Arguments = ["--format-level", "3"] },
+        (await ReleasedVersion.LatestAsync()).SiloThatTakesTurns.With("--format-level", "3"),
         "the log has format level 5, which is above --format-level 3");
 
     [Fact]

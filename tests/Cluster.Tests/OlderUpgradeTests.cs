@@ -1,10 +1,11 @@
+using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using static Coordination.Cluster.Tests.UpgradeTests;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>Like <see cref="UpgradeTests"/>, from the releases before the latest. They have no <c>--forward-writes</c>.</summary>
+/// <summary>Like <see cref="UpgradeTests"/>, from the releases before the latest.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "upgrades")]
 public sealed class OlderUpgradeTests(ITestOutputHelper output)
@@ -85,7 +86,7 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
     public async Task Third_release_is_upgraded_to_the_log_grain_and_can_return()
     {
         var released = (await ReleasedVersion.ThirdAsync()).Silo;
-        var forwarding = SiloVersion.Current with { Arguments = ["--forward-writes", "true", .. SiloVersion.Reversible.Arguments] };
+        var forwarding = SiloVersion.Reversible.With("--forward-writes", "true");
         await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
         await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(20) });
         foreach (var silo in cluster.Silos)
@@ -95,5 +96,68 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
         foreach (var silo in cluster.Silos)
             await ReplaceAsync(silo, released, load);
         await load.VerifyAsync();
+    }
+
+    [Fact]
+    public async Task Fourth_release_with_the_log_grain_is_upgraded_and_can_return() =>
+        output.WriteLine(await RollWithOrleansClientsAsync(await ReleasedVersion.FourthAsync(), ClusterMode.LogGrain));
+
+    [Fact]
+    public async Task Standalone_silo_of_the_fourth_release_is_upgraded_and_can_return() =>
+        output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.FourthAsync()).Silo, SiloVersion.Reversible));
+
+    [Theory]
+    [InlineData(ClusterMode.Postgres)]
+    [InlineData(ClusterMode.Ensemble)]
+    public async Task Upgrade_from_the_fourth_release_and_back_keeps_subscribers_and_reports(ClusterMode mode) =>
+        output.WriteLine(await UpgradeAndBackAsync(mode, await ReleasedVersion.FourthAsync(), SiloVersion.Reversible));
+
+    [Theory]
+    [InlineData(ClusterMode.Standalone, "has format 2 of a newer version")]
+    [InlineData(ClusterMode.Ensemble, "has format 2 of a newer version")]
+    [InlineData(ClusterMode.LogGrain, "the log has format level 7")]
+    public async Task Upgrade_begins_digests_which_the_fourth_release_rejects_without_harm(ClusterMode mode, string error)
+    {
+        var released = (await ReleasedVersion.FourthAsync()).Silo;
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
+        foreach (var each in cluster.Silos)
+            await ReplaceAsync(each, SiloVersion.Current, load);
+        await LargeRows.WriteUntilDigestedAsync(cluster);
+
+        var silo = cluster.Silos[0];
+        await silo.KillAsync();
+        silo.Version = released;
+        silo.LaunchAgain();
+
+        Assert.NotEqual(0, await silo.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains(error, silo.StandardError);
+        silo.Version = SiloVersion.Current;
+        await silo.StartAgainAsync();
+        Assert.DoesNotContain("damaged", silo.Output);
+        output.WriteLine(await load.VerifyAsync());
+    }
+
+    [Fact]
+    public async Task Leader_explains_why_an_empty_server_of_the_fourth_release_cannot_join()
+    {
+        var released = (await ReleasedVersion.FourthAsync()).Silo;
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        var silo = ensemble.Silos[2];
+        await LargeRows.WriteUntilDigestedAsync(ensemble);
+        await silo.KillAsync();
+        Directory.Delete(silo.DataDirectory, recursive: true);
+        silo.Version = released;
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync("had another data folder");
+
+        var replacing = ensemble.OperateAsync(0, 0, "replace", "3");
+
+        await Wait.UntilAsync(() => ensemble.Output.Contains("format level 7: upgrade it"), () => ensemble.Output);
+        await silo.KillAsync();
+        silo.Version = SiloVersion.Current;
+        await silo.StartAgainAsync();
+        await replacing;
+        await ensemble.HealthyRolesAsync(0);
     }
 }

@@ -7,7 +7,7 @@ using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests;
 
-/// <summary>The client of the latest release and today's share a queue, as during a rolling deployment.</summary>
+/// <summary>The client of a release and today's share a queue, as during a rolling deployment.</summary>
 /// <remarks>Their types differ, so the test calls both dynamically.</remarks>
 [Trait("Length", "long")]
 public sealed class ReleasedQueueTests
@@ -16,9 +16,16 @@ public sealed class ReleasedQueueTests
     private const int Elements = 100;
 
     [Fact]
-    public async Task Both_versions_continue_the_elements_of_each_other()
+    public async Task Both_versions_continue_the_elements_of_each_other() => await ShareAsync(await ReleasedVersion.LatestAsync());
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Fourth_release_shares_a_queue() => await ShareAsync(await ReleasedVersion.FourthAsync());
+
+    private static async Task ShareAsync(ReleasedVersion version)
     {
-        var context = new FolderContext(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        var context = new FolderContext(Path.GetDirectoryName(version.SiloAssembly)!);
         var released = context.LoadFromAssemblyName(new AssemblyName("Coordination.Client"));
         Assert.NotEqual(typeof(DistributedQueue).Assembly, released);
         await using var silo = await SiloProcess.StartAsync();

@@ -1,6 +1,5 @@
 using Coordination.Client;
 using Coordination.Cluster.Tests.Clustering;
-using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
@@ -21,26 +20,30 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         output.WriteLine(await RollWithOrleansClientsAsync(await ReleasedVersion.LatestAsync(), ClusterMode.LogGrain));
 
     [Fact]
-    public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes()
-    {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
-        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
-        await ReplaceAsync(cluster.Silos[0], SiloVersion.Reversible, load);
-        await LargeRows.WriteAsync(cluster.EndPoints[0]);
-        await ReplaceAsync(cluster.Silos[0], released, load);
-        output.WriteLine(await load.VerifyAsync());
-    }
+    public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes() =>
+        output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current));
 
     [Theory]
     [InlineData(ClusterMode.Postgres)]
     [InlineData(ClusterMode.Ensemble)]
-    public async Task Upgrade_and_back_keeps_sessions_writes_subscribers_and_reports(ClusterMode mode)
+    public async Task Upgrade_and_back_keeps_sessions_writes_subscribers_and_reports(ClusterMode mode) =>
+        output.WriteLine(await UpgradeAndBackAsync(mode, await ReleasedVersion.LatestAsync(), SiloVersion.Current));
+
+    internal static async Task<string> UpgradeStandaloneAndBackAsync(SiloVersion released, SiloVersion current)
     {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
+        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
+        await ReplaceAsync(cluster.Silos[0], current, load);
+        await LargeRows.WriteAsync(cluster.EndPoints[0]);
+        await ReplaceAsync(cluster.Silos[0], released, load);
+        return await load.VerifyAsync();
+    }
+
+    internal static async Task<string> UpgradeAndBackAsync(ClusterMode mode, ReleasedVersion release, SiloVersion upgraded)
+    {
         // On PostgreSQL, the silos take turns until the upgrade has enabled the log grain on all of them.
-        var current = mode.HasDatabase ? new SiloVersion(null, ["--forward-writes", "true"]) : SiloVersion.Current;
-        current = current with { Arguments = [.. current.Arguments, .. SiloVersion.Reversible.Arguments] };
+        var released = mode.HasDatabase ? release.SiloThatTakesTurns : release.Silo;
+        var current = mode.HasDatabase ? upgraded.With("--forward-writes", "true") : upgraded;
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
         {
@@ -64,60 +67,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         if (mode.HasDatabase)
             await LogGrainTerms.FindWriterAsync(cluster.Silos);
         await ReplaceAsync(cluster.Silos[0], released, load);
-        output.WriteLine(await load.VerifyAsync());
-    }
-
-    [Theory]
-    [InlineData(ClusterMode.Standalone, "has format 2 of a newer version")]
-    [InlineData(ClusterMode.Ensemble, "has format 2 of a newer version")]
-    [InlineData(ClusterMode.LogGrain, "the log has format level 7")]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Upgrade_begins_digests_which_the_release_rejects_without_harm(ClusterMode mode, string error)
-    {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
-        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
-        foreach (var each in cluster.Silos)
-            await ReplaceAsync(each, SiloVersion.Current, load);
-        await LargeRows.WriteUntilDigestedAsync(cluster);
-
-        var silo = cluster.Silos[0];
-        await silo.KillAsync();
-        silo.Version = released;
-        silo.LaunchAgain();
-
-        Assert.NotEqual(0, await silo.WaitForExitAsync(s_maxStop));
-        Assert.Contains(error, silo.StandardError);
-        silo.Version = SiloVersion.Current;
-        await silo.StartAgainAsync();
-        Assert.DoesNotContain("damaged", silo.Output);
-        output.WriteLine(await load.VerifyAsync());
-    }
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Leader_explains_why_an_empty_server_of_the_release_cannot_join()
-    {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
-        var silo = ensemble.Silos[2];
-        await LargeRows.WriteUntilDigestedAsync(ensemble);
-        await silo.KillAsync();
-        Directory.Delete(silo.DataDirectory, recursive: true);
-        silo.Version = released;
-        silo.LaunchAgain();
-        await silo.ExpectOutputAsync("had another data folder");
-
-        var replacing = ensemble.OperateAsync(0, 0, "replace", "3");
-
-        await Wait.UntilAsync(() => ensemble.Output.Contains("format level 7: upgrade it"), () => ensemble.Output);
-        await silo.KillAsync();
-        silo.Version = SiloVersion.Current;
-        await silo.StartAgainAsync();
-        await replacing;
-        await ensemble.HealthyRolesAsync(0);
+        return await load.VerifyAsync();
     }
 
     /// <summary>Upgrades silos on PostgreSQL under the load of both versions' Orleans clients, and returns its summary.</summary>

@@ -7,18 +7,17 @@ namespace Coordination.Testing;
 /// <param name="Arguments">Additional arguments.</param>
 public sealed record SiloVersion(string? Assembly, IReadOnlyList<string> Arguments)
 {
-    private const string OlderVariable = "COORDINATION_OLDER_SILO";
-
     /// <summary>The silo that was built with the tests.</summary>
     public static SiloVersion Current { get; } = new(null, []);
 
-    /// <summary>The same, with the option that keeps the way back to the latest release.</summary>
+    /// <summary>The same, with the option that keeps the way back to 0.3.0 and 0.2.0.</summary>
     public static SiloVersion Reversible { get; } = new(null, ["--format-level", "6"]);
 
-    /// <summary>The silo that COORDINATION_OLDER_SILO names. By default, the current version with the first format level.</summary>
-    public static SiloVersion Older { get; } = Environment.GetEnvironmentVariable(OlderVariable) is { Length: > 0 } assembly
-        ? new SiloVersion(assembly, [])
-        : new SiloVersion(null, ["--format-level", "1"]);
+    /// <summary>The same, limited to the first format level.</summary>
+    public static SiloVersion AtFirstLevel { get; } = new(null, ["--format-level", "1"]);
+
+    /// <summary>Returns this version with further arguments.</summary>
+    public SiloVersion With(params string[] arguments) => this with { Arguments = [.. Arguments, .. arguments] };
 }
 
 /// <summary>The program that a <see cref="SiloProcess"/> runs.</summary>

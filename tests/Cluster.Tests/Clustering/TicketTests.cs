@@ -1,3 +1,4 @@
+using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -35,13 +36,20 @@ public sealed class TicketTests(SharedCluster shared)
 
     [Trait("Length", "long")]
     [Fact]
-    public async Task Session_keeps_its_identities_during_an_upgrade()
+    public async Task Session_keeps_its_identities_during_an_upgrade() =>
+        await UpgradeAsync((await ReleasedVersion.LatestAsync()).SiloThatTakesTurns);
+
+    [Trait("Length", "long")]
+    [Fact]
+    public Task Session_keeps_its_identities_while_the_format_level_is_raised() => UpgradeAsync(SiloVersion.AtFirstLevel);
+
+    private static async Task UpgradeAsync(SiloVersion older)
     {
         // The session gets no pings while a silo restarts.
         var opening = s_opening with { TimeoutMilliseconds = 120_000 };
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
-            Version = SiloVersion.Older,
+            Version = older,
             Silos = 2,
             Arguments = _ => ["--max-session-timeout", $"{opening.TimeoutMilliseconds}"],
         });

@@ -8,14 +8,22 @@ namespace Coordination.Cluster.Tests.Ensembles;
 public sealed class ListVersionTests
 {
     [Fact]
-    public async Task Version_is_valid_on_all_servers_during_and_after_a_rolling_upgrade()
+    public async Task Version_is_valid_on_all_servers_during_and_after_a_rolling_upgrade() =>
+        await UpgradeAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current, hasListVersion: true);
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Version_is_the_internal_one_beside_the_fourth_release() =>
+        await UpgradeAsync((await ReleasedVersion.FourthAsync()).Silo, SiloVersion.Reversible, hasListVersion: false);
+
+    private static async Task UpgradeAsync(SiloVersion released, SiloVersion upgraded, bool hasListVersion)
     {
-        var released = SiloVersion.Older.Assembly is not null ? SiloVersion.Older : (await ReleasedVersion.LatestAsync()).Silo;
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Silos = 1, Version = released, Arguments = static _ => ["--skip-acl", "true"] });
         long version = 0;
         await AddObserverAsync();
-        await RestartAsync(0, SiloVersion.Reversible);
+        await RestartAsync(0, upgraded);
 
         // The admission of its folder changes only the internal version.
         long before = version;
@@ -23,16 +31,16 @@ public sealed class ListVersionTests
         Assert.Equal(added, version);
         Assert.Equal(ErrorCode.BadVersion, (await ReconfigureAsync(ensemble, 0, ensemble.LineOf(0), before)).Error);
 
-        // A server of the release knows only the internal version.
+        // A server before 0.4.0 knows only the internal version.
         await RestartAsync(1, released);
-        Assert.True(version > added);
+        Assert.Equal(hasListVersion, version == added);
 
         async Task<long> AddObserverAsync()
         {
             int silo = ensemble.Silos.Count;
             await ensemble.Launch(":observer").KillAsync();
             long listed = (await ReconfigureAsync(ensemble, 0, $"{ensemble.LineOf(silo)}:observer", -1)).Value;
-            await RestartAsync(silo, SiloVersion.Reversible);
+            await RestartAsync(silo, upgraded);
             return listed;
         }
 

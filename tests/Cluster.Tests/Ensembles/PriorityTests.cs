@@ -16,6 +16,12 @@ public sealed class PriorityTests
     public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_second_release() =>
         await TakeOverAsync(await ReleasedVersion.SecondAsync());
 
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_fourth_release() =>
+        await TakeOverAsync(await ReleasedVersion.FourthAsync());
+
     private static async Task TakeOverAsync(ReleasedVersion released)
     {
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with

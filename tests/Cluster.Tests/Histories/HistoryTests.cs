@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Coordination.Cluster.Tests.Histories.Clients;
 using Coordination.Cluster.Tests.Histories.Faults;
 using Coordination.Cluster.Tests.Load;
+using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests.Histories;
 
@@ -50,8 +51,15 @@ public sealed class HistoryTests(ITestOutputHelper output)
         RunAsync(() => PostgresFaults.StartForReplacementAsync(OptionsOf(forwards)), s_length);
 
     [Fact]
-    public Task Cluster_keeps_all_promises_during_an_upgrade() =>
-        RunAsync(static () => PostgresFaults.StartAsync(IFaults.Options with { Version = SiloVersion.Older }), s_length);
+    public async Task Cluster_keeps_all_promises_during_an_upgrade()
+    {
+        var released = await ReleasedVersion.LatestAsync();
+        await RunAsync(() => PostgresFaults.StartAsync(OptionsOf(forwards: true) with { Version = released.Silo }), s_length);
+    }
+
+    [Fact]
+    public Task Cluster_keeps_all_promises_while_its_format_level_is_raised() =>
+        RunAsync(static () => PostgresFaults.StartAsync(IFaults.Options with { Version = SiloVersion.AtFirstLevel }), s_length);
 
     [Theory]
     [InlineData(false)]

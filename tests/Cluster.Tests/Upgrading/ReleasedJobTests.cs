@@ -9,14 +9,23 @@ using Instance = System.Func<
 
 namespace Coordination.Cluster.Tests.Upgrading;
 
-/// <summary>Instances of the latest release share a job with today's.</summary>
+/// <summary>Instances of a release share a job with today's.</summary>
 [Trait("Length", "long")]
 public sealed class ReleasedJobTests
 {
     [Fact]
-    public async Task Upgrade_and_downgrade_run_each_tick_once_and_keep_its_state()
+    public async Task Upgrade_and_downgrade_run_each_tick_once_and_keep_its_state() =>
+        await ShareAsync(await ReleasedVersion.LatestAsync(), writesRecord: true);
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Fourth_release_shares_a_job_without_writing_its_record() =>
+        await ShareAsync(await ReleasedVersion.FourthAsync(), writesRecord: false);
+
+    private static async Task ShareAsync(ReleasedVersion version, bool writesRecord)
     {
-        var released = Load(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        var released = Load(Path.GetDirectoryName(version.SiloAssembly)!);
         await using var silo = await SiloProcess.StartAsync(new SiloOptions());
         await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
         var job = new DistributedJobController(client, JobInstance.Path);
@@ -24,6 +33,9 @@ public sealed class ReleasedJobTests
         Instance current = JobInstance.RunAsync;
 
         await RunAsync(released);
+        Assert.Contains(
+            AssemblyLoadContext.GetLoadContext(released.Method.Module.Assembly)!.Assemblies,
+            static assembly => assembly.GetName().Name == "Coordination.Client");
         foreach (var instances in (Instance[][])[[released, current], [current], [released]])
         {
             await job.RunAgainAsync(runs.Last(static run => run.Run == 0 && Fails(run.Tick)).Tick);
@@ -47,8 +59,7 @@ public sealed class ReleasedJobTests
                 [.. instances.Select(one => one(silo.HostAndPort, (tick, run) => WorkAsync(tick, run, one), stop.Token))];
             await Wait.UntilAsync(() => running.Any(static task => task.IsCompleted)
                 || instances.All(one => runs.Skip(before).Count(run => run.Owner == one) >= 8));
-            // Only today's client writes the record, so this shows that the released one has run.
-            Assert.Equal(before == 0, await client.ExistsAsync($"{JobInstance.Path}/tick-record") is null);
+            Assert.Equal(before == 0 && !writesRecord, await client.ExistsAsync($"{JobInstance.Path}/tick-record") is null);
             // Work that fails during a stop would start again.
             await job.PauseAsync();
             await Wait.UntilAsync(async () => await job.GetStatusAsync() is { Running: [], Requested: [] });

@@ -243,7 +243,8 @@ internal sealed class PostgresFaults : IFaults
 
     // When all silos have this version, the format level is raised.
     private Task WaitUntilRaisedAsync() => Wait.UntilAsync(
-        async () => (await ClusterLog.ReadAsync(_cluster)).Raises.Any(raise => raise.Change.Number == LogFormat.InitialLevel),
+        async () => (await ClusterLog.ReadAsync(_cluster)).Raises
+            .Any(raise => raise.Change.Number == (_forwards ? LogFormat.MaxLevel : LogFormat.InitialLevel)),
         "the format level is raised");
 
     // Each run isolates a silo once, for longer than its lease. The reading clients detect whether it serves stale data.
