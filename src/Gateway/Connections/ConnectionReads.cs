@@ -67,6 +67,9 @@ internal sealed class ConnectionReads(
                     var header = RequestHeader.Read(ref record);
                     if (answered > 0 && (IsBarrier(header.Operation) || IsBuiltAtOnce(header.Operation)))
                         break;
+                    // The caller may answer it early.
+                    if (answered > 0 && header.Operation == OperationCode.Ping && _outbox.Events.Updates is { Count: > 0 })
+                        break;
                     if (hasPartialEntry && !IsSettled(header, record))
                     {
                         step = RequestStepKind.AwaitSettled;
@@ -103,6 +106,25 @@ internal sealed class ConnectionReads(
             channel.Count(0, answered);
         }
         return step;
+    }
+
+    /// <inheritdoc cref="OutputQueue.TryAddEarlyPing"/>
+    public bool TryAnswerPingEarly()
+    {
+        if (_outbox.Events.Updates is null)
+            return false;
+        using (replica.Lock.EnterRead())
+        {
+            using (_outbox.BeginFrames())
+            {
+                if (!_outbox.TryAddEarlyPing())
+                    return false;
+                if (channel.HasRoom)
+                    updateWatches.WriteProgress();
+            }
+        }
+        channel.Count(0, 1);
+        return true;
     }
 
     /// <summary>Answers a queued read in one step, since the next entry cannot wait. The caller holds the replica's lock and the

@@ -26,12 +26,14 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     private const int BytesPerSegment = 320;
     // Up to this much, copying the pending events costs less than a new segment.
     private const int MaxCopiedEvents = 4096;
+    private const int MaxUpdatesBeforePing = 1 << 20;
 
     // The segments before the open one.
     private Queue<Segment>? _segments;
     private int _segmentBytes;
     private long _openAfterEvent;
     private int _deferredCount;
+    private bool _hasEarlyPing;
 
     /// <summary>The frames of the open segment.</summary>
     public JuteBuffer Buffer { get; private set; } = new();
@@ -53,7 +55,7 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     /// <summary>The part of <see cref="Retained"/> that no other connection shares.</summary>
     public long OwnRetained { get; private set; }
 
-    public bool IsEmpty => Unsent == 0 && Incomplete is null && Events.IsEmpty;
+    public bool IsEmpty => Unsent == 0 && Incomplete is null && Events.IsEmpty && !_hasEarlyPing;
 
     private long NextAfterEvent =>
         _segments is { Count: > 0 } segments ? segments.Peek().AfterEvent : Buffer.Length > 0 ? _openAfterEvent : long.MaxValue;
@@ -79,6 +81,18 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         _openAfterEvent = last;
     }
 
+    /// <summary>Lets the response to a ping overtake the queue, if many updates wait.</summary>
+    /// <remarks>The updates of one entry can take longer to send than a session lasts, and only a response shows a client that its
+    /// session is alive. The response has no zxid. Otherwise a client that reconnects would claim to have seen events that it has
+    /// not received.</remarks>
+    public bool TryAddEarlyPing()
+    {
+        if (_hasEarlyPing || Events.Updates is not { Bytes: > MaxUpdatesBeforePing })
+            return false;
+        _hasEarlyPing = true;
+        return true;
+    }
+
     /// <summary>Marks the end of a frame, after which <see cref="Buffer"/> may be another.</summary>
     public void EndFrame()
     {
@@ -101,6 +115,11 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     /// <param name="chunkBytes">The length from which on nothing is added.</param>
     public void Take(ref JuteBuffer chunk, int chunkBytes)
     {
+        if (_hasEarlyPing && Incomplete is null)
+        {
+            ResponseFrame.Write(chunk, ReservedXid.Ping, zxid: 0, ErrorCode.Ok);
+            _hasEarlyPing = false;
+        }
         int left = chunkBytes;
         while (left > 0 && Incomplete is null && !IsEmpty)
         {
@@ -146,6 +165,7 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         _segments = null;
         _segmentBytes = 0;
         _deferredCount = 0;
+        _hasEarlyPing = false;
         Retained = 0;
         OwnRetained = 0;
     }

@@ -90,6 +90,12 @@ internal sealed class RequestReader(
                 return RequestStepKind.Continue;
             }
         }
+        bool isAnswered = header.Operation == OperationCode.Ping && reads.TryAnswerPingEarly();
+        if (isAnswered)
+        {
+            frames.Take(frame.Length);
+            return RequestStepKind.Continue;
+        }
         if (!channel.HasRoom)
             return RequestStepKind.Throttle;
         // Any other request must see the writes before it, or be answered after them.

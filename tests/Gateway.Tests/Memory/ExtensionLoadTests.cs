@@ -32,6 +32,24 @@ public sealed class ExtensionLoadTests(HeapSilo silo) : IClassFixture<HeapSilo>
     }
 
     [SiloFact(Timeout = 300_000)]
+    public async Task Ping_overtakes_a_large_deletion_and_has_no_zxid()
+    {
+        await using var load = await MemoryLoad.StartAsync(silo, new(Count: 1000, Size: 20_000, NameLength: 8, Clients: 1));
+        await load.CreateAllAsync();
+        var stream = (await load.ConnectEachAsync((client, _) => client.CallAsync(WatchFrom(load, -1))))[0];
+        await load.Writer.CallAsync(ExtensionFrames.DeleteTree(0, load.Root));
+
+        await stream.SendAsync(Frames.Exists(1, load.Root), Frames.Ping(), Frames.Create(2, load.Root));
+        await using var observer = await silo.ConnectAsync();
+        await Wait.UntilAsync(async () => (await observer.ExistsAsync(load.Root)).IsOk);
+
+        WireReply reply;
+        while ((reply = await stream.ReadReplyAsync()).Xid == ExtensionFrames.UpdateXid)
+            Assert.False(WireUpdate.Read(reply).IsLast);
+        Assert.Equal((Frames.PingXid, 0), (reply.Xid, reply.Zxid));
+    }
+
+    [SiloFact(Timeout = 300_000)]
     public async Task Stalled_replays_delay_no_other_application_and_then_complete()
     {
         await using var load = await MemoryLoad.StartAsync(silo, new(Count: 100, Size: 30_000, NameLength: 8, Clients: 120));
