@@ -8,6 +8,9 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
     private const int ShardBits = 6;
     // The entry in the dictionary, and the header of the path's array.
     private const int BytesPerPath = 64;
+    // What a path with several watchers needs in addition, and beyond that if their watches are persistent.
+    private const int BytesPerSet = 144;
+    private const int BytesPerFeed = 384;
 
     // Each value is a Watcher, or a WatcherSet if the path has or had several. Most paths have one, and a set would waste
     // memory. There are many dictionaries, because one grows in a single step, for which every client waits.
@@ -95,6 +98,7 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
             RemoveFromSet(several, path, watcher);
             if (several.Count > 0)
                 return;
+            watcher.PathBytes -= several.Bytes;
         }
         watcher.PathBytes -= BytesOf(path);
         shard.Remove(path);
@@ -113,7 +117,7 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
         if (watchers is WatcherSet several)
         {
             Count -= several.Count;
-            several.Owner.PathBytes -= BytesOf(key);
+            several.Owner.PathBytes -= BytesOf(key) + several.Bytes;
             dispatcher.Dispatch(several, watched);
         }
         else
@@ -146,9 +150,9 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
         set.Feed?.Remove(watcher);
         if (set.Owner != watcher || set.Count == 0)
             return;
-        watcher.PathBytes -= BytesOf(path);
+        watcher.PathBytes -= BytesOf(path) + set.Bytes;
         set.Owner = set.First();
-        set.Owner.PathBytes += BytesOf(path);
+        set.Owner.PathBytes += BytesOf(path) + set.Bytes;
     }
 
     private WatcherSet CreateSet(Watcher first, Watcher second)
@@ -156,7 +160,9 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
         var feed = kind is WatchKind.Persistent or WatchKind.Recursive ? new EventFeed(events) : null;
         feed?.Add(first);
         feed?.Add(second);
-        return new WatcherSet(first, feed) { first, second };
+        var set = new WatcherSet(first, feed) { first, second };
+        first.PathBytes += set.Bytes;
+        return set;
     }
 
     private Dictionary<byte[], object>.AlternateLookup<ReadOnlySpan<byte>> ShardOf(ReadOnlySpan<byte> path)
@@ -187,5 +193,7 @@ internal sealed class PathWatches(WatchKind kind, SharedEvents events)
 
         /// <summary>Has a cursor for each member; null for one-shot watches.</summary>
         public EventFeed? Feed => feed;
+
+        public int Bytes => BytesPerSet + (feed is null ? 0 : BytesPerFeed);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class ConnectionMemory : IMemoryHolder
         _outbox = outbox;
         _watcher = watcher;
         _disconnect = disconnect;
-        Account = new MemoryAccount(budget, principal, this);
+        Account = new MemoryAccount(budget, principal, this, MemoryAccount.ConnectionOverhead);
         outbox.Account = Account;
     }
 

@@ -53,7 +53,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
         _time = time;
         _budget = budget;
         _abort = abort;
-        _account = new MemoryAccount(budget, principal, this);
+        _account = new MemoryAccount(budget, principal, this, MemoryAccount.ConnectionOverhead);
     }
 
     /// <summary>The last flush that had to wait for the client.</summary>

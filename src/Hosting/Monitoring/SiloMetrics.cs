@@ -57,6 +57,7 @@ internal sealed class SiloMetrics(
             Gauge("serving_clients", state.Mode == ServingMode.ReadWrite),
             Gauge("memory_hard_limit_exceeded", !state.HasRoomToGrow),
             Gauge("memory_use_bytes", memoryMonitor.Use),
+            Gauge("memory_state_bytes", memoryMonitor.StateBytes),
             Gauge("memory_soft_limit_bytes", limits.Soft),
             Gauge("memory_hard_limit_bytes", limits.Hard),
             Gauge("log_writable", state.IsLogWritable),
@@ -66,6 +67,7 @@ internal sealed class SiloMetrics(
             Gauge("write_window_bytes", admission.WindowSize),
             Gauge("writers_waiting", admission.WaitingWrites),
             Gauge("connection_memory_bytes", memory.Used),
+            Gauge("connection_overhead_bytes", memory.Overhead),
             Gauge("connection_memory_limit_bytes", memory.Limit),
             Counter("connection_memory_disconnects_total", memory.Disconnects),
         ];

@@ -31,13 +31,17 @@ internal sealed class MemoryAccount : IDisposable
     /// <summary>The unit of all amounts. Most connections never hold this much, and so never take the budget's lock.</summary>
     public const long Step = 8 << 10;
 
+    /// <summary>The objects of a connection, and the buffers that it keeps while it is idle.</summary>
+    public const int ConnectionOverhead = 32 << 10;
+
     // What a busy connection has in transit without any large request or response.
     private const long UsualTransit = 128 << 10;
 
     private readonly MemoryBudget _budget;
 
-    public MemoryAccount(MemoryBudget budget, string principal, IMemoryHolder holder)
+    public MemoryAccount(MemoryBudget budget, string principal, IMemoryHolder holder, int overhead = 0)
     {
+        Overhead = overhead;
         _budget = budget;
         Principal = principal;
         Holder = holder;
@@ -47,6 +51,9 @@ internal sealed class MemoryAccount : IDisposable
     public string Principal { get; set; }
 
     public IMemoryHolder Holder { get; }
+
+    /// <summary>Its part of <see cref="MemoryBudget.Overhead"/>.</summary>
+    public int Overhead { get; }
 
     /// <summary>The wait until the client has received a chunk.</summary>
     public ClientWait Sending { get; } = new();

@@ -56,6 +56,10 @@ internal sealed class MemoryBudget
     /// </remarks>
     public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
 
+    /// <summary>What the open connections need in any case. No client can reduce that, so it is not part of <see cref="Used"/>.
+    /// It lowers the limit instead, like the tree.</summary>
+    public long Overhead { get; private set; }
+
     public LogReadRoom LogReads { get; }
 
     /// <summary>The part of <see cref="Used"/> that disconnections can free.</summary>
@@ -93,7 +97,7 @@ internal sealed class MemoryBudget
     /// often it is called.</summary>
     public void Check(long treeUse)
     {
-        Volatile.Write(ref _limit, _limits.ClientsBeside(treeUse));
+        Volatile.Write(ref _limit, _limits.ClientsBeside(treeUse + Overhead));
         Checking?.Invoke();
         Values.Refresh();
         Volatile.Write(ref _peak, Math.Max(_peak, Used));
@@ -182,7 +186,10 @@ internal sealed class MemoryBudget
     internal void Open(MemoryAccount account)
     {
         lock (_lock)
+        {
             _accounts.Add(account);
+            Overhead += account.Overhead;
+        }
     }
 
     internal void Change(MemoryAccount account, long lasting, long transit)
@@ -202,6 +209,7 @@ internal sealed class MemoryBudget
         lock (_lock)
         {
             Set(account, 0, 0, 0);
+            Overhead -= account.IsClosed ? 0 : account.Overhead;
             account.IsClosed = true;
             GrantWaiting();
             return _accounts.Remove(account);

@@ -28,6 +28,9 @@ internal sealed partial class MemoryMonitor(
     /// <summary>The bytes that counted for the limits at the last check.</summary>
     public long Use { get; private set; }
 
+    /// <summary>The computed memory of the state at the last check, without any measurement of the process.</summary>
+    public long StateBytes { get; private set; }
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -46,6 +49,7 @@ internal sealed partial class MemoryMonitor(
 
     internal void Check(in StateSize size)
     {
+        StateBytes = size.TreeBytes;
         long tree = limits.Base + size.TreeBytes;
         if (limits.IsEmbedded)
         {

@@ -42,7 +42,8 @@ public sealed class HeapSilo : RunningSilo
     public Task<long> MeasureHeapAsync() => _probe.MeasureAsync();
 
     /// <summary>Reads the sum of the accounts of the tree and of the clients.</summary>
-    public Task<long> ReadCountedAsync() => ReadMetricsAsync("memory_use_bytes", "connection_memory_bytes");
+    public Task<long> ReadCountedAsync() =>
+        ReadMetricsAsync("memory_state_bytes", "connection_overhead_bytes", "connection_memory_bytes");
 
     /// <summary>Waits until the checkpoint has caught up, and the accounts have not changed for two of the silo's checks.</summary>
     /// <returns>The result of <see cref="ReadCountedAsync"/>.</returns>
