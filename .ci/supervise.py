@@ -8,6 +8,7 @@ import json
 import os
 import resource
 import signal
+import subprocess
 import sys
 import time
 from contextlib import suppress
@@ -21,7 +22,8 @@ GRACE_SECONDS = 3
 class Session:
     def __init__(self, command: list[str]) -> None:
         # Linux divides the processors evenly among sessions, so the many threads of one job cannot starve another job.
-        self.id = os.posix_spawnp(command[0], command, os.environ, setsid=True, setsigdef=[signal.SIGPIPE, signal.SIGXFSZ])
+        self.leader = subprocess.Popen(command, start_new_session=True)
+        self.id = self.leader.pid
         signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
         self.exit_code: int | None = None
         self.processes = {self.id}
