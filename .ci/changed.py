@@ -52,7 +52,7 @@ RULES = {
     r"src/Client\.(DistributedLock|Quartz4?)/|src/Orleans/|tests/Client\.Contender/": "Client Quartz4",
     r"src/Client\.Hosting/": f"Client {JOBS} {QUEUES}",
     r"src/(Embedded|Testing)/": "Client Deployment Tool Gateway.LogName",
-    r"src/Orleans\.Local/": "Orleans.Local",
+    r"src/Orleans\.Local/": "Orleans.Local Deployment.Packages",
     r"src/Aspire\.Hosting/|tests/Deployment\.Driver/": "Deployment",
     r"src/(Consensus|Engine|Ensemble|Inspection|Protocol|Client\.Orleans)/|src/Client/(?!Recipes/)": ALL,
 }
