@@ -6,13 +6,9 @@ namespace Coordination.Testing;
 /// <summary>Silo processes that replicate their log without a database. The silo with the index 0 is server 1.</summary>
 public sealed class EnsembleCluster : ITestCluster
 {
-    private static readonly TimeSpan s_usualStop = TimeSpan.FromSeconds(0.5);
-    private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(15);
-
     private readonly TemporaryDirectory _directory = new();
     private readonly SiloLauncher _launcher;
     private readonly List<string> _lines = [];
-    private Task? _stopping;
 
     /// <summary>Chooses the addresses, but starts no silo.</summary>
     public EnsembleCluster(ClusterOptions? options = null)
@@ -95,27 +91,7 @@ public sealed class EnsembleCluster : ITestCluster
             FolderOf(index));
     }
 
-    /// <remarks>The last server to stop has no majority, and waits for seconds. The next test begins meanwhile, unless the silos
-    /// use something that this test removes, such as a folder.</remarks>
     public async ValueTask DisposeAsync()
-    {
-        if (!Silos.All(silo => silo.CanShareProcess && silo.UsesOnlyFilesIn(_directory.Path)))
-        {
-            await RemoveAsync();
-            return;
-        }
-        var stopping = _stopping ??= StopAndRemoveAsync();
-        TestRunCleanup.Add(() => stopping);
-        await Task.WhenAny(stopping, Task.Delay(s_usualStop));
-    }
-
-    private async Task StopAndRemoveAsync()
-    {
-        await Task.WhenAll(Silos.Select(static silo => silo.ReleaseOrKillAsync(s_maxStop)));
-        await RemoveAsync();
-    }
-
-    private async Task RemoveAsync()
     {
         await _launcher.DisposeAsync();
         _directory.Dispose();

@@ -10,6 +10,7 @@ internal sealed class ServerProcess
 {
     private const int MaxSilos = 25;
 
+    private static readonly TimeSpan s_maxRelease = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentStack<ServerProcess> s_idle = new();
 
     // Whether the silo has stopped and left the process running. Null if the process is not reusable.
@@ -64,13 +65,13 @@ internal sealed class ServerProcess
 
     /// <summary>Stops the silo, and keeps the process for another one.</summary>
     /// <returns>False if the process still belongs to the caller.</returns>
-    public async Task<bool> TryReleaseAsync(TimeSpan within)
+    public async Task<bool> TryReleaseAsync()
     {
         if (_released is not { } released)
             return false;
         try
         {
-            using var timeout = new CancellationTokenSource(within);
+            using var timeout = new CancellationTokenSource(s_maxRelease);
             // A silo that has just been launched may not handle signals yet.
             while (!Process.HasExited && !Output.All.Contains(SiloProcess.StartedText, StringComparison.Ordinal))
                 await Task.Delay(20, timeout.Token);

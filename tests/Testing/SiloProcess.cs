@@ -14,7 +14,6 @@ public sealed class SiloProcess : IAsyncDisposable
     private const string MustStartAgain = "it has to be started again";
 
     private static readonly TimeSpan s_maxExit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_maxRelease = TimeSpan.FromSeconds(5);
     // Receives the output of each server that has ended. .ci/run keeps it if a test has failed.
     private static readonly string? s_outputFolder = Environment.GetEnvironmentVariable("COORDINATION_SERVER_OUTPUT");
 
@@ -67,7 +66,7 @@ public sealed class SiloProcess : IAsyncDisposable
     private Process Current => Server.Process;
 
     // A test that passes a data folder expects the files of a killed silo there. A signal ends the silo in a shared process.
-    internal bool CanShareProcess => OperatingSystem.IsLinux() && SiloExecutable.StandIn is null && Version.Assembly is null
+    private bool CanShareProcess => OperatingSystem.IsLinux() && SiloExecutable.StandIn is null && Version.Assembly is null
         && (_options.DataDirectory is null || _options.DiscardsData)
         && _options is
         {
@@ -235,13 +234,10 @@ public sealed class SiloProcess : IAsyncDisposable
         return ExitCode;
     }
 
-    public ValueTask DisposeAsync() => new(ReleaseOrKillAsync(s_maxRelease));
-
-    /// <summary>Keeps the process for a later test if its silo stops in time.</summary>
-    internal async Task ReleaseOrKillAsync(TimeSpan within)
+    public async ValueTask DisposeAsync()
     {
         SaveOutput();
-        if (_server is not null && (_isPaused || HasExited || !await _server.TryReleaseAsync(within)))
+        if (_server is not null && (_isPaused || HasExited || !await _server.TryReleaseAsync()))
         {
             await KillAsync();
             Current.Dispose();
@@ -250,9 +246,6 @@ public sealed class SiloProcess : IAsyncDisposable
         _server = null;
         _ownDirectory?.Dispose();
     }
-
-    internal bool UsesOnlyFilesIn(string folder) =>
-        CommandLine().All(argument => !argument.Contains('/') || argument.StartsWith(folder, StringComparison.Ordinal));
 
     private void SaveOutput()
     {
