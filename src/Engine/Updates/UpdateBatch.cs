@@ -1,4 +1,5 @@
 using Coordination.Engine.Watches;
+using Coordination.Protocol;
 
 namespace Coordination.Engine.Following;
 
@@ -22,6 +23,20 @@ internal sealed class UpdateBatch(SharedEvents events, long zxid)
     public long Bytes { get; private set; }
 
     public ZnodeUpdate this[int index] => _updates[index].Update;
+
+    /// <summary>Returns the index of the last update whose ACL lets a client read; -1 for none.</summary>
+    public int FindLast(Func<ReadOnlySpan<Acl>, bool> mayRead)
+    {
+        Acl[]? denied = null;
+        for (int i = Count - 1; i >= 0; i--)
+        {
+            var acl = this[i].Acl;
+            if (acl != denied && mayRead(acl))
+                return i;
+            denied = acl;
+        }
+        return -1;
+    }
 
     public void Hold() => Interlocked.Increment(ref _holders);
 

@@ -70,7 +70,7 @@ internal sealed class PendingEvents
     {
         if (_hasEnded)
             return;
-        Updates ??= new PendingUpdates(reader, Written);
+        Updates ??= new PendingUpdates(reader.MayRead, Written);
         Updates.Add(batch, place, watch);
     }
 

@@ -1,5 +1,4 @@
 using Coordination.Engine.Following;
-using Coordination.Engine.Watches;
 using Coordination.Gateway.Requests;
 using Coordination.Protocol;
 
@@ -7,9 +6,9 @@ namespace Coordination.Gateway.Updates;
 
 /// <summary>The updates that a connection has yet to send. It holds only references, which other connections share.</summary>
 /// <remarks>Guarded by the outbox's gate.</remarks>
-/// <param name="reader">Decides which znodes the client may read.</param>
+/// <param name="mayRead">Decides which znodes the client may read.</param>
 /// <param name="written">Receives the path and the length of each update that is written.</param>
-internal sealed class PendingUpdates(Watcher reader, Action<ReadOnlySpan<byte>, int>? written)
+internal sealed class PendingUpdates(Func<ReadOnlySpan<Acl>, bool> mayRead, Action<ReadOnlySpan<byte>, int>? written)
 {
     /// <summary>The memory of a reference to a batch.</summary>
     public const int BytesPerBatch = 24;
@@ -56,13 +55,13 @@ internal sealed class PendingUpdates(Watcher reader, Action<ReadOnlySpan<byte>, 
     public int Write(JuteBuffer buffer, int maxBytes, out DeferredResponse? deferred)
     {
         var (batch, _, watch) = _batches.Peek();
-        _lastReadable ??= FindLastReadable(batch);
+        _lastReadable ??= batch.FindLast(mayRead);
         deferred = null;
         int work = SkipCost;
         while (_index <= _lastReadable)
         {
             var update = batch[_index];
-            work += reader.MayRead(update.Acl) ? Write(buffer, watch, update, out deferred) : SkipCost;
+            work += mayRead(update.Acl) ? Write(buffer, watch, update, out deferred) : SkipCost;
             _index++;
             if (work >= maxBytes || deferred is not null)
                 break;
@@ -84,19 +83,6 @@ internal sealed class PendingUpdates(Watcher reader, Action<ReadOnlySpan<byte>, 
         int length = UpdateFrame.LengthOf(update);
         written?.Invoke(update.Path, length);
         return length;
-    }
-
-    private int FindLastReadable(UpdateBatch batch)
-    {
-        Acl[]? denied = null;
-        for (int i = batch.Count - 1; i >= 0; i--)
-        {
-            var acl = batch[i].Acl;
-            if (acl != denied && reader.MayRead(acl))
-                return i;
-            denied = acl;
-        }
-        return -1;
     }
 
     private void RemoveFirst()

@@ -19,11 +19,6 @@ internal sealed class UpdateWatch(
     ClientChannel channel, ConnectionWatcher watcher, int number, byte[] top, bool isRecursive, long after, Replica replica,
     LogTailReader tail, UpdateHistory history, MemoryBudget memory, GatewayLog log) : UpdateSubscriber
 {
-    // Waiting updates are shared with other connections, and reading them from the log is not. So a client may be far behind while
-    // memory is free.
-    private const int MaxLag = 32 << 20;
-    private const int MaxLagWhenScarce = 256 << 10;
-    private const int MaxWaitingBatches = 8192;
     // The watch, its place among the subscribers, and the tasks of a replay that waits for memory.
     private const int Overhead = 2560;
 
@@ -117,7 +112,7 @@ internal sealed class UpdateWatch(
                 _sentThrough = batch.Zxid;
                 channel.EventsAdded();
             }
-            else if (_stage == Stage.Joining && HasRoom(_buffer.Count, _bufferedBytes))
+            else if (_stage == Stage.Joining && memory.HasRoomForLag(_buffer.Count, _bufferedBytes))
             {
                 batch.Hold();
                 _buffer.Add(batch);
@@ -151,11 +146,8 @@ internal sealed class UpdateWatch(
     }
 
     // Responses to queued reads fill the outbox before the client can read, and updates must precede them.
-    private bool KeepsUp() =>
-        _outbox.Events.Updates is not { } waiting || HasRoom(waiting.Count, _outbox.UnsentOfQueuedReads > 0 ? 0 : waiting.Lag);
-
-    private bool HasRoom(int batches, long lag) =>
-        batches < MaxWaitingBatches && (lag <= MaxLagWhenScarce || (lag <= MaxLag && memory.Used <= memory.Limit / 2));
+    private bool KeepsUp() => _outbox.Events.Updates is not { } waiting
+        || memory.HasRoomForLag(waiting.Count, _outbox.UnsentOfQueuedReads > 0 ? 0 : waiting.Lag);
 
     private void WriteProgress(long through)
     {

@@ -18,6 +18,9 @@ internal sealed class MemoryBudget
     private const long MaxFirstReservation = 4 << 20;
     // Both values of the largest usual set fit.
     private const long MinRoomForUpdates = 4 << 20;
+    private const int MaxLag = 32 << 20;
+    private const int MaxLagWhenScarce = 256 << 10;
+    private const int MaxWaitingBatches = 8192;
 
     private readonly MemoryLimits _limits;
     private readonly SharedEvents _events;
@@ -85,6 +88,12 @@ internal sealed class MemoryBudget
     private long RoomForUpdates => Math.Clamp((Target - Used) / 2, MinRoomForUpdates, DisconnectRules.MaxBacklog / 4 * 3);
 
     private long Lasting => Volatile.Read(ref _accounted) - Volatile.Read(ref _transit);
+
+    /// <summary>Whether further updates may wait for a client.</summary>
+    /// <remarks>Waiting updates are shared with other clients, and reading them from the log is not. So a client may be far behind
+    /// while memory is free.</remarks>
+    public bool HasRoomForLag(int batches, long bytes) =>
+        batches < MaxWaitingBatches && (bytes <= MaxLagWhenScarce || (bytes <= MaxLag && Used <= Limit / 2));
 
     /// <summary>Returns the highest use that a check has seen since the last call.</summary>
     public long TakePeak() => Math.Max(Used, Interlocked.Exchange(ref _peak, Used));

@@ -13,6 +13,15 @@ internal static class ApiResponse
     public static Task WriteAsync<T>(ConsoleRequest request, T body, JsonTypeInfo<T> type, string contentType = Json) =>
         request.Http.Response.WriteAllAsync(contentType, (byte[])[.. JsonSerializer.SerializeToUtf8Bytes(body, type), (byte)'\n']);
 
+    /// <summary>Encodes a body while the client receives it. Escapes can make JSON six times as long as its data.</summary>
+    public static async Task StreamAsync<T>(ConsoleRequest request, T body, JsonTypeInfo<T> type)
+    {
+        var response = request.Http.Response;
+        response.ContentType = Json;
+        await JsonSerializer.SerializeAsync(response.Body, body, type, request.Http.RequestAborted);
+        await response.WriteAsync("\n", request.Http.RequestAborted);
+    }
+
     public static Task WriteProblemAsync(ConsoleRequest request, ConsoleException failure)
     {
         var response = request.Http.Response;

@@ -1,6 +1,3 @@
-using System.Text;
-using System.Text.Json;
-
 namespace Coordination.WebConsole.Api;
 
 /// <summary>Sends the changes of a znode or a subtree as server-sent events.</summary>
@@ -55,10 +52,12 @@ internal static class EventStream
             return;
         // Other servers begin with the event historyLost, when the watch is set.
         bool hasIds = client.Session?.Extensions.Has(Extension.WatchFrom) == true;
+        var writer = new EventWriter(request);
         if (hasIds)
-            await WriteAsync(request, "ready", new EventBody(request.Path, Ids.Format(after), null, null, null, null), hasId: true);
+            await writer.WriteReadyAsync(after);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(request.Token);
-        await using var changes = client.WatchChangesAsync(request.Path, after, scope, end.Token).GetAsyncEnumerator(end.Token);
+        await using var changes =
+            request.Server.WatchChangesAsync(request, client, after, scope, end.Token).GetAsyncEnumerator(end.Token);
         var next = changes.MoveNextAsync().AsTask();
         try
         {
@@ -67,13 +66,12 @@ internal static class EventStream
                 await ((Task)next).WaitAsync(_keepAlive, request.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!next.IsCompleted)
                 {
-                    await WriteAsync(request, ":\n\n");
+                    await writer.WriteKeepAliveAsync();
                     continue;
                 }
                 if (!await next)
                     return;
-                var change = changes.Current;
-                await WriteAsync(request, NameOf(change.Kind), BodyOf(change), hasIds && change.IsLastOfZxid);
+                await writer.WriteAsync(changes.Current, hasIds && changes.Current.IsLastOfZxid);
                 next = changes.MoveNextAsync().AsTask();
             }
         }
@@ -84,23 +82,4 @@ internal static class EventStream
             await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
-
-    private static EventBody BodyOf(ZnodeChange change)
-    {
-        var data = change is { IsDataKnown: true, Kind: not ZnodeChangeKind.Deleted }
-            ? EncodedData.Of(change.Data.GetValueOrDefault().Span)
-            : null;
-        return new EventBody(
-            change.Path, change.Zxid < 0 ? null : Ids.Format(change.Zxid), change.Time, data?.Data, data?.Encoding,
-            change.Stat?.Version);
-    }
-
-    private static Task WriteAsync(ConsoleRequest request, string name, EventBody body, bool hasId)
-    {
-        string id = hasId ? $"id: {body.Zxid}\n" : "";
-        return WriteAsync(request, $"event: {name}\n{id}data: {JsonSerializer.Serialize(body, ApiJson.Default.EventBody)}\n\n");
-    }
-
-    private static async Task WriteAsync(ConsoleRequest request, string text) =>
-        await request.Http.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text), request.Token);
 }

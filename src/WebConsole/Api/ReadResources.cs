@@ -33,7 +33,7 @@ internal static class ReadResources
             change.Session == 0 ? null : Ids.Format(change.Session), change.Cause, change.Identities, change.Address,
             EncodedData.OfKnown(change.Before), EncodedData.OfKnown(change.After), change.MissingData, change.ClientName,
             change.Group, change.DeletionStart is { } start ? Ids.Format(start) : null));
-        await ApiResponse.WriteAsync(
+        await ApiResponse.StreamAsync(
             request, new HistoryBody([.. changes], page.Next, page.ReachesBackTo), ApiJson.Default.HistoryBody);
     }
 

@@ -1,6 +1,5 @@
 using Coordination.Client.Recipes;
 using Coordination.Inspection.Scheduling;
-using Coordination.Inspection.Trees;
 using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Reading;

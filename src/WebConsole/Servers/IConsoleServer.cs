@@ -22,6 +22,11 @@ internal interface IConsoleServer
 
     CoordinationClientOptions ClientOptionsFor(Visitor visitor);
 
+    /// <summary>Returns the changes of the request's path, as <see cref="ICoordinationClient.WatchChangesAsync"/> does.</summary>
+    IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
+        ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken) =>
+        client.WatchChangesAsync(request.Path, after, scope, cancellationToken);
+
     /// <summary>Lists a znode and everything below it, as <see cref="TreeReader"/> does without data.</summary>
     IAsyncEnumerable<TreeZnode> ReadTreeAsync(ConsoleRequest request, string root);
 

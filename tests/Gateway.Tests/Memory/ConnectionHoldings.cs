@@ -21,10 +21,8 @@ internal static class ConnectionHoldings
             client, ShareOf(load, index).Select(path => Frames.Create(0, path, load.Value, CreateMode.Ephemeral)))),
         ["ACLs"] = CreateWithOwnAclsAsync,
         ["stored responses"] = StoreResponsesAsync,
-        ["watches"] = static load => load.ConnectEachAsync((client, _) => MemoryLoad.CallAsync(
-            client, load.Paths.Select(static path => Frames.Exists(0, path, watch: true)), ErrorCode.NoNode)),
-        ["persistent watches"] = static load => load.ConnectEachAsync((client, _) => MemoryLoad.CallAsync(
-            client, load.Paths.Select(static path => Frames.AddWatch(0, path, 1)))),
+        ["watches"] = static load => WatchAsync(load, static path => Frames.Exists(0, path, watch: true), ErrorCode.NoNode),
+        ["persistent watches"] = static load => WatchAsync(load, static path => Frames.AddWatch(0, path, 1), ErrorCode.Ok),
         ["events"] = static load => WatchChangesAsync(load, Frames.AddWatch(0, load.Root, 1)),
         ["uploads"] = BeginUploadsAsync,
         ["responses"] = static load => ReadDeletedAsync(
@@ -77,6 +75,14 @@ internal static class ConnectionHoldings
             await MemoryLoad.CallAsync(await load.ConnectAsync(), writes);
         }
         await load.DeleteAllAsync();
+    }
+
+    private static async Task WatchAsync(MemoryLoad load, Func<string, byte[]> watch, ErrorCode expected)
+    {
+        var clients = await load.ConnectEachAsync((client, _) => MemoryLoad.CallAsync(client, load.Paths.Select(watch), expected));
+        // What a shared path needs counts for its first watcher, from that one's next request on.
+        await clients[0].SendAsync(Frames.Ping());
+        await clients[0].ExpectAsync(Frames.PingXid);
     }
 
     private static async Task WatchChangesAsync(MemoryLoad load, byte[] watch)

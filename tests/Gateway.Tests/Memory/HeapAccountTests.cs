@@ -6,16 +6,16 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
 {
     private const double MaxRatio = 1.5;
     // Pools keep the buffers of past traffic, and tables their capacity.
-    private const long Allowance = 16 << 20;
+    private const long Allowance = 24 << 20;
     // Idle connections report their memory in steps, and the sessions of connection grains expire later.
     private const long MaxStillCounted = 1 << 20;
 
     private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_rows =
-        ConnectionHoldings.All.Concat(GrainHoldings.All).ToDictionary();
+        ConnectionHoldings.All.Concat(GrainHoldings.All).Concat(HttpHoldings.All).ToDictionary();
 
     private static readonly Dictionary<string, LoadShape> s_shapes = new()
     {
-        ["count"] = new(Count: 100_000, Size: 100, NameLength: 16, Clients: 2),
+        ["count"] = new(Count: 150_000, Size: 100, NameLength: 16, Clients: 2),
         ["size"] = new(Count: 48, Size: 900_000, NameLength: 16, Clients: 2),
         ["path"] = new(Count: 1200, Size: 100, NameLength: 30_000, Clients: 2),
         ["clients"] = new(Count: 1200, Size: 10_000, NameLength: 200, Clients: 200),
@@ -28,6 +28,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     [InlineData("replays", "size")]
     [InlineData("pages", "size")]
     [InlineData("history", "size")]
+    [InlineData("HTTP events", "clients")]
+    [InlineData("HTTP history", "size")]
     public Task Extensions_count_what_they_hold(string row, string growth) => CompareAsync(row, growth);
 
     [SiloTheory(Timeout = 300_000), Trait("Length", "release"), Trait("Part", "memory")]

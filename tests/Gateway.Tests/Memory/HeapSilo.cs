@@ -32,9 +32,12 @@ public sealed class HeapSilo : RunningSilo
         _probe = probe;
         _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = Soon };
         Gateway = new IPEndPoint(IPAddress.Loopback, gatewayPort);
+        Http = new IPEndPoint(IPAddress.Loopback, httpPort);
     }
 
     public IPEndPoint Gateway { get; }
+
+    public IPEndPoint Http { get; }
 
     // Apache ZooKeeper, which can replace the silo, has no such accounts.
     public override Task InitializeAsync() => SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;

@@ -65,6 +65,15 @@ internal sealed class MemoryLoad(HeapSilo silo, LoadShape shape) : IAsyncDisposa
         return zxid;
     }
 
+    /// <summary>Makes what a client does not read stay in the silo.</summary>
+    public static void ShrinkBuffers(Socket socket)
+    {
+        const int SegmentSizeOption = 2;
+        socket.ReceiveBufferSize = 64 << 10;
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, SegmentSizeOption, BitConverter.GetBytes(1460));
+    }
+
     public string PathOf(int index) => $"{Root}/{$"{index:d6}".PadRight(shape.NameLength, 'x')}";
 
     public void AtEnd(Func<Task> cleanup) => _cleanups.Push(cleanup);
@@ -73,20 +82,14 @@ internal sealed class MemoryLoad(HeapSilo silo, LoadShape shape) : IAsyncDisposa
 
     public Task<long> DeleteAllAsync() => CallAsync(Writer, Paths.Select(static path => Frames.Delete(0, path)));
 
-    /// <summary>Connects the clients. Their sockets have small buffers, so what they do not read stays in the silo.</summary>
+    /// <summary>Connects the clients.</summary>
     /// <param name="act">Receives each client with its index.</param>
     public async Task<List<WireConnection>> ConnectEachAsync(Func<WireConnection, int, Task> act)
     {
-        const int SegmentSizeOption = 2;
         var clients = new List<WireConnection>();
         for (int i = 0; i < shape.Clients; i++)
         {
-            clients.Add(await ConnectAsync(static socket =>
-            {
-                socket.ReceiveBufferSize = 64 << 10;
-                if (OperatingSystem.IsLinux())
-                    socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, SegmentSizeOption, BitConverter.GetBytes(1460));
-            }));
+            clients.Add(await ConnectAsync(ShrinkBuffers));
             await act(clients[i], i);
         }
         return clients;

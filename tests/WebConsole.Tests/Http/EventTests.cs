@@ -32,6 +32,45 @@ public sealed class EventTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Paused_stream_receives_all_large_values_unchanged()
+    {
+        const int Rounds = 16;
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await using var events = await Events.OpenAsync(console, $"events{root}");
+        Assert.Equal("ready", (await events.NextAsync()).EventType);
+        // Chunks end within characters, and the values exceed what may wait for a stream.
+        string text = string.Concat(Enumerable.Repeat("price: 5 \u20ac, \"net\"", 45_000));
+        byte[] binary = [.. Enumerable.Range(0, 900_001).Select(static index => (byte)index)];
+        for (int i = 0; i < Rounds; i++)
+        {
+            await console.Client.SetDataAsync(root, text);
+            await console.Client.SetDataAsync(root, binary);
+        }
+
+        for (int version = 1; version <= 2 * Rounds; version++)
+        {
+            var body = JsonNode.Parse((await events.NextAsync()).Data)!;
+            var expected = version % 2 == 1 ? (version, "utf8", text) : (version, "base64", Convert.ToBase64String(binary));
+            Assert.Equal(expected, ((int)body["version"]!, (string)body["encoding"]!, (string)body["data"]!));
+        }
+        await console.Client.DeleteAsync(root);
+        Assert.Equal("delete", (await events.NextAsync()).EventType);
+    }
+
+    [Fact]
+    public async Task Stream_from_an_unknown_zxid_reports_a_gap_and_continues()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await using var events = await Events.OpenAsync(console, $"events{root}?after=0x7fffffffffff");
+        Assert.Equal("ready", (await events.NextAsync()).EventType);
+        Assert.Equal("historyLost", (await events.NextAsync()).EventType);
+        await console.Client.SetDataAsync(root, "");
+        Assert.Equal("", Member(await events.NextAsync(), "data"));
+    }
+
+    [Fact]
     public async Task Resumed_stream_hides_protected_data_and_reports_a_gap()
     {
         var console = await servers.GetAsync();

@@ -1,6 +1,8 @@
 using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
+using Coordination.Server.Memory;
 using Coordination.WebConsole;
+using Coordination.WebConsole.Servers;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 
@@ -61,6 +63,12 @@ internal sealed class ConsoleHost(IServiceProvider services, SiloOptions options
         var console =
             new ConsoleApplication(new SiloServer(services, options), settings, services.GetRequiredService<ILoggerFactory>());
         _console = console;
-        return console.HandleAsync;
+        var budget = services.GetRequiredService<MemoryBudget>();
+        return async context =>
+        {
+            using var memory = new ResponseMemory(context, budget);
+            context.Features.Set<IResponseMemory>(memory);
+            await console.HandleAsync(context);
+        };
     }
 }

@@ -16,6 +16,13 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
     : IHistorySource
 {
     private const int MaxAclPages = 8;
+    private const int MaxLargePages = 3;
+    private const int MaxSmallPageBytes = 256 << 10;
+    // The data, and the same in UTF-16.
+    private const int MemoryPerByte = 3;
+
+    // Each search takes a place. A large page keeps it until its client has received it.
+    private readonly SemaphoreSlim _places = new(MaxLargePages);
 
     public async Task<HistoryPage> ReadAsync(ConsoleRequest request, HistorySearch search)
     {
@@ -37,7 +44,7 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
                 HidesEphemerals = !search.WithEphemerals,
             },
         };
-        var page = await SearchAsync(request, () => history.ReadAsync(query, request.Token));
+        var page = await SearchAsync(request, () => ReadPageAsync(request, query));
         foreach (var (name, moment) in new[] { ("since", search.Since), ("until", search.Until) })
         {
             if (moment?.Zxid > replica.LastZxid)
@@ -53,6 +60,38 @@ internal sealed class SiloHistory(ChangeHistory history, Replica replica, Func<C
         await history.ReadChangeAsync(request.Path, Parse(id), identitiesOf(request), request.Token) is { } change
             ? Convert(change) with { Acl = await FindAclAsync(request, change.Cursor) }
             : null);
+
+    private async Task<Server.History.HistoryPage> ReadPageAsync(ConsoleRequest request, HistoryQuery query)
+    {
+        bool needsPlace = !request.Http.Items.ContainsKey(_places);
+        if (needsPlace)
+            await _places.WaitAsync(request.Token);
+        long bytes = 0;
+        try
+        {
+            var page = await history.ReadAsync(query, request.Token);
+            bytes = page.Changes.Sum(static one => one.Path.Length + LengthOf(one.Before) + LengthOf(one.After));
+            ResponseMemory.Of(request.Http).Hold(MemoryPerByte * bytes);
+            return page;
+        }
+        finally
+        {
+            if (needsPlace && bytes > MaxSmallPageBytes)
+                KeepPlace(request);
+            else if (needsPlace)
+                _places.Release();
+        }
+    }
+
+    // The request's timeout limits how long a slow client keeps the place.
+    private void KeepPlace(ConsoleRequest request)
+    {
+        request.Http.Items.Add(_places, null);
+        request.Token.Register(ResponseMemory.Of(request.Http).Abort);
+        request.Http.Response.OnCompleted(() => Task.FromResult(_places.Release()));
+    }
+
+    private static long LengthOf(PastData data) => data.Bytes?.Length ?? 0;
 
     // The ACL that the last creation or change of the ACL before a place in the log has set.
     private async Task<Acl[]?> FindAclAsync(ConsoleRequest request, HistoryCursor? before)

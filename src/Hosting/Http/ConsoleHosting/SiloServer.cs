@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Client;
 using Coordination.Gateway;
 using Coordination.Gateway.Authentication;
@@ -49,6 +50,17 @@ internal sealed class SiloServer : IConsoleServer
             MaxRequestLength),
         LongestReply = Math.Max(64 << 20, 2 * MaxRequestLength),
     };
+
+    public IAsyncEnumerable<ZnodeChange> WatchChangesAsync(
+        ConsoleRequest request, CoordinationClient client, long after, ChangeScope scope, CancellationToken cancellationToken)
+    {
+        // Without the extension, events have no ids, and the stream begins with a gap.
+        if (client.Session?.Extensions.Has(Extension.WatchFrom) != true)
+            return client.WatchChangesAsync(request.Path, after, scope, cancellationToken);
+        var watched = new PastScope(Encoding.UTF8.GetBytes(request.Path), scope == ChangeScope.Tree, IdentitiesOf(request));
+        return ActivatorUtilities.CreateInstance<SiloChangeStream>(_services, ResponseMemory.Of(request.Http), watched, after)
+            .ReadAsync(cancellationToken);
+    }
 
     public IAsyncEnumerable<TreeZnode> ReadTreeAsync(ConsoleRequest request, string root) =>
         _tree.Walk(root, IdentitiesOf(request), request.Token).ToAsyncEnumerable();
