@@ -24,6 +24,9 @@ public sealed class JuteBuffer : IDisposable
     /// <summary>The written bytes; valid until the next write.</summary>
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, _length);
 
+    /// <summary>The bytes that are allocated and not written.</summary>
+    internal int Unused => _bytes.Length - _length;
+
     /// <summary>Empties the buffer. If its capacity exceeds <paramref name="keepCapacity"/>, it is reduced to that.</summary>
     public void Clear(int keepCapacity = int.MaxValue)
     {

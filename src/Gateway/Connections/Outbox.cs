@@ -51,7 +51,7 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
     public long Retained => _queue.Retained;
 
     /// <summary>The memory that waits for the client, and that no other connection shares.</summary>
-    public long HeldBytes => _isClosed ? 0 : Unsent + _queue.OwnRetained + Events.OwnBytes + _chunkMemory;
+    public long HeldBytes => _isClosed ? 0 : Unsent + _queue.Unused + _queue.OwnRetained + Events.OwnBytes + _chunkMemory;
 
     public bool IsClosed => _isClosed;
 
@@ -250,7 +250,7 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
     private void CountChunk(int copiedBytes)
     {
         long response = _queue.Incomplete is { } incomplete ? incomplete.OwnBytes + incomplete.PartBytes : 0;
-        _chunkMemory = Math.Max(MemoryAccount.Step, _chunk.Length + copiedBytes + response);
+        _chunkMemory = Math.Max(MemoryAccount.Step, _chunk.Length + OutputQueue.UnusedIn(_chunk) + copiedBytes + response);
         Changed?.Invoke();
     }
 

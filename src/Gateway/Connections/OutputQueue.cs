@@ -55,6 +55,9 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     /// <summary>The part of <see cref="Retained"/> that no other connection shares.</summary>
     public long OwnRetained { get; private set; }
 
+    /// <summary>The unused memory in the buffers of large frames.</summary>
+    public long Unused { get; private set; }
+
     public bool IsEmpty => Unsent == 0 && Incomplete is null && Events.IsEmpty && !_hasEarlyPing;
 
     private long NextAfterEvent =>
@@ -164,6 +167,7 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         Buffer.Clear(KeptCapacity);
         _segments = null;
         _segmentBytes = 0;
+        Unused = 0;
         _deferredCount = 0;
         _hasEarlyPing = false;
         Retained = 0;
@@ -173,11 +177,15 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
     /// <summary>Empties a chunk that was sent.</summary>
     public static void Clear(JuteBuffer chunk) => chunk.Clear(KeptCapacity);
 
+    /// <summary>A buffer grows by doubling, so a large page can leave half of it unused.</summary>
+    public static int UnusedIn(JuteBuffer frames) => frames.Length > 2 * ChunkBytes ? frames.Unused : 0;
+
     private void CloseSegment(DeferredResponse? response)
     {
         _segments ??= new Queue<Segment>();
         _segments.Enqueue(new Segment(Buffer, response, _openAfterEvent));
         _segmentBytes += BytesPerSegment + Buffer.Length;
+        Unused += UnusedIn(Buffer);
         Buffer = new JuteBuffer();
     }
 
@@ -190,6 +198,7 @@ internal sealed class OutputQueue(SharedEvents dispatched, RetainedValues values
         }
         var segment = _segments.Dequeue();
         _segmentBytes -= BytesPerSegment + segment.Frames.Length;
+        Unused -= UnusedIn(segment.Frames);
         Move(segment.Frames, ref chunk).Dispose();
         if (segment.Response is not { } response)
             return;
