@@ -34,16 +34,24 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
     {
         // The search takes a turn like a chunk, because thousands of streams can resume together.
         await lease.ReserveAsync(ReplayRows.ReadBytes, cancellationToken);
-        var (start, lastPreceding) = await FindAsync(after, cancellationToken);
+        var (start, preceding) = await FindAsync(after, cancellationToken);
         lease.Release(ReplayRows.ReadBytes);
         var replay = new UpdateReplay(scope.Top, scope.IsRecursive);
-        var chunk = new ReplayRows(log, start, replay, after, through, lease, _reads);
+        var chunk = new ReplayRows(log, preceding, replay, after, through, lease, _reads);
+        // Most streams that start or resume have missed nothing, and so need no earlier rows.
+        bool hasUpdates = await chunk.FindUpdateAsync(cancellationToken);
+        if (!hasUpdates)
+        {
+            yield return new ReplayPart(through, [], HasGap: false);
+            yield break;
+        }
+        chunk.RestartAfter(start);
         var access = AccessAfter(start);
         while (await chunk.ReadNextAsync(cancellationToken))
         {
             await foreach (var part in ReadChunkAsync(chunk.Rows, replay, access, after, through, cancellationToken))
                 yield return part;
-            var laterStart = await chunk.SkipLargeRowsAsync(lastPreceding, cancellationToken);
+            var laterStart = await chunk.SkipLargeRowsAsync(preceding.Position, cancellationToken);
             if (laterStart is not null)
                 access = AccessAfter(laterStart.Value);
         }
@@ -111,7 +119,7 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
     private async ValueTask<LogTail?> ReadBeginningAsync(CancellationToken cancellationToken) =>
         await log.ReadTailAtAsync(await log.ReadFirstPositionAsync(cancellationToken) - 1, cancellationToken);
 
-    private async ValueTask<(LogTail Start, long LastPreceding)> FindAsync(long after, CancellationToken cancellationToken)
+    private async ValueTask<(LogTail Start, LogTail LastPreceding)> FindAsync(long after, CancellationToken cancellationToken)
     {
         // Rows that are trimmed during a search make another one necessary.
         for (int searches = 0; searches < MaxSearches; searches++)
@@ -123,7 +131,7 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
             if (await FindAsync(kept, after, cancellationToken) is not { } last)
                 continue;
             long before = Math.Max(kept.Position, last.Position - PrecedingRows);
-            return (await log.ReadTailAtAsync(before, cancellationToken) ?? last, last.Position);
+            return (await log.ReadTailAtAsync(before, cancellationToken) ?? last, last);
         }
         throw new LogUnavailableException($"cannot find zxid 0x{after:x} in the log, which is being trimmed");
     }

@@ -31,6 +31,7 @@ internal sealed class ReplayRows(
     private long _reserved;
     private long _sampleBytes;
     private int _sampleRows;
+    private bool _hasUpdates;
 
     /// <summary>The rows of the current chunk.</summary>
     public IReadOnlyList<LogRow> Rows => _rows;
@@ -64,6 +65,24 @@ internal sealed class ReplayRows(
         return true;
     }
 
+    /// <summary>Reads up to the first chunk with an update.</summary>
+    /// <returns>False if there is none.</returns>
+    public async ValueTask<bool> FindUpdateAsync(CancellationToken cancellationToken)
+    {
+        bool hasRows = true;
+        while (hasRows && !_hasUpdates)
+            hasRows = await ReadNextAsync(cancellationToken);
+        return _hasUpdates;
+    }
+
+    public void RestartAfter(LogTail row)
+    {
+        _last = row;
+        _sampleBytes = 0;
+        _sampleRows = 0;
+        replay.Reset();
+    }
+
     /// <summary>Begins again at a later row if the rows before the requested ones are very large. They only supply previous
     /// values, and each replay would read a gigabyte for them.</summary>
     /// <param name="lastPreceding">The position of the last of these rows.</param>
@@ -77,10 +96,10 @@ internal sealed class ReplayRows(
         _sampleRows = 0;
         if (lastPreceding - _last.Position <= (long)MaxPrecedingSamples * rows)
             return null;
-        _last = await log.ReadTailAtAsync(lastPreceding - rows, cancellationToken)
+        var later = await log.ReadTailAtAsync(lastPreceding - rows, cancellationToken)
             ?? throw new LogHistoryChangedException($"row {lastPreceding - rows} was trimmed during a replay");
-        replay.Reset();
-        return _last;
+        RestartAfter(later);
+        return later;
     }
 
     private async ValueTask<long> ReadAsync(CancellationToken cancellationToken)
@@ -115,6 +134,7 @@ internal sealed class ReplayRows(
         foreach (var row in _rows)
         {
             var growth = replay.Measure(row.Body, after, through);
+            _hasUpdates |= growth.Updates > 0;
             tracked += growth.Bytes;
             values += growth.ValueBytes;
             long paths = growth.Updates == 0 ? 0 : row.Body.Length - growth.ValueBytes;
