@@ -111,14 +111,15 @@ internal sealed class DotNetApplication(Transport transport, bool hasPlans) : He
         await ForEachAsync(RouteCount, route => CreateAsync($"{Routes}/{route}", RandomBytes(200)));
         await CreateAsync(Plans, Plan);
         await ForEachAsync(hasPlans ? PlanCount : 0, plan => CreateAsync($"{Plans}/{plan}", Plan));
+        var few = new ParallelOptions { MaxDegreeOfParallelism = 8 };
+        await Parallel.ForAsync(
+            0, Instances, few, async (_, _) => _instances.Enqueue(await DotNetInstance.ConnectAsync(Servers, transport)));
+        // The streams start at the end of the log. Otherwise each would first read all plans from it, for their previous values.
+        await SetAsync(Root, [0]);
         long start = Operator.LastZxidSeen;
         _written = new ChangeDigest();
-        await Parallel.ForAsync(0, Instances, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (each, _) =>
-        {
-            var instance = await DotNetInstance.ConnectAsync(Servers, transport);
-            _instances.Enqueue(instance);
-            await instance.StartAsync(start, each < FullCaches ? Root : Routes);
-        });
+        await Parallel.ForEachAsync(
+            _instances.Index(), few, async (one, _) => await one.Item.StartAsync(start, one.Index < FullCaches ? Root : Routes));
         // The event must meet streams that have caught up with the log.
         await SetAsync(Root, [1]);
         await WaitForStreamsAsync();

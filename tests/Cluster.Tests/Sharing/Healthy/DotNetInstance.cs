@@ -73,10 +73,11 @@ internal sealed class DotNetInstance : IAsyncDisposable
     public async Task ExpectChangesAsync(int count)
     {
         await Wait.UntilAsync(
-            () => _received.Count >= count || _following.IsCompleted, 4 * Wait.Timeout,
+            () => _received.Count >= count || _following.IsCompleted || _session.End != SessionEnd.None, 4 * Wait.Timeout,
             () => $"a stream has {_received.Count} of {count} changes");
         if (_following.IsCompleted)
             await _following;
+        Assert.Equal(SessionEnd.None, _session.End);
     }
 
     public async Task VerifyAsync(ChangeDigest written, IReadOnlyDictionary<string, byte[]> znodes, string round)
