@@ -23,9 +23,6 @@ internal sealed record ChangeDigest(int Count = 0, long Sum = 0)
 /// <summary>An instance of a <see cref="DotNetApplication"/>, with its own TCP client or Orleans client.</summary>
 internal sealed class DotNetInstance : IAsyncDisposable
 {
-    // That of the other loads. All instances share the garbage collections of one process.
-    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(30);
-
     private readonly Scheduler? _host;
     private readonly ClientSession _session;
     private readonly CancellationTokenSource _stop = new();
@@ -46,15 +43,15 @@ internal sealed class DotNetInstance : IAsyncDisposable
 
     public bool HasLostConnection { get; private set; }
 
-    public static async Task<DotNetInstance> ConnectAsync(ITestCluster cluster, Transport transport)
+    public static async Task<DotNetInstance> ConnectAsync(ITestCluster cluster, Transport transport, TimeSpan sessionTimeout)
     {
         var host = transport == Transport.Tcp ? null : await Scheduler.StartAsync(
             $"{string.Join(',', cluster.Gateways)};Cluster={cluster.Options.Name}",
-            $"Coordination:Client:SessionTimeout={s_sessionTimeout}");
+            $"Coordination:Client:SessionTimeout={sessionTimeout}");
         var client = host?.Session.Client ?? new CoordinationClient(new CoordinationClientOptions
         {
             ConnectionString = string.Join(',', cluster.EndPoints),
-            SessionTimeout = s_sessionTimeout,
+            SessionTimeout = sessionTimeout,
         });
         return new DotNetInstance(client, await Wait.ForAsync(client.ConnectedAsync()), host);
     }

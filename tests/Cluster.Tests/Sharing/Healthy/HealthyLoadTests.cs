@@ -213,8 +213,11 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
     private async Task RunAsync(Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening)
     {
         await using var networks = happening == OrdinaryEvent.SlowLink ? await SiloNetworks.MakeAsync(3) : null;
+        string[] arguments = happening == OrdinaryEvent.LargeDeletion
+            ? ["--max-session-timeout", $"{DotNetApplication.LongSessionTimeout.TotalMilliseconds}"]
+            : [];
         await using var cluster = await TestCluster.StartAsync(
-            mode, s_options with { Networks = networks, Silos = mode == ClusterMode.LogGrain ? 2 : 3 });
+            mode, s_options with { Networks = networks, Silos = mode == ClusterMode.LogGrain ? 2 : 3, Arguments = _ => arguments });
         int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0;
         int watched = (leader + 1) % cluster.Silos.Count;
         networks?.NarrowToClients(watched, megabitsPerSecond: 500);
