@@ -192,8 +192,7 @@ internal sealed class UpdateWatch(
         catch (Exception e) when (writer.IsInEntry && e is LogUnavailableException or LogHistoryChangedException)
         {
             // The client discards an incomplete entry only together with its connection.
-            channel.LogClosing($"a change stream cannot complete an entry: {e.Message}");
-            channel.Abort();
+            Disconnect(e.Message);
             return true;
         }
         catch (LogUnavailableException)
@@ -203,6 +202,18 @@ internal sealed class UpdateWatch(
             await Task.Delay(_retryDelay, _stopped.Token);
         }
         return false;
+    }
+
+    private void Disconnect(string reason)
+    {
+        var account = channel.Memory.Account;
+        if (DisconnectRules.HasStoppedReading(account))
+        {
+            memory.Disconnect(account, DisconnectCause.Stalled, account.Bytes);
+            return;
+        }
+        channel.LogClosing($"a change stream cannot complete an entry: {reason}");
+        channel.Abort();
     }
 
     // Runs a step under the replica's lock and the outbox's gate, while no entry is applied in part.

@@ -22,6 +22,8 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
 
     // A waiting call: its message, its tasks, and perhaps an activation.
     private const int BytesPerWaiter = 4096;
+    // The encoded byte, and perhaps a character in UTF-16.
+    private const int MemoryPerUnreservedByte = 3;
     private const int MaxWaitingUnderPressure = 16;
     // Like the usual buffers of a connection, this much needs no room in the budget.
     private const int MaxUnreservedMemory = 64 << 10;
@@ -72,7 +74,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
             var waiter = new Waiter(bytes, (2 * bytes) + overhead, _time.GetTimestamp());
             _waiting.Enqueue(waiter);
             Admit();
-            _timer ??= _time.CreateTimer(_ => Sweep(), null, MaxIdle, MaxIdle);
+            StartTimer();
             return waiter.Task;
         }
     }
@@ -101,6 +103,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
             Free();
             return flush;
         }
+        CountUnreserved();
         _flushing = FreeWhenFlushedAsync(flush);
         return new ValueTask<FlushResult>(_flushing);
     }
@@ -126,6 +129,24 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
         Volatile.Write(ref _lastProgress, _time.GetTimestamp());
         Free();
         return result;
+    }
+
+    private void StartTimer() => _timer ??= _time.CreateTimer(_ => Sweep(), null, MaxIdle, MaxIdle);
+
+    // Small responses have no reservation, and a late one has lost it.
+    private void CountUnreserved()
+    {
+        lock (_lock)
+        {
+            if (_unflushed <= _reserved)
+                return;
+            if (_reserved == 0)
+                _lastProgress = _time.GetTimestamp();
+            _memory += MemoryPerUnreservedByte * (_unflushed - _reserved);
+            _reserved = _unflushed;
+            Admit();
+            StartTimer();
+        }
     }
 
     private void Free()
@@ -197,7 +218,8 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
                 _account.Sending.End();
             else if (_account.Sending.Checks == 0)
                 _account.Sending.Begin();
-            if (_isClosed || (!isFlushing && idle >= MaxIdle))
+            // A list of many megabytes takes longer to build.
+            if (_isClosed || (!isFlushing && idle >= MaxIdle * Math.Max(1, _reserved / Size)))
             {
                 _reserved = 0;
                 _memory = 0;

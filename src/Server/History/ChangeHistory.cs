@@ -77,7 +77,8 @@ internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room,
             ? new PastScope(top, isRecursive, reader)
             : throw new ArgumentException("the path is not a valid path of a znode", nameof(path));
 
-    private async Task<T> LimitAsync<T>(Identity[] reader, Func<LogReadRoom.Lease, Task<T>> search, CancellationToken cancellationToken)
+    private async Task<T> LimitAsync<T>(
+        Identity[] reader, Func<LogReadRoom.Lease, Task<T>> search, CancellationToken cancellationToken)
     {
         if (!await _searches.WaitAsync(_maxWait, cancellationToken))
             throw new LogUnavailableException("too many searches of the history are running");

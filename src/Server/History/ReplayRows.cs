@@ -20,6 +20,8 @@ internal sealed class ReplayRows(
 
     private const int ChunkBytes = 1 << 20;
     private const int ChunkRows = 2048;
+    // A turn also has room to track about 10,000 znodes. Otherwise all replays that have one could wait for more together.
+    private const int TurnBytes = 2 * ReadBytes;
     private const long MaxValueBytes = 32 << 20;
     // So few values are kept even if other replays have used up the optional memory.
     private const long MinValueBytes = 128 << 10;
@@ -31,7 +33,9 @@ internal sealed class ReplayRows(
     private long _reserved;
     private long _sampleBytes;
     private int _sampleRows;
+    // Whether the current chunk has updates.
     private bool _hasUpdates;
+    private bool _isSearching;
 
     /// <summary>The rows of the current chunk.</summary>
     public IReadOnlyList<LogRow> Rows => _rows;
@@ -45,9 +49,7 @@ internal sealed class ReplayRows(
         _rows.Clear();
         if (_last.LastZxid >= through)
             return false;
-        await ResizeAsync(KeptBytes, cancellationToken);
-        await lease.ReserveAsync(ReadBytes, cancellationToken);
-        _reserved += ReadBytes;
+        await ReserveChunkAsync(cancellationToken);
         long rowBytes = await ReadAsync(cancellationToken);
         if (rowBytes > ReadBytes)
         {
@@ -69,15 +71,18 @@ internal sealed class ReplayRows(
     /// <returns>False if there is none.</returns>
     public async ValueTask<bool> FindUpdateAsync(CancellationToken cancellationToken)
     {
+        _isSearching = true;
         bool hasRows = true;
         while (hasRows && !_hasUpdates)
             hasRows = await ReadNextAsync(cancellationToken);
+        _isSearching = false;
         return _hasUpdates;
     }
 
     public void RestartAfter(LogTail row)
     {
         _last = row;
+        _hasUpdates = false;
         _sampleBytes = 0;
         _sampleRows = 0;
         replay.Reset();
@@ -100,6 +105,19 @@ internal sealed class ReplayRows(
             ?? throw new LogHistoryChangedException($"row {lastPreceding - rows} was trimmed during a replay");
         RestartAfter(later);
         return later;
+    }
+
+    // Only a chunk with updates waits for the client, so only that ends the replay's turn. Otherwise hundreds of replays would read
+    // their earlier rows side by side, and fill the memory with what they track before any of them could finish.
+    private async ValueTask ReserveChunkAsync(CancellationToken cancellationToken)
+    {
+        bool keepsTurn = _reserved > 0 && !_hasUpdates;
+        long needed = Math.Max(TurnBytes, KeptBytes + ReadBytes);
+        await ResizeAsync(keepsTurn ? needed : KeptBytes, cancellationToken);
+        if (keepsTurn)
+            return;
+        await lease.ReserveAsync(needed - _reserved, cancellationToken);
+        _reserved = needed;
     }
 
     private async ValueTask<long> ReadAsync(CancellationToken cancellationToken)
@@ -131,6 +149,7 @@ internal sealed class ReplayRows(
         long tracked = replay.Bytes;
         long values = 0;
         long largestPart = 0;
+        _hasUpdates = false;
         foreach (var row in _rows)
         {
             var growth = replay.Measure(row.Body, after, through);
@@ -149,7 +168,8 @@ internal sealed class ReplayRows(
             replay.KeepsValues = TryKeepValues(values);
         }
         long kept = Math.Min(tracked, UpdateReplay.MaxBytes) + Math.Min(replay.ValueBytes + values, MinValueBytes);
-        return ResizeAsync(rowBytes + largestPart + kept, cancellationToken);
+        bool endsTurn = _hasUpdates && !_isSearching;
+        return ResizeAsync(Math.Max(kept + rowBytes + largestPart, endsTurn ? 0 : _reserved), cancellationToken);
     }
 
     private bool TryKeepValues(long bytes) => bytes <= MaxValueBytes && lease.TrySetOptional(Math.Max(0, bytes - MinValueBytes));

@@ -6,7 +6,7 @@ namespace Coordination.Server.Memory;
 /// </summary>
 /// <remarks>
 /// <para>Readers get a quarter of the budget, and wait only for each other. Applications take turns. One that holds little need not
-/// wait for the others, as long as all together stay within three eighths.</para>
+/// wait for the others, as long as all together stay within three eighths. Work that has begun gets a further sixteenth.</para>
 /// <para>A reader learns from the log how much it needs, so it waits for more while it holds some. All could then wait for each
 /// other. So one reader at a time has an overdraft, with which it never waits. It has limits of its own. If it is slow, the others
 /// give up after <see cref="MaxWait"/>, which frees their memory.</para>
@@ -47,9 +47,10 @@ internal sealed class LogReadRoom(Func<long> limit)
         }
     }
 
-    private bool TryGrant(Lease lease, long bytes)
+    private bool TryGrant(Lease lease, long bytes, bool hasBegun)
     {
-        long max = lease.Application.Bytes + bytes <= Allowance ? Limit / 8 * 3 : Limit / 4;
+        bool holdsLittle = lease.Application.Bytes + (hasBegun ? 0 : bytes) <= Allowance;
+        long max = (holdsLittle ? Limit / 8 * 3 : Limit / 4) + (hasBegun ? Limit / 16 : 0);
         if (_needed + bytes > max && _overdrawn != lease)
         {
             if (_overdrawn is not null || _needed - lease.Bytes > Limit / 2)
@@ -77,7 +78,7 @@ internal sealed class LogReadRoom(Func<long> limit)
         {
             var next = turn.Next;
             var waiter = turn.Value.Waiters.First!;
-            bool isGranted = TryGrant(waiter.Value.Lease, waiter.Value.Bytes);
+            bool isGranted = TryGrant(waiter.Value.Lease, waiter.Value.Bytes, waiter.Value.HasBegun);
             if (isGranted)
             {
                 Remove(waiter);
@@ -98,19 +99,20 @@ internal sealed class LogReadRoom(Func<long> limit)
             _turns.AddLast(application.Turn);
     }
 
-    private async ValueTask ReserveAsync(Lease lease, long bytes, bool goesFirst, CancellationToken cancellationToken)
+    private async ValueTask ReserveAsync(Lease lease, long bytes, bool hasBegun, CancellationToken cancellationToken)
     {
         var waiters = lease.Application.Waiters;
         LinkedListNode<Waiter> waiter;
         lock (_lock)
         {
-            bool isNext = goesFirst || waiters.Count == 0 || _overdrawn == lease;
-            bool isGranted = bytes == 0 || (isNext && TryGrant(lease, bytes));
+            bool isNext = hasBegun || waiters.Count == 0 || _overdrawn == lease;
+            bool isGranted = bytes == 0 || (isNext && TryGrant(lease, bytes, hasBegun));
             if (isGranted)
                 return;
             if (waiters.Count == 0)
                 _turns.AddLast(lease.Application.Turn);
-            waiter = goesFirst ? waiters.AddFirst(new Waiter(lease, bytes)) : waiters.AddLast(new Waiter(lease, bytes));
+            var added = new Waiter(lease, bytes, hasBegun);
+            waiter = hasBegun ? waiters.AddFirst(added) : waiters.AddLast(added);
         }
         await waiter.Value.Task.WaitAsync(MaxWait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
@@ -137,12 +139,12 @@ internal sealed class LogReadRoom(Func<long> limit)
         /// <summary>Waits for the memory of a new piece of work, after the other readers of the application.</summary>
         /// <exception cref="LogUnavailableException">The wait was too long.</exception>
         public ValueTask ReserveAsync(long bytes, CancellationToken cancellationToken) =>
-            room.ReserveAsync(this, bytes, goesFirst: false, cancellationToken);
+            room.ReserveAsync(this, bytes, hasBegun: false, cancellationToken);
 
         /// <summary>Waits for more memory for work that has begun. That goes first, because its end frees memory.</summary>
         /// <inheritdoc cref="ReserveAsync" path="/exception"/>
         public ValueTask GrowAsync(long bytes, CancellationToken cancellationToken) =>
-            room.ReserveAsync(this, bytes, goesFirst: true, cancellationToken);
+            room.ReserveAsync(this, bytes, hasBegun: true, cancellationToken);
 
         /// <summary>Counts memory that was allocated under another lease.</summary>
         public void Adopt(long bytes)
@@ -201,9 +203,12 @@ internal sealed class LogReadRoom(Func<long> limit)
         public long Bytes { get; set; }
     }
 
-    internal sealed class Waiter(Lease lease, long bytes) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    internal sealed class Waiter(Lease lease, long bytes, bool hasBegun)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public Lease Lease => lease;
+
+        public bool HasBegun => hasBegun;
 
         public long Bytes => bytes;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Gateway.Tests.Extensions;
 using Coordination.Gateway.Tests.QueuedReading;
 using Coordination.Gateway.Tests.Wire;
@@ -66,6 +67,29 @@ public sealed class ExtensionLoadTests(HeapSilo silo) : IClassFixture<HeapSilo>
         Assert.Equal(load.Paths, (await ReadAsync(streams[^1], load.Shape.Count)).Select(static update => update.Path));
         foreach (var updates in await Task.WhenAll(streams[..^1].Select(stream => ReadAsync(stream, load.Shape.Count))))
             Assert.Equal(load.Paths, updates.Select(static update => update.Path));
+    }
+
+    [SiloFact(Timeout = 300_000), Trait("Length", "release"), Trait("Part", "memory")]
+    public async Task Replay_completes_after_stalled_ones_of_many_applications()
+    {
+        await using var load = await MemoryLoad.StartAsync(silo, new(Count: 3000, Size: 2000, NameLength: 100, Clients: 250));
+        long created = await load.CreateAllAsync();
+        await load.Writer.CallAsync(ExtensionFrames.DeleteTree(0, load.Root));
+        var stalled = new List<WireConnection>();
+        for (byte host = 1; host <= load.Shape.Clients; host++)
+        {
+            stalled.Add(await load.ConnectAsync(socket =>
+            {
+                MemoryLoad.ShrinkBuffers(socket);
+                socket.Bind(new IPEndPoint(new IPAddress([127, 0, 1, host]), 0));
+            }));
+        }
+        await Task.WhenAll(stalled.Select(client => client.CallAsync(WatchFrom(load, created))));
+
+        var healthy = await load.ConnectAsync();
+        await healthy.CallAsync(WatchFrom(load, created));
+
+        Assert.Equal(load.Root, (await ReadAsync(healthy, load.Shape.Count + 1))[^1].Path);
     }
 
     [SiloFact(Timeout = 300_000)]

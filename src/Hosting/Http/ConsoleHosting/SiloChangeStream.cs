@@ -159,6 +159,6 @@ internal sealed class SiloChangeStream(
     private void AbortIfInTheWay()
     {
         if (budget.LogReads.HasWaiters && DisconnectRules.HasStoppedReading(response.Account))
-            response.Abort();
+            budget.Disconnect(response.Account, DisconnectCause.Stalled, response.Account.Bytes);
     }
 }

@@ -41,7 +41,7 @@ public sealed class LogReadRoomTests
                 await lease.ReserveAsync(3 * Megabyte, default);
                 await Task.Yield();
                 await lease.GrowAsync(random.NextInt64(2 * Megabyte), default);
-                Assert.InRange(_room.Bytes, 1, (Limit / 8 * 3) + ((3 + (2 * Steps)) * Megabyte));
+                Assert.InRange(_room.Bytes, 1, (Limit / 16 * 7) + ((3 + (2 * Steps)) * Megabyte));
                 lease.Release(3 * Megabyte);
             }
         }));
