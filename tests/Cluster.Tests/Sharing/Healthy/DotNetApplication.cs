@@ -37,14 +37,8 @@ internal sealed class DotNetApplication(Transport transport, bool hasPlans) : He
     /// <summary>The data of each znode that is deleted.</summary>
     public static byte[] Plan { get; } = RandomBytes(10_000);
 
-    public static TimeSpan LongSessionTimeout { get; } = TimeSpan.FromMinutes(5);
-
     public override IEnumerable<string> Losses => base.Losses.Concat(
         Clients.Where(static one => one.HasLostConnection).Select(static one => $"session {one.Client.Session} was disconnected"));
-
-    // A client buffers a whole entry. So the deletion puts 4 GB into the one process that all clients share here. Beside the
-    // receiving threads of 200 TCP clients, its thread pool can then be a minute behind.
-    protected override TimeSpan SessionTimeout => hasPlans && transport == Transport.Tcp ? LongSessionTimeout : base.SessionTimeout;
 
     private IEnumerable<DotNetInstance> Clients => _instances.Append(_operator).OfType<DotNetInstance>();
 
@@ -111,27 +105,24 @@ internal sealed class DotNetApplication(Transport transport, bool hasPlans) : He
     protected override async Task SetUpAsync()
     {
         _neighbours = await Task.WhenAll(Enumerable.Range(0, Servers.Silos.Count).Select(ConnectAsync));
-        _operator = await ConnectInstanceAsync();
+        _operator = await DotNetInstance.ConnectAsync(Servers, transport);
         foreach (string path in (string[])[Root, Settings, $"{Settings}/round", Routes, Tasks])
             await CreateAsync(path, []);
         await ForEachAsync(RouteCount, route => CreateAsync($"{Routes}/{route}", RandomBytes(200)));
         await CreateAsync(Plans, Plan);
         await ForEachAsync(hasPlans ? PlanCount : 0, plan => CreateAsync($"{Plans}/{plan}", Plan));
-        var few = new ParallelOptions { MaxDegreeOfParallelism = 8 };
-        await Parallel.ForAsync(
-            0, Instances, few, async (_, _) => _instances.Enqueue(await ConnectInstanceAsync()));
-        // The streams start at the end of the log. Otherwise each would first read all plans from it, for their previous values.
-        await SetAsync(Root, [0]);
         long start = Operator.LastZxidSeen;
         _written = new ChangeDigest();
-        await Parallel.ForEachAsync(
-            _instances.Index(), few, async (one, _) => await one.Item.StartAsync(start, one.Index < FullCaches ? Root : Routes));
+        await Parallel.ForAsync(0, Instances, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (each, _) =>
+        {
+            var instance = await DotNetInstance.ConnectAsync(Servers, transport);
+            _instances.Enqueue(instance);
+            await instance.StartAsync(start, each < FullCaches ? Root : Routes);
+        });
         // The event must meet streams that have caught up with the log.
         await SetAsync(Root, [1]);
         await WaitForStreamsAsync();
     }
-
-    private Task<DotNetInstance> ConnectInstanceAsync() => DotNetInstance.ConnectAsync(Servers, transport, SessionTimeout);
 
     private async Task WaitForStreamsAsync()
     {

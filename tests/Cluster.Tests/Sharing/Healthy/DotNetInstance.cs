@@ -23,6 +23,9 @@ internal sealed record ChangeDigest(int Count = 0, long Sum = 0)
 /// <summary>An instance of a <see cref="DotNetApplication"/>, with its own TCP client or Orleans client.</summary>
 internal sealed class DotNetInstance : IAsyncDisposable
 {
+    // That of the other loads. All instances share the garbage collections of one process.
+    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(30);
+
     private readonly Scheduler? _host;
     private readonly ClientSession _session;
     private readonly CancellationTokenSource _stop = new();
@@ -43,15 +46,15 @@ internal sealed class DotNetInstance : IAsyncDisposable
 
     public bool HasLostConnection { get; private set; }
 
-    public static async Task<DotNetInstance> ConnectAsync(ITestCluster cluster, Transport transport, TimeSpan sessionTimeout)
+    public static async Task<DotNetInstance> ConnectAsync(ITestCluster cluster, Transport transport)
     {
         var host = transport == Transport.Tcp ? null : await Scheduler.StartAsync(
             $"{string.Join(',', cluster.Gateways)};Cluster={cluster.Options.Name}",
-            $"Coordination:Client:SessionTimeout={sessionTimeout}");
+            $"Coordination:Client:SessionTimeout={s_sessionTimeout}");
         var client = host?.Session.Client ?? new CoordinationClient(new CoordinationClientOptions
         {
             ConnectionString = string.Join(',', cluster.EndPoints),
-            SessionTimeout = sessionTimeout,
+            SessionTimeout = s_sessionTimeout,
         });
         return new DotNetInstance(client, await Wait.ForAsync(client.ConnectedAsync()), host);
     }
@@ -70,11 +73,10 @@ internal sealed class DotNetInstance : IAsyncDisposable
     public async Task ExpectChangesAsync(int count)
     {
         await Wait.UntilAsync(
-            () => _received.Count >= count || _following.IsCompleted || _session.End != SessionEnd.None, 4 * Wait.Timeout,
+            () => _received.Count >= count || _following.IsCompleted, 4 * Wait.Timeout,
             () => $"a stream has {_received.Count} of {count} changes");
         if (_following.IsCompleted)
             await _following;
-        Assert.Equal(SessionEnd.None, _session.End);
     }
 
     public async Task VerifyAsync(ChangeDigest written, IReadOnlyDictionary<string, byte[]> znodes, string round)

@@ -20,8 +20,6 @@ internal abstract class HealthyLoad : IAsyncDisposable
     /// <summary>The least time of a round.</summary>
     public virtual TimeSpan Pace => TimeSpan.FromSeconds(1);
 
-    protected virtual TimeSpan SessionTimeout => TimeSpan.FromSeconds(30);
-
     protected ITestCluster Servers { get; private set; } = null!;
 
     protected LoadClient Writer { get; private set; } = null!;
@@ -99,7 +97,7 @@ internal abstract class HealthyLoad : IAsyncDisposable
 
     protected async Task<LoadClient> ConnectAsync(int server)
     {
-        var client = new LoadClient(Servers.EndPoints, server, SessionTimeout);
+        var client = new LoadClient(Servers.EndPoints, server);
         _clients.Enqueue(client);
         await client.StartAsync();
         return client;

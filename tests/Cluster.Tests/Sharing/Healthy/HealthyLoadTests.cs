@@ -102,7 +102,10 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
     [Trait("Part", "loads")]
     public Task DotNet_application_is_served_during_an_event(Transport transport, OrdinaryEvent happening) => RunAsync(
         () => new DotNetApplication(transport, hasPlans: happening == OrdinaryEvent.LargeDeletion),
-        ClusterMode.Ensemble, happening);
+        ClusterMode.Ensemble, happening,
+        // At full speed, the 200 receiving threads of this process starve its pings. On narrow links, the deletion also outlasts
+        // the session timeout.
+        narrowsAll: transport == Transport.Tcp && happening == OrdinaryEvent.LargeDeletion);
 
     [Fact]
     [Trait("Length", "long")]
@@ -210,17 +213,15 @@ public sealed class HealthyLoadTests(ITestOutputHelper output)
 
     private Task RunAsync(string name, ClusterMode mode, OrdinaryEvent happening) => RunAsync(s_loads[name], mode, happening);
 
-    private async Task RunAsync(Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening)
+    private async Task RunAsync(Func<HealthyLoad> create, ClusterMode mode, OrdinaryEvent happening, bool narrowsAll = false)
     {
-        await using var networks = happening == OrdinaryEvent.SlowLink ? await SiloNetworks.MakeAsync(3) : null;
-        string[] arguments = happening == OrdinaryEvent.LargeDeletion
-            ? ["--max-session-timeout", $"{DotNetApplication.LongSessionTimeout.TotalMilliseconds}"]
-            : [];
+        await using var networks = happening == OrdinaryEvent.SlowLink || narrowsAll ? await SiloNetworks.MakeAsync(3) : null;
         await using var cluster = await TestCluster.StartAsync(
-            mode, s_options with { Networks = networks, Silos = mode == ClusterMode.LogGrain ? 2 : 3, Arguments = _ => arguments });
+            mode, s_options with { Networks = networks, Silos = mode == ClusterMode.LogGrain ? 2 : 3 });
         int leader = mode == ClusterMode.Ensemble ? await cluster.FindLeaderAsync() : 0;
         int watched = (leader + 1) % cluster.Silos.Count;
-        networks?.NarrowToClients(watched, megabitsPerSecond: 500);
+        foreach (int silo in narrowsAll ? Enumerable.Range(0, cluster.Silos.Count) : [watched])
+            networks?.NarrowToClients(silo, megabitsPerSecond: narrowsAll ? 200 : 500);
         await using var load = create();
         try
         {

@@ -5,9 +5,11 @@ namespace Coordination.Cluster.Tests.Sharing.Healthy;
 
 /// <summary>A session that behaves like Curator's. After a lost connection it attaches at the next server, sets its watches again,
 /// and repeats its requests. It records each lost connection.</summary>
-internal sealed class LoadClient(IReadOnlyList<IPEndPoint> servers, int first, TimeSpan sessionTimeout) : IAsyncDisposable
+internal sealed class LoadClient(IReadOnlyList<IPEndPoint> servers, int first) : IAsyncDisposable
 {
     private const int PathsPerSetWatches = 150;
+
+    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ConcurrentDictionary<string, bool> _dataWatches = new();
     private readonly ConcurrentDictionary<string, bool> _childWatches = new();
@@ -117,8 +119,8 @@ internal sealed class LoadClient(IReadOnlyList<IPEndPoint> servers, int first, T
     {
         var parameters = new ConnectParameters
         {
-            SessionTimeout = sessionTimeout,
-            ConnectTimeout = sessionTimeout / servers.Count,
+            SessionTimeout = s_sessionTimeout,
+            ConnectTimeout = s_sessionTimeout / servers.Count,
             SessionId = previous?.SessionId ?? 0,
             Password = previous?.Password ?? new byte[16],
             LastZxidSeen = previous?.LastZxidSeen ?? 0,
@@ -175,12 +177,12 @@ internal sealed class LoadClient(IReadOnlyList<IPEndPoint> servers, int first, T
     }
 
     // ZooKeeper's client gives up a connection on which nothing has arrived for two thirds of the session timeout.
-    private async Task PingAsync(RawZooKeeperClient connection)
+    private static async Task PingAsync(RawZooKeeperClient connection)
     {
-        while (await Task.WhenAny(connection.Ended, Task.Delay(sessionTimeout / 6)) != connection.Ended)
+        while (await Task.WhenAny(connection.Ended, Task.Delay(s_sessionTimeout / 6)) != connection.Ended)
         {
             _ = connection.PingAsync();
-            if (connection.Silence > sessionTimeout * 2 / 3)
+            if (connection.Silence > s_sessionTimeout * 2 / 3)
                 connection.Disconnect();
         }
     }
