@@ -5,8 +5,8 @@ namespace Coordination.WebConsole;
 internal static class ResponseExtensions
 {
     private const int ChunkBytes = 32 << 10;
-    // The body, and the data and the strings from which it was made.
-    private const int MemoryPerByte = 4;
+    // The body, and the data from which it was made.
+    private const int MemoryPerByte = 2;
 
     /// <summary>Sends a complete body. The server's minimum data rate limits the wait.</summary>
     public static async Task WriteAllAsync(this HttpResponse response, string contentType, ReadOnlyMemory<byte> body)

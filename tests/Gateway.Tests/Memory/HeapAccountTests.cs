@@ -10,6 +10,9 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     // Idle connections report their memory in steps, and the sessions of connection grains expire later.
     private const long MaxStillCounted = 1 << 20;
 
+    // The pools of the runtime release unused buffers gradually, after a minute.
+    private static readonly TimeSpan s_maxTimeInPools = TimeSpan.FromMinutes(4);
+
     private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_rows =
         ConnectionHoldings.All.Concat(GrainHoldings.All).Concat(HttpHoldings.All).ToDictionary();
 
@@ -23,7 +26,7 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
 
     public static IEnumerable<object[]> Rows => s_rows.Keys.SelectMany(_ => s_shapes.Keys, (row, shape) => (object[])[row, shape]);
 
-    [SiloTheory(Timeout = 300_000)]
+    [SiloTheory(Timeout = 600_000)]
     [InlineData("updates", "clients")]
     [InlineData("replays", "size")]
     [InlineData("pages", "size")]
@@ -32,7 +35,7 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     [InlineData("HTTP history", "size")]
     public Task Extensions_count_what_they_hold(string row, string growth) => CompareAsync(row, growth);
 
-    [SiloTheory(Timeout = 300_000), Trait("Length", "release"), Trait("Part", "memory")]
+    [SiloTheory(Timeout = 600_000), Trait("Length", "release"), Trait("Part", "memory")]
     [MemberData(nameof(Rows))]
     public Task Heap_grows_with_the_accounts_and_returns(string row, string growth) => CompareAsync(row, growth);
 
@@ -61,6 +64,7 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
                 left = await silo.MeasureHeapAsync() - heapBefore;
                 return left <= Allowance && stillCounted <= MaxStillCounted;
             },
+            s_maxTimeInPools,
             () => $"{left >> 10} kB have stayed in the heap, and {stillCounted >> 10} kB in the accounts");
         output.WriteLine($"{left >> 10} kB have stayed in the heap");
     }
