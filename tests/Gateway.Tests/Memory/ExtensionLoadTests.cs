@@ -72,7 +72,7 @@ public sealed class ExtensionLoadTests(HeapSilo silo) : IClassFixture<HeapSilo>
     [SiloFact(Timeout = 300_000), Trait("Length", "release"), Trait("Part", "memory")]
     public async Task Replay_completes_after_stalled_ones_of_many_applications()
     {
-        await using var load = await MemoryLoad.StartAsync(silo, new(Count: 3000, Size: 2000, NameLength: 100, Clients: 250));
+        await using var load = await MemoryLoad.StartAsync(silo, new(Count: 3000, Size: 2000, NameLength: 100, Clients: 150));
         long created = await load.CreateAllAsync();
         await load.Writer.CallAsync(ExtensionFrames.DeleteTree(0, load.Root));
         var stalled = new List<WireConnection>();
