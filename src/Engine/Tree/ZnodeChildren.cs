@@ -247,12 +247,14 @@ internal sealed class ZnodeChildren
         /// <inheritdoc cref="ZnodeChildren.NameBytes"/>
         public long NameBytes { get; }
 
+        private bool IsOutdated => _removedBefore != _source._removedBytes || _createdBefore != _source.Created;
+
         /// <summary>Returns the most memory that snapshots can keep beside the tree: removed children, and replaced chunks.
         /// Needs no lock, if the result may be out of date.</summary>
         public static long MeasureRetained(IEnumerable<Snapshot> snapshots)
         {
             long bytes = 0;
-            foreach (var lists in snapshots.GroupBy(static one => one._source))
+            foreach (var lists in snapshots.Where(static one => one.IsOutdated).GroupBy(static one => one._source))
             {
                 long removed = lists.Key._removedBytes - lists.Min(static one => one._removedBefore);
                 long listed = lists.Sum(static one => one.NameBytes + ((long)ZnodeTree.MinBytesPerZnode * one.Count));
