@@ -30,6 +30,14 @@ internal static class GrainHoldings
         ["connection grains"] = WatchThroughGrainsAsync,
     };
 
+    /// <summary>Not among <see cref="All"/>, because no request deletes a counter.</summary>
+    public static async Task CreateCountersAsync(MemoryLoad load)
+    {
+        var sequencer = (await ConnectAsync(load)).GetGrain<ISequencerGrain>(0);
+        foreach (string[] names in load.Paths.Chunk(200))
+            await Task.WhenAll(names.Select(name => sequencer.TakeAsync(name, 1)));
+    }
+
     private static async Task<IClusterClient> ConnectAsync(MemoryLoad load, IPEndPoint? gateway = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

@@ -10,8 +10,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     // Idle connections report their memory in steps, and the sessions of connection grains expire later.
     private const long MaxStillCounted = 1 << 20;
 
-    // The pools of the runtime release unused buffers gradually, after a minute.
-    private static readonly TimeSpan s_maxTimeInPools = TimeSpan.FromMinutes(4);
+    // Pools release unused buffers gradually. After the largest responses to Orleans clients, that takes about four minutes.
+    private static readonly TimeSpan s_maxTimeInPools = TimeSpan.FromMinutes(8);
 
     private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_rows =
         ConnectionHoldings.All.Concat(GrainHoldings.All).Concat(HttpHoldings.All).ToDictionary();
@@ -39,22 +39,32 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     [MemberData(nameof(Rows))]
     public Task Heap_grows_with_the_accounts_and_returns(string row, string growth) => CompareAsync(row, growth);
 
-    private async Task CompareAsync(string row, string growth)
+    [SiloTheory(Timeout = 600_000), Trait("Length", "release"), Trait("Part", "memory")]
+    [InlineData(300_000, 16)]
+    [InlineData(80_000, 240)]
+    public Task Counters_count_as_state(int count, int nameLength) =>
+        CompareGrowthAsync("counters", GrainHoldings.CreateCountersAsync, new LoadShape(count, Size: 0, nameLength, Clients: 1));
+
+    // Returns the figures from before the load.
+    private async Task<(long Counted, long Heap)> CompareGrowthAsync(string name, Func<MemoryLoad, Task> hold, LoadShape shape)
     {
         long countedBefore = await silo.WaitUntilSteadyAsync();
         long heapBefore = await silo.MeasureHeapAsync();
-        await using (var load = await MemoryLoad.StartAsync(silo, s_shapes[growth]))
-        {
-            await s_rows[row](load);
-            long counted = await silo.WaitUntilSteadyAsync() - countedBefore;
-            long grown = await silo.MeasureHeapAsync() - heapBefore;
-            // A waiting client can get its turn during the collection.
-            counted = Math.Max(counted, await silo.ReadCountedAsync() - countedBefore);
-            string figures = $"{row} by {growth}: the heap has grown by {grown >> 10} kB, and {counted >> 10} kB are counted";
-            output.WriteLine(figures);
-            Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
-        }
+        await using var load = await MemoryLoad.StartAsync(silo, shape);
+        await hold(load);
+        long counted = await silo.WaitUntilSteadyAsync() - countedBefore;
+        long grown = await silo.MeasureHeapAsync() - heapBefore;
+        // A waiting client can get its turn during the collection.
+        counted = Math.Max(counted, await silo.ReadCountedAsync() - countedBefore);
+        string figures = $"{name}: the heap has grown by {grown >> 10} kB, and {counted >> 10} kB are counted";
+        output.WriteLine(figures);
+        Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+        return (countedBefore, heapBefore);
+    }
 
+    private async Task CompareAsync(string row, string growth)
+    {
+        var (countedBefore, heapBefore) = await CompareGrowthAsync($"{row} by {growth}", s_rows[row], s_shapes[growth]);
         long left = 0;
         long stillCounted = 0;
         await Wait.UntilAsync(
