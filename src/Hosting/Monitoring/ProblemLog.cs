@@ -7,6 +7,8 @@ internal sealed class ProblemLog(HashSet<(string Path, string Problem)> earlier)
     public const int MaxLinesPerCheck = 20;
     public const int MaxLogged = 1000;
 
+    private const int MaxPathLength = 1024;
+
     private readonly List<(string Path, string Problem)> _new = [];
 
     /// <summary>The problems that were logged and still exist.</summary>
@@ -14,6 +16,8 @@ internal sealed class ProblemLog(HashSet<(string Path, string Problem)> earlier)
 
     public void Add(string path, string problem)
     {
+        if (path.Length > MaxPathLength)
+            path = $"{path[..(MaxPathLength / 2)]}...{path[^(MaxPathLength / 2)..]}";
         if (earlier.Contains((path, problem)))
             Logged.Add((path, problem));
         else if (_new.Count < MaxLinesPerCheck)

@@ -1,5 +1,4 @@
 using Coordination.Engine.Tree;
-using Coordination.Inspection.Scheduling;
 using Coordination.Server;
 
 namespace Coordination.Hosting.Monitoring;
@@ -10,7 +9,7 @@ namespace Coordination.Hosting.Monitoring;
 /// <returns>The bytes that it has searched or copied.</returns>
 internal delegate int ZnodeVisitor(ReadOnlySpan<byte> parent, Znode node);
 
-/// <summary>Walks the tree in short steps, parents first. It omits znodes with very long paths.</summary>
+/// <summary>Walks the tree in short steps, parents first.</summary>
 /// <remarks>Between two steps its position is only a path, so it keeps no deleted znode alive.</remarks>
 internal sealed class TreeCursor(Replica replica)
 {
@@ -20,7 +19,7 @@ internal sealed class TreeCursor(Replica replica)
 
     // Later znodes are omitted, so that no writer can prolong the walk.
     private readonly long _lastZxid = replica.LastZxid;
-    private readonly byte[] _path = new byte[QueueSurvey.MaxPathLength];
+    private byte[] _path = [];
     private int _length;
     // The name of the last visited child of Parent; empty if there is none.
     private byte[] _after = [];
@@ -33,7 +32,12 @@ internal sealed class TreeCursor(Replica replica)
     {
         replica.Lock.YieldToWriter();
         using var scope = replica.Lock.EnterRead();
-        var parent = FindParent();
+        var parent = _length == 0 ? replica.State.Tree.Root : replica.State.Tree.Find(Parent);
+        if (parent is null)
+        {
+            LeaveDeletedParent();
+            return;
+        }
         ReadOnlySpan<byte> after = _after;
         var children = parent.Children.After(after);
         for (int work = 0; work < ZnodesPerStep && !IsAtEnd; work++)
@@ -42,12 +46,13 @@ internal sealed class TreeCursor(Replica replica)
             {
                 var node = children.Current;
                 after = node.Name;
-                if (_length + 1 + after.Length > _path.Length || node.Czxid > _lastZxid)
+                if (node.Czxid > _lastZxid)
                     continue;
                 work += visit(Parent, node) / BytesPerZnode;
                 if (node.ChildCount == 0)
                     continue;
                 Append(node.Name);
+                work += node.Name.Length / BytesPerZnode;
                 parent = node;
                 after = [];
                 children = node.Children.GetEnumerator();
@@ -67,22 +72,19 @@ internal sealed class TreeCursor(Replica replica)
 
     private void Append(ReadOnlySpan<byte> name)
     {
+        int length = _length + 1 + name.Length;
+        if (length > _path.Length)
+            Array.Resize(ref _path, 2 * length);
         _path[_length] = (byte)'/';
         name.CopyTo(_path.AsSpan(_length + 1));
-        _length += 1 + name.Length;
+        _length = length;
     }
 
-    // If the parent was deleted, the walk continues with its next sibling.
-    private Znode FindParent()
+    // The walk continues with its next sibling. A step leaves only one level, because a deleted subtree can have any depth.
+    private void LeaveDeletedParent()
     {
-        while (_length > 0)
-        {
-            if (replica.State.Tree.Find(Parent) is { } parent)
-                return parent;
-            int slash = Parent.LastIndexOf((byte)'/');
-            _after = Parent[(slash + 1)..].ToArray();
-            _length = slash;
-        }
-        return replica.State.Tree.Root;
+        int slash = Parent.LastIndexOf((byte)'/');
+        _after = Parent[(slash + 1)..].ToArray();
+        _length = slash;
     }
 }

@@ -47,8 +47,8 @@ public sealed class TreeMonitorTests : IAsyncLifetime
     [InlineData("many queues", 1024, "queues_truncated 1")]
     [InlineData("many claims", 300, "queues_truncated 1")]
     [InlineData("large", 10, "jobs_overdue 20")]
-    [InlineData("long", 10, "jobs_overdue 0")]
-    [InlineData("deep", 1024, "jobs_overdue 512")]
+    [InlineData("long", 10, "jobs_overdue 20")]
+    [InlineData("deep", 1024, "jobs_overdue 3000")]
     [Trait("Length", "long")]
     public async Task Memory_and_steps_are_limited_in_any_tree(string shape, int maxStep, string metric)
     {
