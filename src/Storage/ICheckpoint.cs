@@ -39,4 +39,10 @@ internal interface ICheckpoint : ICheckpointSource, IAsyncDisposable
     /// <returns>The durable state. The log can be trimmed up to it.</returns>
     /// <exception cref="LogUnavailableException">Nothing was flushed, and a retry may succeed.</exception>
     ValueTask<CheckpointState> FlushAsync(CancellationToken cancellationToken);
+
+    /// <summary>Returns unused space to the file system, if there is much. A database server manages its space itself.</summary>
+    /// <exception cref="LogUnavailableException">The content is unchanged, and a retry may succeed.</exception>
+    void Shrink(CancellationToken cancellationToken)
+    {
+    }
 }

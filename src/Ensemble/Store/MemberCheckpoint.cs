@@ -35,6 +35,12 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     public ValueTask<CheckpointState> FlushAsync(CancellationToken cancellationToken) =>
         UseAsync(checkpoint => checkpoint.FlushAsync(cancellationToken));
 
+    public void Shrink(CancellationToken cancellationToken)
+    {
+        using (files.Use())
+            files.Folder.Checkpoint.Shrink(cancellationToken);
+    }
+
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private async ValueTask<T> UseAsync<T>(Func<ICheckpoint, ValueTask<T>> call)

@@ -21,6 +21,9 @@ internal sealed partial class Checkpointer(
     // The maximum pause after failures, in poll intervals. It grows with each failure, since each attempt reads a part of the log
     // again.
     private const int MaxRetryPolls = 120;
+    private const int PollsPerShrink = 40;
+    // A failed attempt can have read the whole checkpoint.
+    private const int PollsAfterFailedShrink = 2400;
     // Not counting created znodes. Large, because a znode that is set repeatedly costs one row per step.
     private const int MaxRows = 8192;
     private const int MaxSpareRows = 32 << 10;
@@ -48,6 +51,7 @@ internal sealed partial class Checkpointer(
     private long _foldedBytes;
     private long _lastStepBytes;
     private long _lastTrim;
+    private int _pollsUntilShrink = PollsPerShrink;
     // So that the first check after a start trims what the previous incarnation has left.
     private long _bytesAtTrim = -options.LogRetention;
     private long _retentionAtTrim = options.LogRetention;
@@ -95,6 +99,7 @@ internal sealed partial class Checkpointer(
             try
             {
                 await Polling.PauseAsync(options.PollInterval * Math.Min(1 + failures, MaxRetryPolls), time, cancellationToken);
+                ShrinkIfDue(cancellationToken);
                 if (!await AdvanceIfDueAsync(cancellationToken))
                     continue;
                 if (failures > 0)
@@ -114,6 +119,23 @@ internal sealed partial class Checkpointer(
                     LogAdvanceFailed(e);
                 _advance.Failed(e);
             }
+        }
+    }
+
+    private void ShrinkIfDue(CancellationToken cancellationToken)
+    {
+        _pollsUntilShrink--;
+        if (_pollsUntilShrink > 0)
+            return;
+        try
+        {
+            checkpoint.Shrink(cancellationToken);
+            _pollsUntilShrink = PollsPerShrink;
+        }
+        catch (LogUnavailableException e)
+        {
+            LogShrinkFailed(e);
+            _pollsUntilShrink = PollsAfterFailedShrink;
         }
     }
 
@@ -349,6 +371,9 @@ internal sealed partial class Checkpointer(
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot trim the log; retrying")]
     private partial void LogTrimFailed(Exception e);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot return the unused space of the checkpoint; retrying later")]
+    private partial void LogShrinkFailed(Exception e);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "Trimmed the log; its first row is now {FirstKept}")]
     private partial void LogTrimmed(long firstKept);
 
@@ -356,35 +381,4 @@ internal sealed partial class Checkpointer(
         + "disk is almost full. History and undo now reach back to {Time:u} (zxid 0x{Zxid:x}), and restore --log needs a later "
         + "backup")]
     private partial void LogTrimmedEarly(long kept, long retention, DateTime time, long zxid);
-}
-
-/// <summary>When the checkpoint advances, and how much of the log is kept.</summary>
-internal sealed record CheckpointOptions
-{
-    /// <summary>How often to check whether the checkpoint is due.</summary>
-    public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(250);
-
-    /// <summary>How many bytes of log the checkpoint may be behind: a restart has to apply them. With large znodes, it is up to
-    /// eight times as many.</summary>
-    public long MaxLagBytes { get; init; } = 16 << 20;
-
-    /// <summary>From how many bytes of log behind on the checkpoint advances without pauses, which slows down writes.</summary>
-    public long MaxThrottledLagBytes { get; init; } = 512 << 20;
-
-    /// <summary>How long the checkpoint may be behind, however few bytes. The diagnosis notices a blocked checkpoint only
-    /// once it is due.</summary>
-    public TimeSpan MaxAge { get; init; } = TimeSpan.FromSeconds(8);
-
-    /// <summary>How long after the last write the checkpoint advances to it, so that the tables are complete while nothing is
-    /// written; null for never.</summary>
-    public TimeSpan? IdleDelay { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>How long an orderly stop may take to advance the checkpoint.</summary>
-    public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(2);
-
-    /// <summary>How many bytes of log are kept at least, for watches that resume from a zxid.</summary>
-    public long LogRetention { get; init; } = 256 << 20;
-
-    /// <summary>The pause between two steps of trimming.</summary>
-    public TimeSpan TrimPause { get; init; } = TimeSpan.FromMilliseconds(20);
 }

@@ -116,13 +116,12 @@ internal static class CheckpointFile
         database.CheckpointWal();
     }
 
-    /// <summary>Copies a checkpoint that is in use to a new file, which is not flushed, and verifies the copy.</summary>
+    /// <summary>Copies the rows of a checkpoint in use to a new file, which is not flushed, and verifies the copy.</summary>
     /// <returns>The state of the copy.</returns>
     /// <exception cref="LogCorruptException">The checkpoint is damaged.</exception>
     public static CheckpointState Copy(string path, string copy, CancellationToken cancellationToken)
     {
-        using (var source = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 1024))
-            source.CopyTo(copy);
+        SqliteDatabase.Copy(path, copy, cancellationToken);
         try
         {
             return CheckpointScan.VerifyCopy(copy, cancellationToken).State;

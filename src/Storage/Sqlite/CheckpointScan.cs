@@ -22,7 +22,7 @@ internal sealed class CheckpointScan : ICheckpointReceiver
     {
         using var database = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 1024);
         CheckpointFile.Format.Check(database);
-        // A copy also has the pages without rows, such as the list of free ones.
+        // The checksums of the rows do not cover the structure of the file.
         if (database.QueryText("PRAGMA integrity_check(1)") is not "ok" and var problem)
         {
             throw FailedReads.HaveOccurred(database.Handle)

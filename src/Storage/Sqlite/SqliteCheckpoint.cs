@@ -170,6 +170,26 @@ internal sealed class SqliteCheckpoint : ICheckpoint
         }
     }
 
+    public void Shrink(CancellationToken cancellationToken)
+    {
+        lock (_writeGate)
+        {
+            ThrowIfUnusable();
+            try
+            {
+                // While a backup reads the old pages, the file keeps its length, and a later call truncates it.
+                bool isTooLong = new CheckpointShrinker(_database).Run(cancellationToken);
+                if (isTooLong)
+                    _flusher.CheckpointWal();
+            }
+            catch (LogCorruptException failure)
+            {
+                _latch.Set(failure);
+                throw;
+            }
+        }
+    }
+
     public ValueTask DisposeAsync()
     {
         Close();

@@ -156,27 +156,40 @@ internal sealed class SqliteDatabase : IDisposable
             throw new LogCorruptException($"{Path}: its sync failed: disk I/O error (SQLite {result})") { IsSystemFailure = true };
     }
 
-    /// <summary>Copies one state of the database, page by page, to a new file, which is not flushed.</summary>
-    public void CopyTo(string path)
+    /// <summary>Copies the rows of one state of a database to a new file, which has no free pages and is not flushed.</summary>
+    /// <exception cref="LogCorruptException">The database is damaged.</exception>
+    /// <exception cref="IOException">The copy cannot be written.</exception>
+    public static void Copy(string path, string copy, CancellationToken cancellationToken)
     {
-        PrivateFiles.CreateEmpty(path);
-        int result = sqlite3_open_v2(path, out var handle, SQLITE_OPEN_READWRITE, vfs: 0);
-        using var copy = new SqliteDatabase(path, handle);
+        PrivateFiles.CreateEmpty(copy);
+        using (var source = Open(path, SqliteAccess.Read, cacheKilobytes: 1024))
+            source.VacuumInto(copy, cancellationToken);
+        int result = sqlite3_open_v2(copy, out var handle, SQLITE_OPEN_READWRITE, vfs: 0);
+        using (handle)
+        {
+            if (result == SQLITE_OK)
+                result = sqlite3_exec(handle, "PRAGMA synchronous = 0; PRAGMA journal_mode = OFF; PRAGMA journal_mode = WAL");
+        }
         if (result != SQLITE_OK)
-            throw copy.Failure(result, "creating it");
-        copy.Execute("PRAGMA journal_mode = OFF; PRAGMA synchronous = 0");
-        nint backup = sqlite3_backup_init(handle, "main", Handle, "main");
+            throw new IOException($"{path} cannot be copied to {copy}: {MessageOf(result)}");
+    }
+
+    /// <summary>Replaces all pages with those of another database, in one transaction. The next complete WAL checkpoint gives the
+    /// file its new length.</summary>
+    public void ReplaceWith(SqliteDatabase source, CancellationToken cancellationToken)
+    {
+        const int pagesPerStep = 1024;
+        nint backup = sqlite3_backup_init(Handle, "main", source.Handle, "main");
         if (backup == 0)
-            throw new IOException($"{Path} cannot be copied to {path}: {MessageOf(handle)}");
-        result = sqlite3_backup_step(backup, -1);
-        // It repeats the error of the step.
+            throw Failure(sqlite3_extended_errcode(Handle), "replacing its pages");
+        int result = SQLITE_OK;
+        while (result == SQLITE_OK && !cancellationToken.IsCancellationRequested)
+            result = sqlite3_backup_step(backup, pagesPerStep);
+        // It rolls back an incomplete copy, and repeats the error of the step.
         _ = sqlite3_backup_finish(backup);
-        if (result == SQLITE_DONE)
-            return;
-        string message = $"{Path} cannot be copied to {path}: {MessageOf(result)}";
-        throw IsReadError(result) || (result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB || result is ShortRead
-            ? new LogCorruptException(message) { IsReadError = IsReadError(result) }
-            : new IOException(message);
+        if (result is not (SQLITE_OK or SQLITE_DONE))
+            throw Failure(result, "replacing its pages");
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     /// <summary>Keeps the database and its WAL unchanged when the connection is closed. An empty WAL is deleted.</summary>
@@ -223,6 +236,25 @@ internal sealed class SqliteDatabase : IDisposable
 
     private bool IsReadError(int result) => result is UnreadableSector or ReadFailed
         || ((result & 0xff) is SQLITE_CORRUPT or SQLITE_NOTADB or SQLITE_ERROR && FailedReads.HaveOccurred(Handle));
+
+    private void VacuumInto(string copy, CancellationToken cancellationToken)
+    {
+        // The copy inherits these settings. A connection without syncs must never copy the WAL into its database.
+        DisableCheckpointOnClose(Handle);
+        Execute("PRAGMA query_only = 0; PRAGMA synchronous = 0");
+        string literal = System.IO.Path.GetFullPath(copy).Replace("'", "''", StringComparison.Ordinal);
+        cancellationToken.ThrowIfCancellationRequested();
+        int result;
+        using (cancellationToken.Register(() => sqlite3_interrupt(Handle)))
+            result = sqlite3_exec(Handle, $"VACUUM INTO '{literal}'");
+        cancellationToken.ThrowIfCancellationRequested();
+        if (result == SQLITE_OK)
+            return;
+        string message = $"{Path} cannot be copied to {copy}: {MessageOf(Handle)}";
+        throw Failure(result, "copying it") is LogCorruptException { IsSystemFailure: false } damage
+            ? new LogCorruptException(message) { IsReadError = damage.IsReadError }
+            : new IOException(message);
+    }
 
     private void SetUp(SqliteAccess access, int cacheKilobytes)
     {

@@ -124,6 +124,9 @@ internal static class SqliteApi
     public static extern int sqlite3_backup_finish(nint backup);
 
     [DllImport(Library, CallingConvention = Cdecl)]
+    public static extern void sqlite3_interrupt(ConnectionHandle connection);
+
+    [DllImport(Library, CallingConvention = Cdecl)]
     public static extern int sqlite3_exec(
         ConnectionHandle connection, [MarshalAs(Utf8)] string sql, nint callback = 0, nint state = 0, nint error = 0);
 
