@@ -217,7 +217,8 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     internal List<PendingRequest> TakeUnanswered() => _inFlight.TakeAll();
 
     /// <summary>Whether an unanswered request may have reached the server.</summary>
-    internal bool MayHaveBeenSent(PendingRequest request) => request.Xid - _lastXidSent <= 0;
+    /// <remarks>The xid 1 follows the largest one, so the shift compares modulo 2^31. Negative xids are fixed.</remarks>
+    internal bool MayHaveBeenSent(PendingRequest request) => request.Xid < 0 || (request.Xid - _lastXidSent) << 1 <= 0;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
