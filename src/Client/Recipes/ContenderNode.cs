@@ -10,7 +10,8 @@ internal sealed class ContenderNode
     private int _isLeft;
 
     private ContenderNode(
-        ICoordinationClient client, string parent, string name, Stat stat, ClientSession session, IReadOnlyList<string> names)
+        ICoordinationClient client, string parent, string name, Stat stat, ClientSession session, IReadOnlyList<string> names,
+        ContenderPlace place)
     {
         _client = client;
         Parent = parent;
@@ -18,6 +19,7 @@ internal sealed class ContenderNode
         Stat = stat;
         Session = session;
         Names = names;
+        Place = place;
     }
 
     internal string Parent { get; }
@@ -34,10 +36,12 @@ internal sealed class ContenderNode
     /// <summary>The names of all znodes in the queue, read just after the creation.</summary>
     internal IReadOnlyList<string> Names { get; }
 
+    internal ContenderPlace Place { get; }
+
     /// <summary>Represents an ephemeral znode with a unique name that is not part of a queue.</summary>
     internal static ContenderNode Existing(
         ICoordinationClient client, string parent, string name, Stat stat, ClientSession session) =>
-        new(client, parent, name, stat, session, []);
+        new(client, parent, name, stat, session, [], new ContenderPlace(name, []));
 
     /// <summary>Creates a znode at the end of the queue.</summary>
     /// <param name="client">The client.</param>
@@ -154,7 +158,8 @@ internal sealed class ContenderNode
             if (!isListed)
                 listing = Attempts.RunAsync(client, () => client.GetChildrenAsync(parent).AsTask(), CancellationToken.None);
             var names = (await listing.ConfigureAwait(false)).Names;
-            return new ContenderNode(client, parent, created.Path[(parent.Length + 1)..], created.Stat, session, names);
+            var place = await ContenderPlace.FindAsync(client, parent, created, names).ConfigureAwait(false);
+            return new ContenderNode(client, parent, created.Path[(parent.Length + 1)..], created.Stat, session, names, place);
         }
         catch (CoordinationException)
         {

@@ -70,7 +70,7 @@ internal static class LockQueue
         {
             while (true)
             {
-                var members = SequentialName.Sort(names);
+                var members = node.Place.Sort(names);
                 int index = members.IndexOf(node.Name);
                 if (index < 0)
                     return Outcome.Lost;

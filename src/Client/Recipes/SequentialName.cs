@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>The names of contenders, in Curator's format: <c>_c_GUID-lock-0000000007</c>.</summary>
@@ -19,32 +21,35 @@ internal static class SequentialName
     /// <summary>Returns the GUID in a protected prefix.</summary>
     internal static string GuidOf(string protectedPrefix) => protectedPrefix.Substring(PrefixStart.Length, GuidLength);
 
-    /// <summary>Parses the counter at the end of a name, which is the order of creation.</summary>
+    /// <summary>Parses the counter at the end of a name.</summary>
+    /// <remarks>After 2^31 creates the counter is negative, and has up to eleven characters with its sign. The prefixes of recipes
+    /// end with a hyphen or an underscore, so a hyphen after one of those is the sign.</remarks>
     /// <returns>False if there is none, and the name is not a contender.</returns>
-    internal static bool TryGetNumber(string name, out long number)
+    internal static bool TryGetNumber(string name, out int number)
     {
         number = 0;
         if (name.Length < NumberLength)
             return false;
-        var digits = name.AsSpan(name.Length - NumberLength);
-        // After 2^31 creations, the counter overflows, and begins with a minus sign instead of a digit.
-        if (!int.TryParse(digits, out int counted))
-            return false;
-        number = counted;
-        return true;
+        bool hasLongSuffix = name.AsSpan(..^NumberLength) is [.., '-' or '_', '-'] && name[^NumberLength] is '1' or '2';
+        var suffix = name.AsSpan(^(hasLongSuffix ? NumberLength + 1 : NumberLength));
+        return int.TryParse(suffix, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
-    /// <summary>Returns the contenders in order.</summary>
+    /// <summary>Returns the contenders in order, if their counters differ by less than 2^31. Mutual exclusion needs a
+    /// <see cref="ContenderPlace"/> instead.</summary>
     internal static List<string> Sort(IEnumerable<string> names)
     {
-        var numbered = new List<(long Number, string Name)>();
+        var numbered = new List<(int Distance, string Name)>();
+        int? origin = null;
         foreach (string name in names)
         {
-            if (TryGetNumber(name, out long number))
-                numbered.Add((number, name));
+            if (!TryGetNumber(name, out int number))
+                continue;
+            origin ??= number;
+            numbered.Add((unchecked(number - origin.Value), name));
         }
-        numbered.Sort(static (one, other) => one.Number != other.Number
-            ? one.Number.CompareTo(other.Number) : string.CompareOrdinal(one.Name, other.Name));
+        numbered.Sort(static (one, other) => one.Distance != other.Distance
+            ? one.Distance.CompareTo(other.Distance) : string.CompareOrdinal(one.Name, other.Name));
         return numbered.ConvertAll(static member => member.Name);
     }
 }

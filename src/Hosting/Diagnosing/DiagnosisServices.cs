@@ -22,7 +22,7 @@ internal static class DiagnosisServices
         services.AddSingleton<IMetricSource, CommitHistograms>();
         services.AddChecks<JobMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<JobMonitor>());
-        services.AddSingleton<TreeMonitor>();
+        services.AddChecks<CounterMonitor>().AddSingleton<TreeMonitor>();
         return services.AddSingleton<IDiagnosisReport>(static provider => provider.GetRequiredService<SiloDiagnosis>());
     }
 

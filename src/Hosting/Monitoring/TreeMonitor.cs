@@ -19,8 +19,8 @@ internal interface ITreeCheck
     void Fail(Exception failure);
 }
 
-/// <summary>Walks the whole tree periodically for the monitors of jobs and queues, because these can have any path.</summary>
-internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor queues, TimeProvider time)
+/// <summary>Walks the whole tree periodically for the monitors of jobs, queues and counters, which can have any path.</summary>
+internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor queues, CounterMonitor counters, TimeProvider time)
 {
     // The walks take 0.2 % of a core, or up to 2 % where the results would otherwise be older than _maxUsualPause.
     private const int UsualPausePerWork = 500;
@@ -37,7 +37,7 @@ internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor
         {
             await Task.Delay(pause, time, cancellationToken);
             long began = time.GetTimestamp();
-            await WalkAsync(replica, [jobs.BeginCheck(), queues.BeginCheck()], cancellationToken);
+            await WalkAsync(replica, [jobs.BeginCheck(), queues.BeginCheck(), counters.BeginCheck()], cancellationToken);
             pause = NextPause(pause, time.GetElapsedTime(began));
         }
     }

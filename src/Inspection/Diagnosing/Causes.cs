@@ -16,6 +16,7 @@ internal static class Causes
     public const string DeadLetters = "dead-letters";
     public const string HangingClaim = "hanging-claim";
     public const string OverdueQueue = "overdue-queue";
+    public const string HighCounter = "high-counter";
     public const string NotServing = "not-serving";
     public const string LogUnavailable = "log-unavailable";
     public const string LogNotWritable = "log-not-writable";
@@ -40,7 +41,7 @@ internal static class Causes
     /// <summary>The causes that a silo finds by itself.</summary>
     public static IReadOnlyList<string> OfSilo { get; } =
     [
-        DeadLetters, HangingClaim, OverdueQueue,
+        DeadLetters, HangingClaim, OverdueQueue, HighCounter,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns, Jobs,

@@ -86,7 +86,7 @@ internal sealed partial class QueueSurvey(
     }
 
     // Curator's SimpleDistributedQueue, and kazoo's queues.
-    [GeneratedRegex(@"^(?:qn-|entry-[0-9]{3}-)[0-9]{10}\z")]
+    [GeneratedRegex(@"^(?:qn-|entry-[0-9]{3}-)(?:[0-9]{10}|-[0-9]{9,10})\z")]
     private static partial Regex ForeignElement();
 
     private static string? ReplaceEnd(string path, string end, string replacement) =>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Coordination.Inspection.Formats;
 using Coordination.Tool.Commands.Programs;
 using Coordination.Tool.Connecting;
@@ -54,7 +55,7 @@ internal static class EditCommand
             {
                 if (DataSyntax.FindBreakage(path, old.Data.Span, data.Span) is { } breakage)
                     await Confirmation.AskAsync($"{breakage} Save it anyway?", scope.CancellationToken);
-                await client.SetDataAsync(path, data, old.Stat.Version, scope.CancellationToken);
+                await ConditionalWrite.SetDataAsync(client, path, data, old.Stat.Version, scope.CancellationToken);
             }
         }
         catch (Exception exception) when (FailureMessage.Of(exception) is { } failure)

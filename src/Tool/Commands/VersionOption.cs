@@ -8,8 +8,8 @@ internal static class VersionOption
 {
     public static Option<int> Create(string description = "only if the znode has this version")
     {
-        var option = NumberOption.Create(
-            "--version", "VERSION", description, ICoordinationClient.AnyVersion, ICoordinationClient.AnyVersion);
+        // After 2^31 writes, a version is negative.
+        var option = NumberOption.Create("--version", "VERSION", description, int.MinValue, ICoordinationClient.AnyVersion);
         option.Aliases.Add("-v");
         return option;
     }

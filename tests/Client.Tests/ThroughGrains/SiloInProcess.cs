@@ -28,6 +28,8 @@ internal sealed class SiloInProcess : IGrainSilo
 
     public IPEndPoint ClientEndPoint { get; }
 
+    public string Folder => _folder.FullName;
+
     public string Ending => "the silo is stopped and started";
 
     /// <exception cref="InvalidOperationException">The silo is not running.</exception>

@@ -34,7 +34,7 @@ public sealed class LeaderObserver : IAsyncDisposable
         ICoordinationClient client, string path, Action<string?>? changed = null, CancellationToken cancellationToken = default)
     {
         var observer = new LeaderObserver(changed);
-        var known = new SortedDictionary<(long Number, string Name), string>();
+        var known = new SortedDictionary<(long Czxid, string Name), string>();
         observer._cache = await ZnodeCache.StartAsync(
             client, path, CacheScope.Children, change => observer.OnChange(known, path, change), cancellationToken).ConfigureAwait(false);
         return observer;
@@ -44,15 +44,15 @@ public sealed class LeaderObserver : IAsyncDisposable
     public ValueTask DisposeAsync() => _cache?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     // The cache raises one event at a time.
-    private void OnChange(SortedDictionary<(long Number, string Name), string> known, string path, CacheChange change)
+    private void OnChange(SortedDictionary<(long Czxid, string Name), string> known, string path, CacheChange change)
     {
         string name = change.Path[Math.Min(change.Path.Length, path.Length + 1)..];
-        if (!SequentialName.TryGetNumber(name, out long number))
+        if (!SequentialName.TryGetNumber(name, out _))
             return;
+        if (change.Before is { } before)
+            known.Remove((before.Stat.Czxid, name));
         if (change.Now is { } znode)
-            known[(number, name)] = znode.Text;
-        else
-            known.Remove((number, name));
+            known[(znode.Stat.Czxid, name)] = znode.Text;
         (string Name, string Id)? leader = known.Count == 0 ? null : (known.First().Key.Name, known.First().Value);
         lock (_gate)
         {

@@ -65,13 +65,13 @@ public sealed class DistributedLock
     /// <summary>Lists the descriptions of the contenders, starting with the holder.</summary>
     public async ValueTask<IReadOnlyList<string>> GetContendersAsync(CancellationToken cancellationToken = default)
     {
-        var contenders = new List<string>();
+        var contenders = new List<Znode>();
         var names = await OptionalRead.ChildrenAsync(_client, _path, cancellationToken).ConfigureAwait(false);
         foreach (string name in SequentialName.Sort(names))
         {
             if (await OptionalRead.DataAsync(_client, $"{_path}/{name}", cancellationToken).ConfigureAwait(false) is { } znode)
-                contenders.Add(znode.Text);
+                contenders.Add(znode);
         }
-        return contenders;
+        return [.. contenders.OrderBy(static znode => znode.Stat.Czxid).Select(static znode => znode.Text)];
     }
 }

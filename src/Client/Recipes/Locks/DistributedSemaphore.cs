@@ -116,7 +116,7 @@ public sealed class DistributedSemaphore
         {
             if (!names.Contains(node.Name, StringComparer.Ordinal))
                 return Outcome.Lost;
-            if (IsAmongFirst(names, node.Name))
+            if (IsAmongFirst(names, node))
                 return node.Session.IsAlive ? Outcome.Acquired : Outcome.Lost;
             if (!mayWait)
                 return Outcome.NoneFree;
@@ -124,7 +124,7 @@ public sealed class DistributedSemaphore
             var listing = Attempts.RunAsync(
                 _client, () => _client.GetChildrenAsync(_leases, change.Notify, cancellationToken).AsTask(), cancellationToken);
             names = (await listing.ConfigureAwait(false)).Names;
-            if (!names.Contains(node.Name, StringComparer.Ordinal) || IsAmongFirst(names, node.Name))
+            if (!names.Contains(node.Name, StringComparer.Ordinal) || IsAmongFirst(names, node))
             {
                 _client.Forget(_leases, change.Notify);
                 continue;
@@ -137,10 +137,10 @@ public sealed class DistributedSemaphore
     /// <summary>Whether the znode has a lease. Later ones are ignored, because they belong to single attempts, which do not
     /// wait.</summary>
     /// <remarks>Curator counts them, too, so it never takes more leases than this method allows.</remarks>
-    private bool IsAmongFirst(IReadOnlyList<string> names, string name)
+    private bool IsAmongFirst(IReadOnlyList<string> names, ContenderNode node)
     {
-        var members = SequentialName.Sort(names);
-        int later = members.Count - 1 - members.IndexOf(name);
+        var members = node.Place.Sort(names);
+        int later = members.Count - 1 - members.IndexOf(node.Name);
         return names.Count - later <= _count;
     }
 }

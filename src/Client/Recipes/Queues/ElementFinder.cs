@@ -17,6 +17,8 @@ internal sealed class ElementFinder(DistributedQueue queue)
     private readonly ICoordinationClient _client = queue.Client;
     private long _lastWithoutRetry;
     private volatile bool _isListing;
+    // A silo chooses by the order of the names, which is wrong while some have negative counters.
+    private volatile bool _hasOverflowed;
 
     private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -27,7 +29,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
     internal async Task<QueueClaim?> ClaimAsync(QueueWait? wait, CancellationToken cancellationToken)
     {
         var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
-        if (session.Extensions.Has(Extension.ChildrenPages))
+        if (session.Extensions.Has(Extension.ChildrenPages) && !_hasOverflowed)
         {
             try
             {
@@ -35,7 +37,9 @@ internal sealed class ElementFinder(DistributedQueue queue)
                     await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
                 var claim = await ClaimOnSiloAsync(wait, cancellationToken).ConfigureAwait(false);
                 _isListing = false;
-                return claim;
+                if (claim is null || !ElementName.HasOverflowed(claim.Name))
+                    return claim;
+                await claim.ReleaseAsync().ConfigureAwait(false);
             }
             catch (CoordinationException exception) when (exception.Code == ErrorCode.BadArguments)
             {
@@ -46,6 +50,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
         }
         var taken = await ListAsync(queue.ClaimPath, wait, cancellationToken).ConfigureAwait(false);
         var elements = await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false);
+        _hasOverflowed = elements.Any(static name => ElementName.HasOverflowed(name));
         return await ClaimDueAsync(elements.Except(taken, StringComparer.Ordinal), wait, cancellationToken).ConfigureAwait(false);
     }
 
@@ -99,7 +104,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
             .Select(static name => (Name: name, Time: ElementName.TimeOf(name))).ToList();
         var due = elements.Where(element => element.Time <= now)
             .OrderBy(element => retriesFirst && element.Time == 0 ? long.MaxValue : element.Time)
-            .ThenBy(static element => element.Name, StringComparer.Ordinal);
+            .ThenBy(static element => element.Name, ElementName.OrderOf(elements.Select(static element => element.Name)));
         foreach (var (name, _) in due)
         {
             await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);

@@ -3,7 +3,8 @@ using static System.FormattableString;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>The names of elements, which are Curator's. Their byte order is the order of the queue.</summary>
+/// <summary>The names of elements, which are Curator's. Their byte order is the order of the queue, until the counter
+/// overflows.</summary>
 /// <remarks>An element that waits for a retry has the name of a delayed one: <c>queue-|TIME|ATTEMPTS~PRIORITY~ID_SINCE_COUNTER</c>.
 /// One that was put back begins like a new one: <c>queue-PRIORITYPOSITION~PRIORITY~ID__COUNTER</c>. Version 0.3.0 ignores the
 /// part after the second tilde, and writes only the counter there.</remarks>
@@ -38,7 +39,28 @@ internal static class ElementName
         Invariant($"{Prefix}{priority}{position:D10}~{priority}~{id:n}__");
 
     internal static bool IsName(ReadOnlySpan<char> name) => name.Length >= Prefix.Length + CounterLength
-        && name.StartsWith(Prefix, StringComparison.Ordinal) && !name[^CounterLength..].ContainsAnyExceptInRange('0', '9');
+        && name.StartsWith(Prefix, StringComparison.Ordinal)
+        && (!name[^CounterLength..].ContainsAnyExceptInRange('0', '9') || HasOverflowed(name));
+
+    /// <summary>Whether the counter is negative. Such a name sorts before older ones with the same priority.</summary>
+    internal static bool HasOverflowed(ReadOnlySpan<char> name)
+    {
+        int sign = name.LastIndexOfAnyExceptInRange('0', '9');
+        return sign >= Prefix.Length && name[sign] == '-' && name.Length - sign is CounterLength or CounterLength + 1;
+    }
+
+    /// <summary>Returns the order of a queue with these elements, apart from their times.</summary>
+    internal static IComparer<string> OrderOf(IEnumerable<string> names)
+    {
+        if (names.FirstOrDefault(static name => HasOverflowed(name)) is not { } overflowed)
+            return StringComparer.Ordinal;
+        int origin = CounterOf(overflowed);
+        return Comparer<string>.Create((one, other) =>
+        {
+            int byPriority = string.CompareOrdinal(PriorityOf(one), PriorityOf(other));
+            return byPriority != 0 ? byPriority : unchecked((CounterOf(one) - origin).CompareTo(CounterOf(other) - origin));
+        });
+    }
 
     internal static bool IsPriority(string text) => text.Length <= PriorityLength && text.All(char.IsAsciiHexDigit);
 
@@ -59,7 +81,7 @@ internal static class ElementName
 
     /// <summary>The result of <see cref="Priority"/> in a name; empty if it has none.</summary>
     internal static string PriorityOf(string name) => name.Split('~') is [_, var kept, _] ? kept
-        : name.Length == Prefix.Length + PriorityLength + CounterLength && name[Prefix.Length] != '|'
+        : CounterStart(name) == Prefix.Length + PriorityLength && name[Prefix.Length] != '|'
             ? name.Substring(Prefix.Length, PriorityLength)
             : "";
 
@@ -70,6 +92,12 @@ internal static class ElementName
     /// <summary>When the element can be taken, in milliseconds since 1970.</summary>
     internal static long TimeOf(string name) => name.Split('|') is [_, var digits, _]
         && long.TryParse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out long time) ? time : 0;
+
+    private static int CounterStart(string name) =>
+        HasOverflowed(name) ? name.LastIndexOf('-') : Math.Max(0, name.Length - CounterLength);
+
+    private static int CounterOf(string name) =>
+        int.TryParse(name.AsSpan(CounterStart(name)), CultureInfo.InvariantCulture, out int counter) ? counter : 0;
 
     private static string[] KeptParts(string name) => name.Split('~') is [_, _, var rest] ? rest.Split('_') : [];
 }

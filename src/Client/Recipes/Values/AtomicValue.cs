@@ -56,7 +56,10 @@ public sealed class AtomicValue
         try
         {
             if (read is { } known)
-                return await _client.SetDataAsync(Path, value, known.Version, cancellationToken).ConfigureAwait(false);
+            {
+                return await ConditionalWrite.SetDataAsync(_client, Path, value, known.Version, cancellationToken)
+                    .ConfigureAwait(false);
+            }
             await EnsureParentAsync(cancellationToken).ConfigureAwait(false);
             return (await _client.CreateAsync(Path, value, cancellationToken: cancellationToken).ConfigureAwait(false)).Stat;
         }

@@ -11,6 +11,7 @@ using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Data;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Output;
+using Coordination.Tool.Trees;
 
 namespace Coordination.Tool.Commands.Backups;
 
@@ -91,7 +92,7 @@ internal sealed class ClientBackup(CoordinationClient client)
         Version = stat.Version,
         Aversion = stat.Aversion,
         // ZooKeeper counts the creates and the deletes of children.
-        CreatedChildren = (int)(((long)stat.Cversion + stat.NumChildren) / 2),
+        CreatedChildren = SequenceCounters.Of(stat),
         // A restore deletes the ephemerals of any session, but would keep a znode with a time to live.
         EphemeralOwner = Server255.HasSession(stat.EphemeralOwner) ? stat.EphemeralOwner & long.MaxValue : stat.EphemeralOwner,
     });
