@@ -186,11 +186,7 @@ internal sealed class DataFolder : IDataStore
         {
             if (!File.Exists(path))
                 return null;
-            CheckpointFile.Format.CheckHeader(path);
-            using var database = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 64);
-            database.KeepWalOnClose();
-            CheckpointFile.Format.Check(database);
-            var row = new CheckpointReader(database).ReadState();
+            var row = CheckpointFile.ReadState(path);
             return (row.Incarnation, row.State.Position);
         }
         catch (Exception failure) when (DiskDamage.IsCauseOf(failure))
@@ -206,8 +202,7 @@ internal sealed class DataFolder : IDataStore
     {
         if (File.Exists(files.Log))
         {
-            if (!File.Exists(files.Checkpoint))
-                throw new DataFolderException($"{files.Checkpoint} is missing, but {files.Log} needs it") { MayBeDamage = true };
+            FolderChecks.CheckExists(files.Checkpoint, files.Log);
             return;
         }
         if (File.Exists(files.Checkpoint))
@@ -248,15 +243,8 @@ internal sealed class DataFolder : IDataStore
         {
             log = SqliteLog.Open(files.Log);
             checkpoint = SqliteCheckpoint.Open(files.Checkpoint);
-            if (log.Incarnation != checkpoint.Incarnation)
-            {
-                throw new DataFolderException($"{files.Checkpoint} belongs to a different log than {files.Log}")
-                {
-                    MayBeDamage = true,
-                };
-            }
             var state = checkpoint.ReadState();
-            log.CheckPrefix(new LogTail(state.Position, state.Zxid, state.Checksum));
+            log.CheckMatch(files.Checkpoint, checkpoint.Incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
             log.TakeOver();
             return new DataFolder(files.Folder, held, log, checkpoint);
         }
@@ -264,12 +252,6 @@ internal sealed class DataFolder : IDataStore
         {
             checkpoint?.CloseUnchanged(failure);
             log?.CloseUnchanged(failure);
-            if (failure is LogHistoryChangedException)
-            {
-                throw new DataFolderException(
-                    $"{files.Checkpoint} does not match {files.Log}; one of them may be an older copy: {failure.Message}",
-                    failure) { MayBeDamage = true };
-            }
             throw;
         }
     }

@@ -8,6 +8,9 @@ internal sealed class FolderLock : IDisposable
     private const int ResourceTemporarilyUnavailableLinux = 11;
     private const int ResourceTemporarilyUnavailableMac = 35;
     private const int SharingViolationWindows = unchecked((int)0x80070020);
+    private const int MaxAttempts = 10;
+
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(20);
 
     private readonly FileStream _file;
 
@@ -16,6 +19,22 @@ internal sealed class FolderLock : IDisposable
     /// <summary>Whether a folder has a lock file, locked or not.</summary>
     public static bool IsIn(string folder) => File.Exists(Path.Combine(folder, Name));
 
+    /// <summary>Whether a process has the lock. It creates no file.</summary>
+    public static bool IsTaken(string folder)
+    {
+        if (!IsIn(folder))
+            return false;
+        try
+        {
+            File.OpenHandle(Path.Combine(folder, Name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (IOException failure) when (IsHeld(failure))
+        {
+            return true;
+        }
+    }
+
     /// <exception cref="DataFolderException">Another process has the lock, or the file system does not support locks.</exception>
     public static FolderLock Take(string folder)
     {
@@ -23,7 +42,7 @@ internal sealed class FolderLock : IDisposable
         FileStream file;
         try
         {
-            file = OpenExclusively(path);
+            file = OpenWhenFree(path);
         }
         catch (IOException failure) when (IsHeld(failure))
         {
@@ -47,6 +66,22 @@ internal sealed class FolderLock : IDisposable
     }
 
     public void Dispose() => _file.Dispose();
+
+    // IsTaken holds a shared lock for a moment, which must not keep a silo from starting.
+    private static FileStream OpenWhenFree(string path)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return OpenExclusively(path);
+            }
+            catch (IOException failure) when (IsHeld(failure) && attempt < MaxAttempts)
+            {
+                Thread.Sleep(_retryDelay);
+            }
+        }
+    }
 
     private static FileStream OpenExclusively(string path) => PrivateFiles.Open(path, FileMode.OpenOrCreate);
 

@@ -32,9 +32,7 @@ internal sealed class FoundingFile(string folder)
             return false;
         try
         {
-            LogFile.Format.CheckHeader(path);
-            using var log = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 64);
-            log.KeepWalOnClose();
+            using var log = LogFile.Format.OpenUnchanged(path);
             return RaftTable.Read(log) is { } raft && (raft.HasJoined || new LogReader(log).ReadTail().Position == 0);
         }
         catch (Exception failure) when (failure is DataFolderException or LogCorruptException or LogUnavailableException)

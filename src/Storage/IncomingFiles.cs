@@ -21,6 +21,13 @@ internal static class IncomingFiles
 
     public static bool AreAccepted(string folder) => Directory.Exists(Path.Combine(folder, AcceptedName));
 
+    /// <summary>Returns the path of the file that the next start uses, also after an interrupted replacement.</summary>
+    public static string Find(string folder, string name)
+    {
+        string accepted = Path.Combine(folder, AcceptedName, name);
+        return File.Exists(accepted) ? accepted : Path.Combine(folder, name);
+    }
+
     /// <summary>Moves accepted files to their places, also after an interruption. The files of the folder must be closed.</summary>
     public static void Complete(string folder)
     {

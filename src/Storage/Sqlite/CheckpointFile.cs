@@ -101,6 +101,13 @@ internal static class CheckpointFile
         },
     };
 
+    /// <summary>Reads the state of a file that this process does not have open.</summary>
+    public static CheckpointStateRow ReadState(string path)
+    {
+        using var database = Format.OpenUnchanged(path);
+        return new CheckpointReader(database).ReadState();
+    }
+
     /// <summary>Creates a checkpoint in a new file. It is durable when this returns.</summary>
     public static void Create(string path, Guid incarnation, CheckpointState state, IEnumerable<ZnodeChange> znodes)
     {

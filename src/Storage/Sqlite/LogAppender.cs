@@ -12,8 +12,6 @@ internal sealed class LogAppender : IDisposable
     // More than a full append. If SQLite writes a page before the commit and changes it again, it rewrites the WAL's checksums.
     private const int MaxUnwrittenPages = 2048;
     private const int WalCheckpointerCacheKilobytes = 64;
-    private const int CheckedRowsAtOpen = 16;
-    private const int CheckedBytesAtOpen = 4 << 20;
     private const int CopyAttempts = 8;
 
     private readonly SqliteDatabase _database;
@@ -60,7 +58,7 @@ internal sealed class LogAppender : IDisposable
             _confirm = _database.Prepare(
                 "UPDATE state SET confirmed_position = coalesce((SELECT max(position) FROM log), 0)");
 
-            _reader.CheckFirstAndLastRows(CheckedRowsAtOpen, CheckedBytesAtOpen);
+            FolderChecks.CheckEnds(_reader);
             Incarnation = _reader.ReadState().Incarnation;
             _walCheckpointer = new WalCheckpointer(
                 SqliteDatabase.Open(path, SqliteAccess.WriteSynced, WalCheckpointerCacheKilobytes), latch, CopyRemainder, walLimitPages);
@@ -190,11 +188,7 @@ internal sealed class LogAppender : IDisposable
             // The disk is full. The silo can still serve reads, so the WAL stays as it is.
             walLength = WalRecovery.SyncAndCountFrames(_database.Path);
         }
-        if (WalRecovery.HasLostCommits(_database.Path, walLength))
-        {
-            throw new LogCorruptException(
-                $"{_database.Path}-wal is damaged: rows after position {_reader.ReadTail().Position} are lost");
-        }
+        FolderChecks.CheckWal(_reader, walLength);
     }
 
     /// <inheritdoc cref="LogFile.ReadTicketKey"/>

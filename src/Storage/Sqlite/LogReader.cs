@@ -38,6 +38,8 @@ internal sealed class LogReader : IDisposable
             "SELECT position, length(body) FROM log WHERE position <= ?1 ORDER BY position DESC LIMIT ?2");
     }
 
+    public string Path => _database.Path;
+
     public LogTail ReadTail()
     {
         try
@@ -79,6 +81,14 @@ internal sealed class LogReader : IDisposable
         {
             _row.Reset();
         }
+    }
+
+    /// <summary>Reads the tail of the prefix that ends at a position; null if it was trimmed, or is after the last row.</summary>
+    public LogTail? FindTail(long position)
+    {
+        var here = TryReadAt(position);
+        var trimmed = ReadState().Trimmed;
+        return position == trimmed.Position ? trimmed : position > trimmed.Position ? here : null;
     }
 
     /// <summary>Checks that a prefix is part of this log, and that no row after it was trimmed.</summary>
@@ -128,6 +138,27 @@ internal sealed class LogReader : IDisposable
             lent?.ForEach(static body => Payload.Release(ref body));
             lent?.Clear();
             after = chunk[^1].AsTail();
+        }
+    }
+
+    /// <summary>Reads the rows after a prefix, up to the first one that is damaged or missing.</summary>
+    public IEnumerable<LogRow> ReadIntact(LogTail after, CancellationToken cancellationToken)
+    {
+        var chunk = new List<LogRow>();
+        for (bool hasMore = true; hasMore; chunk.Clear())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                ReadChunk(after, long.MaxValue, chunk, lent: null);
+                after = chunk[^1].AsTail();
+            }
+            catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+            {
+                hasMore = false;
+            }
+            foreach (var row in chunk)
+                yield return row;
         }
     }
 

@@ -60,6 +60,25 @@ internal sealed class SqliteFormat
         }
     }
 
+    /// <summary>Opens and checks a file of which nothing changes, not even when it is closed: after a crash, only a silo may copy
+    /// the WAL into it.</summary>
+    public SqliteDatabase OpenUnchanged(string path)
+    {
+        CheckHeader(path);
+        var database = SqliteDatabase.Open(path, SqliteAccess.Read, cacheKilobytes: 1024);
+        try
+        {
+            database.KeepWalOnClose();
+            Check(database);
+            return database;
+        }
+        catch
+        {
+            database.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Checks the application id, the version and the length of a file before SQLite opens it.</summary>
     /// <exception cref="DataFolderException">The file belongs to another program or a newer version.</exception>
     /// <exception cref="LogCorruptException">The file is truncated.</exception>

@@ -180,15 +180,13 @@ internal sealed class SqliteLog : ILog
         }
     }
 
-    /// <summary>Reads the tail of the prefix that ends at a position; null if it was trimmed, or is after the last row.</summary>
+    /// <inheritdoc cref="LogReader.FindTail"/>
     internal LogTail? ReadTailAt(long position)
     {
         lock (_tailGate)
         {
             ThrowIfUnusable();
-            var here = _tailReader.TryReadAt(position);
-            var trimmed = _tailReader.ReadState().Trimmed;
-            return position == trimmed.Position ? trimmed : position > trimmed.Position ? here : null;
+            return _tailReader.FindTail(position);
         }
     }
 
@@ -244,13 +242,13 @@ internal sealed class SqliteLog : ILog
         Close();
     }
 
-    /// <inheritdoc cref="LogReader.CheckPrefix"/>
-    internal void CheckPrefix(LogTail prefix)
+    /// <inheritdoc cref="FolderChecks.CheckMatch"/>
+    internal void CheckMatch(string checkpoint, Guid incarnation, LogTail last)
     {
         lock (_tailGate)
         {
             ThrowIfUnusable();
-            _tailReader.CheckPrefix(prefix);
+            FolderChecks.CheckMatch(_tailReader, checkpoint, incarnation, last);
         }
     }
 

@@ -42,7 +42,7 @@ internal static class WalRecovery
         return isValid ? commits > 1 : commits > 0;
     }
 
-    /// <summary>Syncs the WAL, and counts the frames that SQLite recovers, which end with the last valid commit.</summary>
+    /// <summary>Syncs the WAL, and then calls <see cref="CountFrames"/>.</summary>
     /// <remarks>SQLite does both when it copies the WAL into the database, which may be impossible if the disk is full.</remarks>
     public static int SyncAndCountFrames(string databasePath)
     {
@@ -51,6 +51,16 @@ internal static class WalRecovery
             return 0;
         using var wal = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
         DiskSync.Flush(wal);
+        return CountFrames(databasePath);
+    }
+
+    /// <summary>Counts the frames that SQLite recovers, which end with the last valid commit.</summary>
+    public static int CountFrames(string databasePath)
+    {
+        string path = databasePath + "-wal";
+        if (!File.Exists(path))
+            return 0;
+        using var wal = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         byte[] header = new byte[HeaderSize];
         if (wal.ReadAtLeast(header, HeaderSize, throwOnEndOfStream: false) < HeaderSize || !IsValid(header))
             return 0;

@@ -1,6 +1,7 @@
 using Coordination.Engine.Log;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Reading;
 
 namespace Coordination.Compatibility.Tests.Released;
 
@@ -18,8 +19,9 @@ public sealed class LargeRowTests
     {
         using var folder = new TemporaryDirectory();
         await ReleasedContents.ExtractAsync(file, folder);
-        await using var store = StoreReader.OpenFolder(folder.Path);
-        await VerifyAsync(store);
+        using var log = StoredFolder.Open(folder.Path, CancellationToken.None);
+        Assert.Null(log.Damage);
+        await VerifyAsync(log);
     }
 
     [Theory]
@@ -31,15 +33,15 @@ public sealed class LargeRowTests
             await database.RunScriptAsync(dump);
         using var timeout = new CancellationTokenSource(Wait.Timeout);
         await using var store = await StoreReader.OpenDatabaseAsync(database.ConnectionString, "coordination", timeout.Token);
-        await VerifyAsync(store);
+        await VerifyAsync(store.Log);
     }
 
-    private static async Task VerifyAsync(StoreReader store)
+    private static async Task VerifyAsync(ILogSource log)
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);
         LogTail tail = default;
         int digests = 0;
-        await foreach (var row in store.Log.ReadAsync(tail, timeout.Token))
+        await foreach (var row in log.ReadAsync(tail, timeout.Token))
         {
             Assert.Equal(row.Checksum, tail.Next(row.FirstZxid, row.LastZxid, row.Body).Checksum);
             Assert.Equal(row.LastZxid, DecodeLastZxid(row));

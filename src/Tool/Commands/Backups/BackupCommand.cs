@@ -8,8 +8,7 @@ namespace Coordination.Tool.Commands.Backups;
 internal sealed class BackupCommand
 {
     private readonly Argument<string> _file = FileArgument.Create("a new file; - for standard output");
-    private readonly StoreOptions _store = new(
-        "read this data folder instead, also while its silo runs", "read this PostgreSQL database instead");
+    private readonly SourceOptions _store = new("read this data folder instead, also while its silo runs");
 
     public static Command Create()
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Protocol;
 using Coordination.Storage;
 
 namespace Coordination.Tool.Commands.Backups;
@@ -23,7 +24,7 @@ internal static class BackupCommands
             return await run(scope);
         }
         catch (Exception e) when (e is DataFolderException or DatabaseException or LogCorruptException or LogUnavailableException
-            or LogHistoryChangedException)
+            or LogHistoryChangedException or LogOutcomeUnknownException or MalformedRecordException)
         {
             throw new ToolException(ExitCode.Failure, e.Message);
         }

@@ -13,9 +13,10 @@ internal sealed class RestoreCommand
 {
     private readonly Argument<string> _file = FileArgument.Create("a backup; - for standard input");
     private readonly StoreOptions _store = new("create this data folder", "fill this PostgreSQL database");
-    private readonly Option<string?> _log = new("--log")
+    private readonly Option<string[]> _log = new("--log")
     {
-        Description = "also apply the later writes in this log: the original data folder, or the connection string of its database",
+        Description = "also apply the later writes in this log: the original data folder, or the connection string of its "
+            + "database; repeat it for the folders of an ensemble",
         HelpName = "SOURCE",
     };
 
@@ -26,6 +27,7 @@ internal sealed class RestoreCommand
         HelpName = "ZXID|TIME",
     };
 
+    private readonly AcceptLossOption _acceptsLoss = new();
     private readonly Option<bool> _resumes =
         new("--resume") { Description = "with --servers: continue an interrupted restore, and overwrite existing znodes" };
 
@@ -40,6 +42,7 @@ internal sealed class RestoreCommand
         command.Options.Add(restore._log);
         command.Options.Add(restore._logCluster);
         command.Options.Add(restore._until);
+        command.Options.Add(restore._acceptsLoss);
         command.Options.Add(restore._resumes);
         BackupCommands.SetAction(command, restore.RunAsync);
         return command;
@@ -50,7 +53,7 @@ internal sealed class RestoreCommand
         var arguments = scope.Arguments;
         string file = arguments.GetValue(_file)!;
         var target = _store.Read(arguments);
-        string? log = arguments.GetValue(_log);
+        var log = ReadLog(arguments);
         var limit = ReplayLimits.Parse(arguments.GetValue(_until));
         if (log is null && limit != default)
             throw new ToolException(ExitCode.Usage, "--until needs --log");
@@ -63,7 +66,7 @@ internal sealed class RestoreCommand
         if (!target.IsGiven)
             return await new ClientRestore(scope, input.Backup).RunAsync(arguments.GetValue(_resumes));
         scope.InterruptionMessage = "interrupted; repeat the command to restore the backup";
-        await using var source = log is null ? null : await OpenLogAsync(log, arguments.GetValue(_logCluster)!, scope.CancellationToken);
+        await using var source = log is null ? null : await StoreFiles.OpenAsync(log, Messages.Warning, scope.CancellationToken);
         await RestoreAsync(scope, new Restoration(input.Backup, TimeProvider.System) { Log = source?.Log, Limit = limit }, target);
         return BackupSummary.ReportOmission(input.Backup);
     }
@@ -79,11 +82,19 @@ internal sealed class RestoreCommand
         }
     }
 
-    private static Task<StoreReader> OpenLogAsync(string source, string cluster, CancellationToken cancellationToken)
+    private StoreLocation? ReadLog(ParseResult arguments)
     {
-        bool isDatabase = (source.Contains('=') || ConnectionStringCheck.IsUrl(source)) && !Directory.Exists(source);
-        var location = new StoreLocation(isDatabase ? null : source, isDatabase ? source : null, cluster);
-        return StoreFiles.OpenAsync(location, Messages.Warning, cancellationToken);
+        if (arguments.GetValue(_log) is not [_, ..] sources)
+            return null;
+        string? database = Array.Find(
+            sources, static source => (source.Contains('=') || ConnectionStringCheck.IsUrl(source)) && !Directory.Exists(source));
+        if (sources.Contains("") || (database is not null && sources.Length > 1))
+            throw new ToolException(ExitCode.Usage, "--log needs data folders, or one connection string");
+        return new StoreLocation(database is null ? sources : [], database, arguments.GetValue(_logCluster)!)
+        {
+            AcceptsLoss = arguments.GetValue(_acceptsLoss),
+            NeedsCheckpoint = false,
+        };
     }
 
     private static async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)

@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Ensemble.Recovering;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Tool.Output;
@@ -8,19 +9,37 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>Opens and creates the data of a service without a server.</summary>
 internal static class StoreFiles
 {
+    /// <summary>Opens and verifies stored data. A known loss is an error unless it is accepted, and a possible one is a
+    /// warning.</summary>
     public static async Task<StoreReader> OpenAsync(
         StoreLocation location, Action<string> warn, CancellationToken cancellationToken)
     {
-        var store = location.Database is { } database
-            ? await StoreReader.OpenDatabaseAsync(ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken)
-            : StoreReader.OpenFolder(location.Folder!);
-        if (store.IsMember)
+        if (location.Database is { } database)
         {
-            warn(
-                $"{location.Folder} is the folder of one server of an ensemble, so the last acknowledged writes can be missing. "
-                + "To include them, see \"The data of a stopped ensemble\" in docs/operate/backup.md");
+            return await StoreReader.OpenDatabaseAsync(
+                ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken);
         }
-        return store;
+        var folders = FolderSet.Open(location.Folders, location.NeedsCheckpoint, OnDamage, cancellationToken);
+        WarnOfMinority(folders, warn);
+        return StoreReader.Of(folders, folders.Chosen.Checkpoint);
+
+        void OnDamage(string damage)
+        {
+            string remedy = location.Folders.Count > 1 ? "Leave that folder out, or add" : "Add";
+            if (!location.AcceptsLoss)
+                throw new ToolException(ExitCode.Failure, $"{damage}. {remedy} --accept-loss to use what is intact");
+            warn($"{damage}. Only what is intact is used, so acknowledged writes can be missing");
+        }
+    }
+
+    public static void WarnOfMinority(FolderSet folders, Action<string> warn)
+    {
+        if (folders.Ensemble?.Membership is not { } members || folders.Voters >= members.Quorum)
+            return;
+        string cause = folders.Folders.FirstOrDefault(static folder => folder.IsInUse) is { } used
+            ? $"{used.Path} is in use by a server of an ensemble"
+            : $"the intact folders are those of {folders.Voters} of {members.Voters.Length} voting servers";
+        warn($"{cause}, so the last acknowledged writes can be missing. The folders of a stopped majority have all of them");
     }
 
     /// <summary>Creates a data folder or fills a database, and shows the progress in the given unit.</summary>

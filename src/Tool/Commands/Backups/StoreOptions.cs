@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary>The options that select the data of a service without a server.</summary>
+/// <summary>The options that select where a command creates the data of a service.</summary>
 internal sealed class StoreOptions(string folderDescription, string databaseDescription)
 {
     private const string DefaultCluster = "coordination";
@@ -29,18 +29,33 @@ internal sealed class StoreOptions(string folderDescription, string databaseDesc
     /// <exception cref="ToolException">Both places are given.</exception>
     public StoreLocation Read(ParseResult arguments)
     {
-        var location = new StoreLocation(
-            arguments.GetValue(_folder), arguments.GetValue(_database), arguments.GetValue(_cluster)!);
-        if (location.Folder is not null && location.Database is not null)
-            throw new ToolException(ExitCode.Usage, "--data-dir and --database exclude each other");
-        if (location.Folder is "" || location.Database is "")
-            throw new ToolException(ExitCode.Usage, "--data-dir and --database need a value");
+        string[] folders = arguments.GetValue(_folder) is { } folder ? [folder] : [];
+        var location = new StoreLocation(folders, arguments.GetValue(_database), arguments.GetValue(_cluster)!);
+        location.Check();
         return location;
     }
 }
 
-/// <summary>A data folder, or a cluster in a PostgreSQL database.</summary>
-internal sealed record StoreLocation(string? Folder, string? Database, string Cluster)
+/// <summary>Data folders, or a cluster in a PostgreSQL database.</summary>
+internal sealed record StoreLocation(IReadOnlyList<string> Folders, string? Database, string Cluster)
 {
-    public bool IsGiven => Folder is not null || Database is not null;
+    /// <summary>The only folder, as a target has; otherwise null.</summary>
+    public string? Folder => Folders is [var only] ? only : null;
+
+    public bool IsGiven => Folders.Count > 0 || Database is not null;
+
+    /// <summary>Whether damaged folders are read as far as possible.</summary>
+    public bool AcceptsLoss { get; init; }
+
+    /// <summary>False if only the log is read.</summary>
+    public bool NeedsCheckpoint { get; init; } = true;
+
+    /// <exception cref="ToolException">Both places are given, or one is empty.</exception>
+    public void Check()
+    {
+        if (Folders.Count > 0 && Database is not null)
+            throw new ToolException(ExitCode.Usage, "--data-dir and --database exclude each other");
+        if (Folders.Contains("") || Database is "")
+            throw new ToolException(ExitCode.Usage, "--data-dir and --database need a value");
+    }
 }

@@ -15,7 +15,7 @@ internal sealed class MigrateExportCommand
 {
     private readonly Argument<string> _target = new("DATADIR") { Description = "the dataDir of a ZooKeeper server, without data" };
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "only list what ZooKeeper cannot represent" };
-    private readonly StoreOptions _store = new("read the data folder of a stopped silo instead", "read this PostgreSQL database instead");
+    private readonly SourceOptions _store = new("read the data folder of a stopped silo instead");
 
     public static Command Create()
     {

@@ -20,7 +20,7 @@ internal sealed class MigrateVerifyCommand
         new(ArgumentArity.OneOrMore, "ZOOKEEPER", $"host:port,host:port, or the {FolderArguments.Help}");
     private readonly Option<bool> _each =
         new("--each") { Description = "compare each znode also if the digests, which omit ACLs, are equal" };
-    private readonly StoreOptions _store = new("read this data folder instead of --servers", "read this PostgreSQL database instead");
+    private readonly SourceOptions _store = new("read this data folder instead of --servers");
 
     public static Command Create()
     {

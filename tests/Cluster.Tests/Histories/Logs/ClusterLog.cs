@@ -1,4 +1,5 @@
 using Coordination.Storage.Backups;
+using Coordination.Storage.Reading;
 
 namespace Coordination.Cluster.Tests.Histories.Logs;
 
@@ -23,9 +24,13 @@ internal static class ClusterLog
             await archive.SaveAsync();
             return CommittedLog.Of(archive.Rows);
         }
-        await using var store = cluster is PostgresCluster shared
-            ? await StoreReader.OpenDatabaseAsync((database ?? shared.Database).ConnectionString, shared.Name, timeout.Token)
-            : StoreReader.OpenFolder(cluster.Silos[0].DataDirectory);
+        if (cluster is not PostgresCluster shared)
+        {
+            using var folder = StoredFolder.OpenInUse(cluster.Silos[0].DataDirectory);
+            return CommittedLog.Of([.. folder.Read(default, timeout.Token)]);
+        }
+        await using var store =
+            await StoreReader.OpenDatabaseAsync((database ?? shared.Database).ConnectionString, shared.Name, timeout.Token);
         return CommittedLog.Of(await store.Log.ReadAsync(default, timeout.Token).ToListAsync(timeout.Token));
     }
 
@@ -35,13 +40,13 @@ internal static class ClusterLog
         if (cluster.Mode != ClusterMode.Ensemble)
             return;
         using var timeout = new CancellationTokenSource(Wait.Timeout);
-        await using var founder = StoreReader.OpenFolder(cluster.Silos[0].DataDirectory);
+        using var founder = StoredFolder.OpenInUse(cluster.Silos[0].DataDirectory);
         foreach (var silo in silos)
         {
-            await using var other = StoreReader.OpenFolder(silo.DataDirectory);
-            var (first, second) = (await founder.Log.ReadTailAsync(timeout.Token), await other.Log.ReadTailAsync(timeout.Token));
+            using var other = StoredFolder.OpenInUse(silo.DataDirectory);
+            var (first, second) = (founder.ReadTail(), other.ReadTail());
             // The read throws unless the last committed row of one log, whose checksum covers all rows, is in the other.
-            var (longer, shorter) = second.Position >= first.Position ? (other.Log, first) : (founder.Log, second);
+            var (longer, shorter) = second.Position >= first.Position ? (other, first) : (founder, second);
             await longer.ReadAsync(shorter, timeout.Token).CountAsync(timeout.Token);
         }
     }

@@ -1,5 +1,5 @@
 using Coordination.Storage;
-using Coordination.Storage.Backups;
+using Coordination.Storage.Reading;
 
 namespace Coordination.Cluster.Tests.Histories.Logs;
 
@@ -30,12 +30,12 @@ internal sealed class LogArchive(ITestCluster ensemble)
     private async Task<string> TryContinueAsync(string folder)
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);
-        await using var store = StoreReader.OpenFolder(folder);
-        if ((await store.Log.ReadTailAsync(timeout.Token)).Position < Tail.Position)
+        using var store = StoredFolder.OpenInUse(folder);
+        if (store.ReadTail().Position < Tail.Position)
             return "";
         try
         {
-            _rows.AddRange(await store.Log.ReadAsync(Tail, timeout.Token).ToListAsync(timeout.Token));
+            _rows.AddRange(await store.ReadAsync(Tail, timeout.Token).ToListAsync(timeout.Token));
             return "";
         }
         catch (LogHistoryChangedException failure)

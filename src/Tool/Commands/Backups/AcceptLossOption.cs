@@ -1,0 +1,10 @@
+using System.CommandLine;
+
+namespace Coordination.Tool.Commands.Backups;
+
+/// <summary><c>--accept-loss</c>, without which a command rejects a damaged source.</summary>
+internal sealed class AcceptLossOption : Option<bool>
+{
+    public AcceptLossOption()
+        : base("--accept-loss") => Description = "read a damaged log up to the damage, although later writes are lost";
+}
