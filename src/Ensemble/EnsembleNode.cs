@@ -80,7 +80,7 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         };
         var repair = new RepairOptions
         {
-            NoFounding = options.NoFounding,
+            NoFounding = options.NoFounding && !_folder.Files.Folder.SqliteLog.AllowsFounding,
             AutoReplace = options.AutoReplace,
             FormerFolders = _folder.Former,
             Digests = health.Digests,

@@ -33,6 +33,8 @@ internal sealed class FoundingFile(string folder)
         try
         {
             using var log = LogFile.Format.OpenUnchanged(path);
+            if (FoundingPermit.IsIn(log))
+                return true;
             return RaftTable.Read(log) is { } raft && (raft.HasJoined || new LogReader(log).ReadTail().Position == 0);
         }
         catch (Exception failure) when (failure is DataFolderException or LogCorruptException or LogUnavailableException)

@@ -22,11 +22,17 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
     public override async Task<IDataStore> OpenStoreAsync(CancellationToken cancellationToken)
     {
         var folder = SiloStore.OpenFolder(Options);
-        return await SiloStore.PrepareAsync(folder, () => folder.SqliteLog.ReadRaft() is { HasJoined: true } raft
-            ? throw new OptionException(
-                $"{folder.Path} is the data folder of server {raft.Server} of an ensemble. Set --ensemble and --server-id, "
-                + "or take it out with 'coordination ensemble recover'")
-            : SiloStore.BeginAtAsync(folder, Options.FirstZxid, cancellationToken));
+        return await SiloStore.PrepareAsync(folder, () =>
+        {
+            if (folder.SqliteLog.ReadRaft() is { HasJoined: true } raft)
+            {
+                throw new OptionException(
+                    $"{folder.Path} is the data folder of server {raft.Server} of an ensemble. Set --ensemble and --server-id, "
+                    + "or take it out with 'coordination ensemble recover'");
+            }
+            folder.SqliteLog.RevokeFounding();
+            return SiloStore.BeginAtAsync(folder, Options.FirstZxid, cancellationToken);
+        });
     }
 
     // Orleans clients have a gateway, but there is no silo port unless one is configured. Reminders need not be durable: they move

@@ -79,7 +79,7 @@ internal static class FolderRestore
         string log = Path.Combine(incomplete, LogFile.Name);
         string checkpoint = Path.Combine(incomplete, CheckpointFile.Name);
         await CheckpointFile.RestoreAsync(checkpoint, incarnation, content, cancellationToken);
-        LogFile.Create(log, incarnation, content.Log);
+        LogFile.Create(log, incarnation, content.Log, allowsFounding: content.AllowsFounding);
         CheckClosed(log);
         CheckClosed(checkpoint);
         DiskSync.FlushFolder(incomplete);

@@ -6,7 +6,11 @@ namespace Coordination.Storage.Backups;
 /// <param name="Log">The beginning of the log.</param>
 /// <param name="State">The state of the checkpoint, which contains the first row of the log.</param>
 /// <param name="Changes">The changes that create the checkpoint, in order. They are read once.</param>
-internal sealed record RestoredContent(LogStart Log, CheckpointState State, IAsyncEnumerable<CheckpointDelta> Changes);
+internal sealed record RestoredContent(LogStart Log, CheckpointState State, IAsyncEnumerable<CheckpointDelta> Changes)
+{
+    /// <summary>Whether a data folder with this content may found one ensemble despite <c>--no-founding</c>.</summary>
+    public bool AllowsFounding { get; init; }
+}
 
 /// <summary>The beginning of a log without earlier rows. A reader that needs them gets an error.</summary>
 /// <param name="Trimmed">The row before the first one.</param>

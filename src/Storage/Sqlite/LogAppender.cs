@@ -60,6 +60,7 @@ internal sealed class LogAppender : IDisposable
 
             FolderChecks.CheckEnds(_reader);
             Incarnation = _reader.ReadState().Incarnation;
+            AllowsFounding = FoundingPermit.IsIn(_database);
             _walCheckpointer = new WalCheckpointer(
                 SqliteDatabase.Open(path, SqliteAccess.WriteSynced, WalCheckpointerCacheKilobytes), latch, CopyRemainder, walLimitPages);
         }
@@ -72,6 +73,9 @@ internal sealed class LogAppender : IDisposable
     }
 
     public Guid Incarnation { get; }
+
+    /// <summary>Whether the log has a <see cref="FoundingPermit"/>.</summary>
+    public bool AllowsFounding { get; private set; }
 
     /// <inheritdoc cref="ILog.AppendAsync"/>
     public bool Append(IReadOnlyList<LogRow> rows, in LogTail expected)
@@ -101,6 +105,8 @@ internal sealed class LogAppender : IDisposable
             }
             if (raft is not null)
                 RaftTable.Write(_writeRaft ??= RaftTable.Prepare(_database), raft);
+            if (raft is { HasJoined: true })
+                RevokeFounding();
             _commit.Finish(_gathered.Commit(_commit));
         }
         catch (Exception failure)
@@ -113,6 +119,13 @@ internal sealed class LogAppender : IDisposable
 
     /// <inheritdoc cref="RaftTable.Read"/>
     public RaftRow? ReadRaft() => RaftTable.Read(_database);
+
+    public void RevokeFounding()
+    {
+        if (AllowsFounding)
+            FoundingPermit.Revoke(_database);
+        AllowsFounding = false;
+    }
 
     /// <summary>Appends a row, and makes the file that of a standalone silo in the same transaction.</summary>
     public void LeaveEnsemble(LogRow row, LogTail previous)

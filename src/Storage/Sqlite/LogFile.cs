@@ -61,7 +61,9 @@ internal static class LogFile
     /// <param name="incarnation">The incarnation of the log.</param>
     /// <param name="start">The beginning; null for an empty log.</param>
     /// <param name="ticketKey">The key for session tickets; null for a new one.</param>
-    public static void Create(string path, Guid incarnation, LogStart? start = null, byte[]? ticketKey = null)
+    /// <param name="allowsFounding">Whether it gets a <see cref="FoundingPermit"/>.</param>
+    public static void Create(
+        string path, Guid incarnation, LogStart? start = null, byte[]? ticketKey = null, bool allowsFounding = false)
     {
         using var database = SqliteDatabase.Open(path, SqliteAccess.Create, cacheKilobytes: 256);
         database.Execute("BEGIN IMMEDIATE");
@@ -77,6 +79,8 @@ internal static class LogFile
         if (start is { First: var first })
             Insert(database, first);
         InsertTicketKey(database, ticketKey);
+        if (allowsFounding)
+            FoundingPermit.Grant(database);
         database.Execute("COMMIT");
         // Closing the file would copy the WAL, too, but without reporting an error. The caller renames only the file.
         database.CheckpointWal();

@@ -41,6 +41,9 @@ internal sealed class SqliteLog : ILog
 
     public Guid Incarnation => _appender.Incarnation;
 
+    /// <inheritdoc cref="LogAppender.AllowsFounding"/>
+    public bool AllowsFounding => _appender.AllowsFounding;
+
     public bool IsShared => false;
 
     public bool IsWritable => _isWritable;
@@ -206,6 +209,12 @@ internal sealed class SqliteLog : ILog
     {
         lock (_appendGate)
             return _appender.ReadRaft();
+    }
+
+    internal void RevokeFounding()
+    {
+        lock (_appendGate)
+            _appender.RevokeFounding();
     }
 
     /// <inheritdoc cref="LogAppender.LeaveEnsemble"/>

@@ -28,6 +28,7 @@ internal sealed class RestoreCommand
     };
 
     private readonly AcceptLossOption _acceptsLoss = new();
+    private readonly AllowFoundingOption _allowsFounding = new();
     private readonly Option<bool> _resumes =
         new("--resume") { Description = "with --servers: continue an interrupted restore, and overwrite existing znodes" };
 
@@ -43,6 +44,7 @@ internal sealed class RestoreCommand
         command.Options.Add(restore._logCluster);
         command.Options.Add(restore._until);
         command.Options.Add(restore._acceptsLoss);
+        command.Options.Add(restore._allowsFounding);
         command.Options.Add(restore._resumes);
         BackupCommands.SetAction(command, restore.RunAsync);
         return command;
@@ -61,6 +63,8 @@ internal sealed class RestoreCommand
             throw new ToolException(ExitCode.Usage, "restore needs one of --data-dir, --database and --servers");
         if (!target.IsGiven && log is not null)
             throw new ToolException(ExitCode.Usage, "--log needs --data-dir or --database");
+        if (target.Folder is null && arguments.GetValue(_allowsFounding))
+            throw new ToolException(ExitCode.Usage, "--allow-founding needs --data-dir");
         using var input = await BackupInput.OpenAsync(file, scope.CancellationToken);
         CheckLimit(limit, input.Backup.Header, file);
         if (!target.IsGiven)
@@ -97,9 +101,10 @@ internal sealed class RestoreCommand
         };
     }
 
-    private static async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)
+    private async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)
     {
         var content = await restoration.CreateAsync(scope.CancellationToken);
+        content = content with { AllowsFounding = scope.Arguments.GetValue(_allowsFounding) };
         try
         {
             await StoreFiles.CreateAsync(target, content, "znodes restored", scope.CancellationToken);
