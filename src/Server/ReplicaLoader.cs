@@ -64,7 +64,7 @@ internal static class ReplicaLoader
     internal static bool IsInvalidData(Exception e) =>
         e is MalformedRecordException or InvalidOperationException or KeyNotFoundException or ArgumentException;
 
-    private static void Apply(CoordinationState state, LogRow row, List<ChangeResult> results)
+    internal static void Apply(CoordinationState state, LogRow row, List<ChangeResult> results)
     {
         try
         {

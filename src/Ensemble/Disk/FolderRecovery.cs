@@ -1,43 +1,76 @@
-using System.Text;
 using Coordination.Engine;
-using Coordination.Ensemble.Rows;
+using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Sqlite;
 
 namespace Coordination.Ensemble.Disk;
 
-/// <summary>Makes the folder of a stopped member that of a standalone silo, which can found a new ensemble.</summary>
-internal static class FolderRecovery
+/// <summary>Makes the latest folder of stopped members that of a standalone silo, which can found a new ensemble.</summary>
+internal sealed class FolderRecovery
 {
-    /// <param name="nextEpoch">Returns the epoch to continue in, from the last one of the folder; null to change nothing. Clients
-    /// may have seen later zxids than the folder has.</param>
-    /// <exception cref="DataFolderException">The folder is in use, or is not that of a member.</exception>
-    public static async Task<RecoveryReport> RunAsync(string path, Func<int, int>? nextEpoch)
+    private readonly FolderSet _folders;
+
+    /// <param name="folders">Folders without damage.</param>
+    /// <exception cref="DataFolderException">A folder is in use, or is not that of a member.</exception>
+    public FolderRecovery(FolderSet folders)
     {
-        if (!DataFolder.HasData(path))
-            throw new DataFolderException($"{path} is not the data folder of a silo");
-        await using var folder = DataFolder.Open(path, default, []);
-        var log = folder.SqliteLog;
-        if (log.ReadRaft() is not { Ensemble.Length: > 0 } raft)
-            throw new DataFolderException($"{path} has no data of an ensemble");
-        var tail = log.ReadTail();
-        var servers = EnsembleJson.Decode<EnsembleState>(Encoding.UTF8.GetBytes(raft.Ensemble)).Servers;
-        var report = new RecoveryReport(
-            raft.Server, tail.LastZxid, log.ReadTailAt(raft.Commit)?.LastZxid ?? 0,
-            [.. servers.Where(server => server.Id != raft.Server).Select(static server => server.Id)]);
-        if (nextEpoch is not null)
+        _folders = folders;
+        CheckStopped();
+        Ensemble = folders.Ensemble ?? throw new DataFolderException($"{folders.Chosen.Path} has no data of an ensemble");
+        var raft = folders.Chosen.Raft!;
+        Server = raft.Server;
+        Tail = folders.Chosen.ReadTail();
+        CommittedZxid = folders.Chosen.FindTail(raft.Commit)?.LastZxid ?? 0;
+    }
+
+    public EnsembleState Ensemble { get; }
+
+    /// <summary>The server id of the chosen folder.</summary>
+    public int Server { get; }
+
+    /// <summary>Its last row. All writes up to it are kept.</summary>
+    public LogTail Tail { get; }
+
+    /// <summary>A zxid up to which the writes are known to be committed.</summary>
+    public long CommittedZxid { get; }
+
+    /// <summary>The highest epoch that any of the folders has seen.</summary>
+    public int LastEpoch => (int)Math.Max(_folders.Folders.Max(static folder => folder.Raft!.Term), Zxid.EpochOf(Tail.LastZxid));
+
+    /// <summary>The servers whose folders are not given.</summary>
+    public IEnumerable<int> Others => Ensemble.Servers
+        .Where(server => !_folders.Folders.Any(folder => folder.Raft!.Folder == server.Folder)).Select(static server => server.Id);
+
+    /// <summary>Closes all folders, and converts the chosen one in one transaction.</summary>
+    /// <param name="rows">The rows that continue <see cref="Tail"/> in a new epoch.</param>
+    /// <param name="allowsFounding">Whether the folder gets a <see cref="FoundingPermit"/>.</param>
+    /// <exception cref="DataFolderException">A server has started meanwhile.</exception>
+    public async Task CompleteAsync(IReadOnlyList<LogRow> rows, bool allowsFounding)
+    {
+        string path = Path.GetFullPath(_folders.Chosen.Path);
+        using var held = FolderLock.Take(path);
+        CheckStopped();
+        _folders.Dispose();
+        IncomingFiles.Complete(path);
+        await using var log = SqliteLog.Open(Path.Combine(path, LogFile.Name));
+        try
         {
-            int epoch = nextEpoch((int)Math.Max(raft.Term, Zxid.EpochOf(tail.LastZxid)));
+            log.TakeOver();
             // Otherwise damage would make a start set the only copy aside.
-            MemberFile.Delete(folder.Path);
-            log.LeaveEnsemble(RowEntry.BeginEpoch(tail, epoch, DateTimeOffset.UtcNow).Row, tail);
+            MemberFile.Delete(path);
+            log.LeaveEnsemble(rows, Tail, allowsFounding);
         }
-        return report;
+        catch (Exception failure)
+        {
+            log.CloseUnchanged(failure);
+            throw;
+        }
+    }
+
+    private void CheckStopped()
+    {
+        foreach (var folder in _folders.Folders)
+            folder.CheckStopped();
     }
 }
-
-/// <param name="Server">The server id of the folder.</param>
-/// <param name="LastZxid">The last zxid in the folder. All writes up to it are kept.</param>
-/// <param name="CommittedZxid">A zxid up to which the writes are known to be committed.</param>
-/// <param name="Others">The other servers, which may have later writes.</param>
-internal sealed record RecoveryReport(int Server, long LastZxid, long CommittedZxid, IReadOnlyList<int> Others);

@@ -127,13 +127,23 @@ internal sealed class LogAppender : IDisposable
         AllowsFounding = false;
     }
 
-    /// <summary>Appends a row, and makes the file that of a standalone silo in the same transaction.</summary>
-    public void LeaveEnsemble(LogRow row, LogTail previous)
+    /// <summary>Appends rows, and makes the file that of a standalone silo in the same transaction. After any failure the file
+    /// cannot be used.</summary>
+    public void LeaveEnsemble(IReadOnlyList<LogRow> rows, LogTail previous, bool allowsFounding)
     {
         _begin.Run();
         _database.Execute("DROP TABLE raft");
-        if (!TryInsert(row, previous))
-            Overwrite(row, previous);
+        // An earlier version keeps the permit when it founds an ensemble.
+        RevokeFounding();
+        if (allowsFounding)
+            FoundingPermit.Grant(_database);
+        AllowsFounding = allowsFounding;
+        foreach (var row in rows)
+        {
+            if (!TryInsert(row, previous))
+                throw new DataFolderException($"{_database.Path} has changed since it was verified: stop its server");
+            previous = row.AsTail();
+        }
         _commit.Run();
     }
 

@@ -218,10 +218,10 @@ internal sealed class SqliteLog : ILog
     }
 
     /// <inheritdoc cref="LogAppender.LeaveEnsemble"/>
-    internal void LeaveEnsemble(LogRow row, LogTail previous)
+    internal void LeaveEnsemble(IReadOnlyList<LogRow> rows, LogTail previous, bool allowsFounding)
     {
         lock (_appendGate)
-            _appender.LeaveEnsemble(row, previous);
+            _appender.LeaveEnsemble(rows, previous, allowsFounding);
     }
 
     /// <inheritdoc cref="LogAppender.TakeOver"/>

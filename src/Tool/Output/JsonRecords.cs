@@ -97,7 +97,9 @@ internal sealed record EnsembleStatusJson(
 internal sealed record EnsembleServerJson(
     long Id, string Address, string Role, string State, long? Lag, string? Clients, double? FlushTime, long? Elections,
     long? Priority);
-internal sealed record RecoveryJson(long Server, string Zxid, string CommittedZxid, bool IsRecovered) : JsonRecord;
+internal sealed record RecoveryJson(
+    long Server, string Zxid, string CommittedZxid, bool IsRecovered, string DataDir, bool HasAllWrites, long Sessions,
+    bool KeepsSessions) : JsonRecord;
 
 // backup, verify and inspect, which alone has the last two properties; restore
 internal sealed record BackupJson(
