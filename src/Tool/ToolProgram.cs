@@ -80,6 +80,7 @@ internal static class ToolProgram
             QuotaCommand.Create(),
             MigrateCommand.Create(),
             EnsembleCommand.Create(),
+            DatabaseCommand.Create(),
             BalanceCommands.CreateRebalance(),
             BalanceCommands.CreateDrain(),
         };

@@ -101,6 +101,9 @@ internal sealed record RecoveryJson(
     long Server, string Zxid, string CommittedZxid, bool IsRecovered, string DataDir, bool HasAllWrites, long Sessions,
     bool KeepsSessions) : JsonRecord;
 
+// database recover
+internal sealed record DatabaseRecoveryJson(string Zxid, string FirstZxid, long Sessions) : JsonRecord;
+
 // backup, verify and inspect, which alone has the last two properties; restore
 internal sealed record BackupJson(
     string File, string Origin, string Time, string Zxid, long Znodes, long Bytes, long Counters, long Length,

@@ -20,7 +20,7 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(StatusJson)), JsonSerializable(typeof(EnsembleStatusJson))]
 [JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
-[JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson))]
+[JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson)), JsonSerializable(typeof(DatabaseRecoveryJson))]
 [JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
 [JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson)), JsonSerializable(typeof(JobPeriodJson))]
 [JsonSerializable(typeof(DeadLetterJson)), JsonSerializable(typeof(PutBackJson))]
