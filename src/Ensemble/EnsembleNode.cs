@@ -105,6 +105,9 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     public FolderHealth Health { get; }
 
+    /// <inheritdoc cref="Rows.MemberLog.LatestState"/>
+    public EnsembleState? State => _gate.Read(static member => member.Log.LatestState);
+
     public ReportClient ReportClient { get; }
 
     public ReportServer ReportServer { get; }

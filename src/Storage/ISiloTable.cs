@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Coordination.Storage;
 
 /// <summary>The silos of a cluster, with their heartbeats.</summary>
@@ -36,6 +38,11 @@ internal sealed record SiloEntry(Guid Identity, string ClientAddress, SiloRole R
     /// <summary>Whether <see cref="ClientAddress"/> must stay out of <c>/zookeeper/config</c>. Silos of earlier versions publish
     /// theirs.</summary>
     public bool IsUnpublished { get; init; }
+
+    /// <summary><c>HOST:PORT</c> of the secure client port, followed by <c>/NAME</c> if its certificate is valid for that name but
+    /// not for the host. Null if there is no such port, or if an earlier version has written the entry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SecureAddress { get; init; }
 }
 
 /// <summary>A silo in the table.</summary>

@@ -29,6 +29,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
             AdvertisedAddress = server.ClientAddress is "" || server.ClientAddress == known?.AdvertisedAddress
                 ? known?.AdvertisedAddress
                 : "",
+            SecureAddress = known?.SecureAddress,
             Folder = known?.Folder ?? 0,
             FormatLevel = (known ?? server).FormatLevel,
             IsVoter = known is { IsVoter: true } && server.Role == SiloRole.Participant,

@@ -24,7 +24,7 @@ internal sealed class SiloRegistry(StateWriter state, long term)
             return Outcome.Ok;
         var added = new RegisteredSilo(member.Server, member.Folder, latest.Registrations + 1, entry);
         var server = latest.Find(member.Server)!.Advertising(entry.IsUnpublished ? "" : entry.ClientAddress);
-        return state.Write(latest.With(server with { FormatLevel = entry.FormatLevel }) with
+        return state.Write(latest.With(server with { FormatLevel = entry.FormatLevel, SecureAddress = entry.SecureAddress }) with
         {
             Registrations = added.Order,
             Silos = [.. latest.Silos.Where(silo => new MemberId(silo.Server, silo.Folder) != member), added],

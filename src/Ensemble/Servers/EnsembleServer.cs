@@ -32,6 +32,10 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
     /// <summary>The address that its silo advertises; empty if there is none. Null like <see cref="ListedAddress"/>.</summary>
     public string? AdvertisedAddress { get; init; }
 
+    /// <summary>The <see cref="SiloEntry.SecureAddress"/> of its last silo, which stays known while the server is down.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SecureAddress { get; init; }
+
     [JsonIgnore]
     public MemberId Member => new(Id, Folder);
 

@@ -40,7 +40,7 @@ internal sealed class FourLetterWordHandler(
     {
         if (!options.AllFourLetterWords && !options.FourLetterWords.Contains(word))
             return [Rejection(word)];
-        if (serving.Mode == ServingMode.None && word != "envi")
+        if (serving.Mode == ServingMode.None && word is not ("envi" or "diag"))
             return [AnswerWithoutService(word)];
         return word switch
         {

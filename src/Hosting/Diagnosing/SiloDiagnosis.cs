@@ -15,10 +15,5 @@ internal sealed class SiloDiagnosis(IEnumerable<IChecks> checks, SiloOptions opt
         return [.. checks.SelectMany(each => each.Find(address)).Select(finding => finding with { Server = address })];
     }
 
-    public string ToJson()
-    {
-        var servers = cluster.Members.Select(static member => new ListedServer(
-            member.Id, member.ClientAddress is not "" and var address && ConfigText.IsReachable(address) ? address : null));
-        return new SiloReport(Find(), [.. servers]).ToJson();
-    }
+    public string ToJson() => new SiloReport(Find(), ListedServers.Of(cluster.Members, cluster.ServerId)).ToJson();
 }

@@ -15,7 +15,7 @@ internal sealed class EnsembleView(Guid identity, SiloRole role, IReadOnlyList<S
     public override IReadOnlyList<ClusterMember> Members => [.. store.State.Servers.Select(server => new ClusterMember(
         server.Id, server.Role, server.Address, server.WithPort(server.ElectionPort),
         server.ClientAddress is "" ? SiloOf(server.Id)?.Entry.ClientAddress ?? "" : server.ClientAddress,
-        server.FormatLevel, store.IsInSyncWith(server)))];
+        server.FormatLevel, store.IsInSyncWith(server), server.SecureAddress))];
 
     public override string AgreedConfiguration => store.State.Configuration;
 

@@ -3,6 +3,7 @@ using System.Text;
 using Coordination.Ensemble.Repairing;
 using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
+using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Monitoring;
@@ -27,31 +28,37 @@ internal static partial class WaitingServer
     /// <summary>Answers until a task has ended.</summary>
     /// <exception cref="OptionException">The server cannot listen on a configured port.</exception>
     public static async Task<T> RunAsync<T>(
-        Task<T> opening, Func<string?> obstacle, FolderHealth health, SiloOptions options, ILogger logger, CancellationToken stop)
+        Task<T> opening, WaitingReport report, FolderHealth health, SiloOptions options, ILogger logger, CancellationToken stop)
     {
-        if (options is { HasClientPort: false, HttpPort: 0 }
-            || await Task.WhenAny(opening, Task.Delay(_delay, CancellationToken.None)) == opening)
-        {
+        if (await Task.WhenAny(opening, Task.Delay(_delay, CancellationToken.None)) == opening)
             return await opening;
-        }
+        bool hasTls = SecurePort.FindCertificate(options) is not null;
+        bool hasSecurePort = hasTls && options.SecureClientEndPoint.Port != 0;
+        if (options is { HasClientPort: false, HttpPort: 0 } && !hasSecurePort)
+            return await opening;
         using var endpoints = ListenEndpoints.Open(options with { SiloPort = 0, GatewayPort = 0 });
-        await using var app = Build(obstacle, health, endpoints);
+        await using var app = Build(report, health, endpoints, hasTls);
         await app.StartAsync(stop);
         LogWaiting(logger);
         return await opening;
     }
 
-    private static WebApplication Build(Func<string?> obstacle, FolderHealth health, ListenEndpoints endpoints)
+    private static WebApplication Build(WaitingReport report, FolderHealth health, ListenEndpoints endpoints, bool hasTls)
     {
         var options = endpoints.Options;
         var builder = SiloServices.CreateBuilder();
         builder.Services.AddSingleton<BackgroundTasks>().AddSingleton<GatewayLog>().AddSingleton<ServerStatistics>();
+        if (hasTls)
+        {
+            builder.Services.AddSingleton(options.Tls!).AddSingleton<TlsFiles>().AddSingleton<TlsConnections>();
+            builder.Services.AddSingleton(new GatewayOptions { ConnectTimeout = options[KnownOptions.ConnectTimeout] });
+            builder.Services.AddSingleton<UnifiedConnections>();
+        }
         builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.CreateBoundListenSocket = endpoints.Take);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-            if (options.HasClientPort)
-                kestrel.Listen(options.ClientEndPoint, listen => listen.Run(client => AnswerAsync(client, options)));
+            kestrel.ListenForClients(options, hasTls, listen => listen.Run(client => AnswerAsync(client, report, options)));
             if (options.HttpPort != 0)
             {
                 kestrel.Listen(options[KnownOptions.HttpAddress], options.HttpPort,
@@ -64,13 +71,12 @@ internal static partial class WaitingServer
             "/metrics",
             () => Results.Text(
                 Metric.Render([Metric.Gauge("serving_clients", false), .. RepairMonitor.ReadMetrics(health)]), Metric.ContentType));
-        app.MapFallback(
-            "{*path}", () => SiloPages.NotReady($"waiting for the ensemble: {obstacle() ?? "receiving its log"}\n"));
+        app.MapFallback("{*path}", () => SiloPages.NotReady($"{report.Text}\n"));
         return app;
     }
 
     // A client that asks for a session is disconnected, and tries another server.
-    private static async Task AnswerAsync(ConnectionContext client, SiloOptions options)
+    private static async Task AnswerAsync(ConnectionContext client, WaitingReport report, SiloOptions options)
     {
         using var timeout = new CancellationTokenSource(options[KnownOptions.ConnectTimeout]);
         try
@@ -80,8 +86,10 @@ internal static partial class WaitingServer
             if (!FourLetterWordHandler.IsWord(word))
                 return;
             bool isAllowed = options[KnownOptions.FourLetterWords].Overlaps(["*", word]);
-            string response = isAllowed ? FourLetterWordHandler.AnswerWithoutService(word) : FourLetterWordHandler.Rejection(word);
-            await client.Transport.Output.WriteAsync(Encoding.ASCII.GetBytes(response), timeout.Token);
+            string response = !isAllowed ? FourLetterWordHandler.Rejection(word)
+                : word == "diag" ? $"{report.ToJson()}\n"
+                : FourLetterWordHandler.AnswerWithoutService(word);
+            await client.Transport.Output.WriteAsync(Encoding.UTF8.GetBytes(response), timeout.Token);
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException)
         {

@@ -211,8 +211,9 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         }
     }
 
-    private Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken) =>
-        WaitingServer.RunAsync(task, () => Obstacle, _health, Options, Logging.CreateLogger<EnsembleNode>(), cancellationToken);
+    private Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken) => WaitingServer.RunAsync(
+        task, new WaitingReport(() => Obstacle, () => _node?.State, Options), _health, Options,
+        Logging.CreateLogger<EnsembleNode>(), cancellationToken);
 
     // Waits, as long as it takes, until the folder can be read or is given up.
     private async Task<EnsembleNode> StartMemberAsync(CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Ports;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 
@@ -28,11 +29,12 @@ internal static class SharedLog
         ISiloTable silos, LoadedState state, SiloOptions options, string clientAddress, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        long requested = state.Permission.Now;
         var entry = new SiloEntry(state.Replica.Identity, clientAddress, options.PeerType, options[KnownOptions.FormatLevel])
         {
             IsUnpublished = !options.PublishesClientAddress,
+            SecureAddress = SecurePort.AddressOf(options),
         };
+        long requested = state.Permission.Now;
         await silos.RegisterAsync(entry, CancellationToken.None);
         state.Permission.SetLeaseEnd(new SiloLease(options[KnownOptions.SiloLease]).EndOfService(requested));
         // From now on, an outage of the log is noticed, also before LogFollower reads it.

@@ -107,7 +107,7 @@ internal static class SiloOptionsReader
     }
 
     // Silos that listen on all addresses must still be told apart.
-    private static string GuessAddress(IConfiguration values, IPAddress client, int port)
+    public static string GuessAddress(IConfiguration values, IPAddress client, int port)
     {
         var silo = KnownOptions.SiloAddress.Read(values);
         return !IsWildcard(client) ? new IPEndPoint(client, port).ToString()

@@ -12,6 +12,33 @@ namespace Coordination.Hosting.Ports;
 /// <summary>Configures Kestrel for the ports of ZooKeeper clients and for HTTP.</summary>
 internal static class Listeners
 {
+    /// <summary>Listens on the plain and the secure port for clients, and passes the decrypted connections on.</summary>
+    public static void ListenForClients(
+        this KestrelServerOptions kestrel, SiloOptions options, bool hasTls, Action<ListenOptions> serve)
+    {
+        if (options.HasClientPort)
+        {
+            kestrel.Listen(options.ClientEndPoint, listen =>
+            {
+                if (hasTls && options[KnownOptions.ClientPortUnification])
+                {
+                    var unified = kestrel.ApplicationServices.GetRequiredService<UnifiedConnections>();
+                    listen.Use(next => connection => unified.OnConnectedAsync(connection, next));
+                }
+                serve(listen);
+            });
+        }
+        if (hasTls && options[KnownOptions.SecureClientPort] != 0)
+        {
+            kestrel.Listen(options.SecureClientEndPoint, listen =>
+            {
+                var tls = kestrel.ApplicationServices.GetRequiredService<TlsConnections>();
+                listen.Use(next => connection => tls.OnConnectedAsync(connection, next));
+                serve(listen);
+            });
+        }
+    }
+
     public static void Listen(this IWebHostBuilder host, ListenEndpoints endpoints)
     {
         var options = endpoints.Options;
@@ -47,27 +74,8 @@ internal static class Listeners
         }
         host.ConfigureKestrel(kestrel =>
         {
-            if (options.HasClientPort)
-            {
-                kestrel.Listen(options.ClientEndPoint, listen =>
-                {
-                    if (options[KnownOptions.ClientPortUnification])
-                    {
-                        var unified = kestrel.ApplicationServices.GetRequiredService<UnifiedConnections>();
-                        listen.Use(next => connection => unified.OnConnectedAsync(connection, next));
-                    }
-                    listen.UseConnectionHandler<ZooKeeperConnectionHandler>();
-                });
-            }
-            if (options[KnownOptions.SecureClientPort] != 0)
-            {
-                kestrel.Listen(options.SecureClientEndPoint, listen =>
-                {
-                    var tls = kestrel.ApplicationServices.GetRequiredService<TlsConnections>();
-                    listen.Use(next => connection => tls.OnConnectedAsync(connection, next));
-                    listen.UseConnectionHandler<ZooKeeperConnectionHandler>();
-                });
-            }
+            kestrel.ListenForClients(
+                options, options.Tls is not null, static listen => listen.UseConnectionHandler<ZooKeeperConnectionHandler>());
             if (options.HttpPort != 0)
             {
                 kestrel.Listen(options[KnownOptions.HttpAddress], options.HttpPort,

@@ -28,7 +28,9 @@ internal sealed record SiloReport(IReadOnlyList<Finding> Findings, IReadOnlyList
 
 /// <param name="Id">The server id.</param>
 /// <param name="Address">The host and port for clients; null if they are not known.</param>
-internal sealed record ListedServer(long Id, string? Address);
+/// <param name="SecureAddress">The same for its secure port. <c>/NAME</c> follows if the certificate has another name.</param>
+/// <param name="IsAssumed">Whether that port and that name are only those of the reporting server.</param>
+internal sealed record ListedServer(long Id, string? Address, string? SecureAddress = null, bool IsAssumed = false);
 
 [JsonSourceGenerationOptions(
     JsonSerializerDefaults.Web, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

@@ -36,8 +36,10 @@ internal sealed class ClusterStatus
     /// <summary>What could not be checked, and faults that are over.</summary>
     public IReadOnlyList<string> Hints => _hints;
 
-    /// <summary>Asks all servers.</summary>
-    public static async Task<ClusterStatus> ReadAsync(ServerQueries queries, int maxLag, CancellationToken cancellationToken)
+    /// <summary>Asks all servers. A waiting one does not show whether it is a silo, so it is asked for its diagnosis only with
+    /// <paramref name="asksWaiting"/>.</summary>
+    public static async Task<ClusterStatus> ReadAsync(
+        ServerQueries queries, int maxLag, CancellationToken cancellationToken, bool asksWaiting = false)
     {
         var addresses = await queries.FindServersAsync(cancellationToken);
         var servers = await Task.WhenAll(addresses.Select(async server =>
@@ -50,7 +52,7 @@ internal sealed class ClusterStatus
         await Task.WhenAll(servers.Select(async server => server.Compare(
             last, server.Zxid < last ? await queries.AskAsync(server.Server, "srvr", cancellationToken) : null)));
         // Apache ZooKeeper would log the unknown word as an error.
-        await Task.WhenAll(servers.Where(static server => server.IsSilo).Select(async server =>
+        await Task.WhenAll(servers.Where(server => server.IsSilo || (asksWaiting && server.IsWaiting)).Select(async server =>
             server.Diag = await queries.AskAsync(server.Server, "diag", cancellationToken)));
         return new ClusterStatus(servers, maxLag);
     }
@@ -64,6 +66,8 @@ internal sealed class ClusterStatus
             return report.Findings.Where(finding =>
                 !_problems.Exists(problem => problem.Cause == finding.Cause && problem.Server == $"{server.Server}"));
         }
+        if (server.IsWaiting)
+            return [];
         _hints.Add($"the diagnosis is missing: {(diag.Text is null ? diag.Problem : $"{server.Server} has sent an invalid one")}");
         return [];
     }
@@ -73,6 +77,12 @@ internal sealed class ClusterStatus
 
     private void Check(ServerStatus server, int maxLag)
     {
+        var waiting = server.IsWaiting ? SiloReport.Parse(server.Diag?.Text) : null;
+        if (waiting?.Findings.FirstOrDefault(static each => each.Cause == Causes.NotServing) is { } own)
+        {
+            _problems.Add(own with { Text = server.Srvr.Problem, Evidence = own.Text, Server = $"{server.Server}" });
+            return;
+        }
         if (server.Role is null)
         {
             Add(

@@ -12,7 +12,11 @@ namespace Coordination.Inspection.Servers;
 /// <param name="Text">The answer; null if there is none.</param>
 /// <param name="Problem">Why there is none, for the user.</param>
 /// <param name="IsReached">Whether the server has answered anything.</param>
-internal sealed record ServerAnswer(ServerAddress Server, string? Text, string Problem = "", bool IsReached = true);
+internal sealed record ServerAnswer(ServerAddress Server, string? Text, string Problem = "", bool IsReached = true)
+{
+    /// <summary>Whether the server runs, but says that it serves no clients.</summary>
+    public bool IsWaiting { get; init; }
+}
 
 /// <summary>Asks single servers about themselves, by the four-letter words that they permit or by their admin servers.</summary>
 internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnlyList<ServerAddress> servers)
@@ -37,7 +41,7 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
                 _ when text.Contains("not in the whitelist", StringComparison.Ordinal) => new ServerAnswer(
                     server, null, $"{server} does not permit the four-letter word '{word}' (4lw.commands.whitelist, or --four-letter-words of our silos)"),
                 _ when text.Contains("not currently serving requests", StringComparison.Ordinal) =>
-                    new ServerAnswer(server, null, $"{server} does not serve clients at the moment"),
+                    new ServerAnswer(server, null, $"{server} does not serve clients at the moment") { IsWaiting = true },
                 _ => new ServerAnswer(server, text),
             };
         }, cancellationToken);

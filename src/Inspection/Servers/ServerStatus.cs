@@ -42,6 +42,9 @@ internal sealed class ServerStatus
     /// <summary>Null if the server was not asked for its diagnosis.</summary>
     public ServerAnswer? Diag { get; set; }
 
+    /// <inheritdoc cref="ServerAnswer.IsWaiting"/>
+    public bool IsWaiting => Role is null && (Srvr.IsWaiting || Mntr.IsWaiting);
+
     public bool IsSilo => Version?.Contains("-coordination-", StringComparison.Ordinal) == true;
 
     /// <summary>Leader, follower, observer, standalone or read-only; null if it is unknown.</summary>

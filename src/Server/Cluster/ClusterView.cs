@@ -90,5 +90,7 @@ internal sealed class StandaloneView(Guid identity) : ClusterView(identity, Silo
 /// <param name="ClientAddress">The host and port for clients; empty if they are not known.</param>
 /// <param name="FormatLevel">The highest format level that it supports.</param>
 /// <param name="IsSynced">Whether the server receives the log. Only the leader of an ensemble knows this.</param>
+/// <param name="SecureAddress">See <see cref="SiloEntry.SecureAddress"/>.</param>
 internal sealed record ClusterMember(
-    int Id, SiloRole Role, string PeerAddress, string ElectionAddress, string ClientAddress, int FormatLevel, bool IsSynced);
+    int Id, SiloRole Role, string PeerAddress, string ElectionAddress, string ClientAddress, int FormatLevel, bool IsSynced,
+    string? SecureAddress = null);

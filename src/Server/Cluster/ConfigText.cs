@@ -37,7 +37,7 @@ internal static class ConfigText
     /// clients.</summary>
     public static ClusterMember MemberOf(SiloRecord silo) => new(
         silo.Number, silo.Entry.Role, WithPort(silo, QuorumPort), WithPort(silo, ElectionPort), silo.Entry.ClientAddress,
-        silo.Entry.FormatLevel, IsSynced: true);
+        silo.Entry.FormatLevel, IsSynced: true, silo.Entry.SecureAddress);
 
     private static string Line(SiloRecord silo)
     {

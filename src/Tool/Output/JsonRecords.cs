@@ -89,7 +89,7 @@ internal sealed record StatusJson(
 internal sealed record ServerStatusJson(
     string Server, string? Role, string? Version, string? Zxid, double? Lag, double? Clients,
     double? MinLatency, double? AvgLatency, double? MaxLatency, double? Outstanding, double? Znodes,
-    double? FlushTime, long? Elections, bool IsDraining);
+    double? FlushTime, long? Elections, bool IsDraining, bool IsWaiting);
 
 // ensemble
 internal sealed record EnsembleStatusJson(

@@ -11,7 +11,8 @@ internal static class ServerDiscovery
 {
     private const string Config = "/zookeeper/config";
 
-    /// <summary>Returns the servers that the first responding one lists, or the given ones if its list is unusable.</summary>
+    /// <summary>Returns the servers that the first serving one lists, or else the first waiting one. If that list is unusable,
+    /// it returns the given ones.</summary>
     /// <remarks>The result replaces the given addresses, which can be other names of the same servers or a load balancer.</remarks>
     public static async Task<IReadOnlyList<ServerAddress>> FindAsync(CommandScope scope, ServerQueries queries)
     {
@@ -19,39 +20,66 @@ internal static class ServerDiscovery
         var given = await queries.FindServersAsync(token);
         var statuses = await Task.WhenAll(given.Select(async server =>
             new ServerStatus(await queries.AskAsync(server, "srvr", token), await queries.AskAsync(server, "mntr", token))));
-        if (Array.Find(statuses, static status => status.Role is not null) is not { Role: not "standalone" } first)
+        var first = Array.Find(statuses, static status => status.Role is not null)
+            ?? Array.Find(statuses, static status => status.IsWaiting);
+        if (first is null or { Role: "standalone" })
             return given;
         // A silo also lists the addresses that it does not publish, and needs no session for that.
-        var report = first.IsSilo ? SiloReport.Parse((await queries.AskAsync(first.Server, "diag", token)).Text) : null;
-        List<ServerAddress> found = report is null ? await ReadConfigAsync(scope, first.Server) : ReadReport(report);
-        if (FindProblem(found, first.Server, queries.UsesTls) is not { } problem)
+        var report = first.IsSilo || first.IsWaiting
+            ? SiloReport.Parse((await queries.AskAsync(first.Server, "diag", token)).Text)
+            : null;
+        bool isSecure = queries.UsesTls && report is not null && ListsSecurePorts(report, first.Server);
+        List<ServerAddress> found = report is not null ? await ReadReportAsync(report, isSecure, queries, token)
+            : first.IsWaiting ? []
+            : await ReadConfigAsync(scope, first.Server);
+        // An incomplete list must not hide servers that the operator has named.
+        string? problem = found.Count < Math.Min(given.Count, report?.Servers.Count ?? 0) && (isSecure || first.IsWaiting)
+            ? "does not know the addresses of all servers"
+            : FindProblem(found, first.Server, usesPlainPortsForTls: queries.UsesTls && !isSecure);
+        if (problem is null)
             return [.. found.Distinct()];
         Messages.Warning($"{first.Server} {problem}, so only the given servers are shown; name all of them with --servers");
         return given;
     }
 
-    private static string? FindProblem(List<ServerAddress> listed, ServerAddress asked, bool usesTls)
+    private static bool ListsSecurePorts(SiloReport report, ServerAddress asked) =>
+        report.Servers.Any(static server => server.SecureAddress is not null)
+        && !report.Servers.Any(server => ServerArgument.Parse(server.Address ?? "")?.Port == asked.Port);
+
+    private static string? FindProblem(List<ServerAddress> listed, ServerAddress asked, bool usesPlainPortsForTls)
     {
         if (listed.Count == 0)
             return "lists no addresses";
-        // Servers list their plain ports, which accept TLS only with port unification.
-        if (usesTls && !listed.Exists(server => server.Port == asked.Port))
+        // Plain ports accept TLS only with port unification.
+        if (usesPlainPortsForTls && !listed.Exists(server => server.Port == asked.Port))
             return "does not list its port with TLS";
         // Machines that open only their secure ports to the network all list the same loopback address.
-        if (listed.Count > 1 && listed.TrueForAll(server => server == listed[0]))
+        if (listed.Count > 1 && listed.TrueForAll(server => $"{server}" == $"{listed[0]}"))
             return $"lists {listed[0]} for {listed.Count} servers";
         return null;
     }
 
-    private static List<ServerAddress> ReadReport(SiloReport report)
+    private static async Task<List<ServerAddress>> ReadReportAsync(
+        SiloReport report, bool isSecure, ServerQueries queries, CancellationToken cancellationToken)
     {
         var found = new List<ServerAddress>();
         foreach (var server in report.Servers)
         {
-            if (ServerArgument.Parse(server.Address ?? "") is { } address)
-                found.Add(address);
-            else
+            string[] parts = ((isSecure ? server.SecureAddress : server.Address) ?? "").Split('/');
+            if (ServerArgument.Parse(parts[0]) is not { } address)
+            {
                 Messages.Warning($"server {server.Id} is not shown: it has advertised no address for clients");
+                continue;
+            }
+            if (isSecure && server.IsAssumed)
+                Messages.Hint($"The secure port of server {server.Id} is not known, so {address} is assumed.");
+            // The name comes from a server whose certificate is verified. It is expected at the address, and need not resolve.
+            if (isSecure && parts is [_, var name] && Uri.CheckHostName(name) == UriHostNameType.Dns
+                && await queries.For([address]).FindServersAsync(cancellationToken) is [{ Addresses: [_, ..] } resolved, ..])
+            {
+                address = resolved with { Host = name, SharesName = true };
+            }
+            found.Add(address);
         }
         return found;
     }

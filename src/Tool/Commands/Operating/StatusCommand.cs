@@ -37,12 +37,12 @@ internal static class StatusCommand
         var queries = ConnectionOptions.Queries(scope.Arguments);
         if (findsAll)
             queries = queries.For(await ServerDiscovery.FindAsync(scope, queries));
-        var status = await ClusterStatus.ReadAsync(queries, maxLag, scope.CancellationToken);
+        var status = await ClusterStatus.ReadAsync(queries, maxLag, scope.CancellationToken, asksWaiting: findsAll);
         var servers = status.Servers.Select(static server => new ServerStatusJson(
             server.Server.ToString(), server.Role, server.Version, server.Zxid is { } zxid ? ZnodeText.Hex(zxid) : null, server.Lag,
             server.Number("num_alive_connections"), server.Number("min_latency"), server.Number("avg_latency"),
             server.Number("max_latency"), server.Number("outstanding_requests"), server.Number("znode_count"),
-            server.FlushMilliseconds, server.Elections, server.Number("draining") == 1));
+            server.FlushMilliseconds, server.Elections, server.Number("draining") == 1, server.IsWaiting));
         if (scope.IsJson)
             JsonOutput.Write(new StatusJson(servers, status.Problems.Select(static problem => problem.Text), status.Findings));
         else
@@ -77,8 +77,9 @@ internal static class StatusCommand
         foreach (var server in servers)
         {
             more = isEnsemble ? [Text(server.FlushTime, " ms"), Text(server.Elections)] : [];
+            string role = server.Role ?? (server.IsWaiting ? "waiting" : "unknown");
             table.Add([
-                server.Server, (server.Role ?? "unknown") + (server.IsDraining ? ", draining" : ""), server.Zxid ?? "-",
+                server.Server, role + (server.IsDraining ? ", draining" : ""), server.Zxid ?? "-",
                 Text(server.Lag), Text(server.Clients), Text(server.AvgLatency, " ms"), Text(server.MaxLatency, " ms"), .. more]);
         }
         table.Write();
