@@ -107,6 +107,7 @@ internal static class PostgresSchemaSteps
         new("binary_counter", null, "CREATE TABLE binary_counter (name bytea PRIMARY KEY, next bigint NOT NULL)"),
         new("silo", "signs_tickets", "ALTER TABLE silo ADD COLUMN signs_tickets boolean NOT NULL DEFAULT false"),
         new("silo", "unpublished_address", "ALTER TABLE silo ADD COLUMN unpublished_address text"),
+        new("silo", "secure_address", "ALTER TABLE silo ADD COLUMN secure_address text"),
         // The default of --forward-writes. Only a new cluster gets true, so that an upgrade raises no format level by itself.
         new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
     ];

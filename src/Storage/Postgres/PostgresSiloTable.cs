@@ -15,8 +15,9 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
         const string text =
             """
             INSERT INTO silo
-              (identity, number, heartbeat, client_address, is_observer, format_level, signs_tickets, unpublished_address)
-            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7 FROM generate_series(1, $3) AS free (number)
+              (identity, number, heartbeat, client_address, is_observer, format_level, signs_tickets, unpublished_address,
+                secure_address)
+            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8 FROM generate_series(1, $3) AS free (number)
             WHERE NOT EXISTS (SELECT FROM silo WHERE silo.number = free.number)
             HAVING min(free.number) IS NOT NULL
             RETURNING number
@@ -38,6 +39,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = entry.FormatLevel });
                 command.Parameters.Add(new NpgsqlParameter<bool> { TypedValue = entry.SignsTickets });
                 command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = unpublished });
+                command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = entry.SecureAddress });
                 if (await command.ExecuteScalarAsync(cancellationToken) is not int number)
                     throw new LogUnavailableException($"the cluster already has the maximum of {MaxSilos} silos");
                 await transaction.CommitAsync(cancellationToken);
@@ -62,7 +64,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
             const string text =
                 """
                 SELECT identity, coalesce(unpublished_address, client_address), is_observer, format_level, number, entry, heartbeat,
-                  signs_tickets, unpublished_address IS NOT NULL
+                  signs_tickets, unpublished_address IS NOT NULL, secure_address
                 FROM silo ORDER BY number
                 """;
             var silos = new List<SiloRecord>();
@@ -75,6 +77,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 {
                     SignsTickets = reader.GetBoolean(7),
                     IsUnpublished = reader.GetBoolean(8),
+                    SecureAddress = reader.IsDBNull(9) ? null : reader.GetString(9),
                 };
                 silos.Add(new SiloRecord(entry, reader.GetInt32(4), reader.GetInt64(5), reader.GetInt64(6)));
             }
