@@ -13,6 +13,17 @@ namespace Coordination.Ensemble.Servers;
 internal sealed record EnsembleState(
     Guid Id, long Version, IReadOnlyList<EnsembleServer> Servers, int Registrations, IReadOnlyList<RegisteredSilo> Silos)
 {
+    public const int MaxPredecessors = 8;
+
+    /// <summary>The ensembles from which this one was recovered, the latest last; null for none. A leader of an earlier version
+    /// drops them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Guid>? Predecessors { get; init; }
+
+    /// <summary>The predecessors of an ensemble that is recovered from this one.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Guid> Lineage => [.. (Predecessors ?? []).Append(Id).TakeLast(MaxPredecessors)];
+
     /// <summary>The zxid of the last change of the servers' lines, if that is before <see cref="Version"/>. A leader of an earlier
     /// version drops it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
