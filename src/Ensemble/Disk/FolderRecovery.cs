@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
@@ -57,6 +58,7 @@ internal sealed class FolderRecovery
         try
         {
             log.TakeOver();
+            PredecessorFile.Write(path, Ensemble);
             // Otherwise damage would make a start set the only copy aside.
             MemberFile.Delete(path);
             log.LeaveEnsemble(rows, Tail, allowsFounding);
