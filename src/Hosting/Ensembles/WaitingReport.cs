@@ -10,6 +10,7 @@ namespace Coordination.Hosting.Ensembles;
 /// <summary>What a server reports while it waits for its ensemble.</summary>
 /// <param name="obstacle">Returns what it waits for; null if that is not known.</param>
 /// <param name="stored">Returns the state in its folder; null if that has none, or is not open.</param>
+/// <param name="options">Valid options of a server of an ensemble.</param>
 internal sealed class WaitingReport(Func<string?> obstacle, Func<EnsembleState?> stored, SiloOptions options)
 {
     private readonly Lazy<string?> _secureAddress = new(() => SecurePort.AddressOf(options));

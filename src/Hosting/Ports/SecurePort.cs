@@ -13,7 +13,8 @@ internal static class SecurePort
     /// <summary>Returns the value for <see cref="Storage.SiloEntry.SecureAddress"/>.</summary>
     public static string? AddressOf(SiloOptions options)
     {
-        if (options.SecureClientEndPoint.Port is not (> 0 and var port))
+        int port = options.SecureClientEndPoint.Port;
+        if (port == 0)
             return null;
         string address = FindAddress(options);
         string host = address[..address.LastIndexOf(':')];

@@ -33,7 +33,8 @@ internal static class ServerDiscovery
             : first.IsWaiting ? []
             : await ReadConfigAsync(scope, first.Server);
         // An incomplete list must not hide servers that the operator has named.
-        string? problem = found.Count < Math.Min(given.Count, report?.Servers.Count ?? 0) && (isSecure || first.IsWaiting)
+        bool mayHideGiven = isSecure ? found.Count < given.Count : first.IsWaiting;
+        string? problem = found.Count < report?.Servers.Count && mayHideGiven
             ? "does not know the addresses of all servers"
             : FindProblem(found, first.Server, usesPlainPortsForTls: queries.UsesTls && !isSecure);
         if (problem is null)
