@@ -32,13 +32,14 @@ RULES = {
     r"src/Tool/": "Tool Compatibility.Released.ToolFile",
     r"src/Tool/(Connecting/|Output/|[^/]+$)": "Compatibility.Security Compatibility.Kerberos.KerberosClient",
     r"src/Tool/(Output|Commands/(Backups|Data))/": "Cluster.Disks.OutputFault",
+    r"src/Tool/Commands/(Backups|Migrating)/": "Cluster.Ensembles.StoppedFolder Cluster.DatabaseRecovery",
     r"src/Tool/Commands/Balancing/": "Cluster.Balance ForeignClients.Drain",
     r"src/Tool/Commands/Console": "WebConsole.Http",
     r"src/Tool/Commands/Ensembles/": "Cluster.Ensembles Cluster.Joining",
     r"src/Tool/Commands/Migrating/": "Compatibility.Moving Cluster.Disks.FollowerFault",
     r"src/Tool/Commands/Operating/":
         "Cluster.Diagnosing.Cause Cluster.Diagnosing.Loopback Cluster.Ensembles.PeerReport Cluster.Sharing.Restriction "
-        "WebConsole.Http.SessionEnd WebConsole.Http.Top",
+        "Cluster.Diagnosing.SecurePort WebConsole.Http.SessionEnd WebConsole.Http.Top",
     r"src/Tool/Commands/(Past|Scheduling)/":
         "Compatibility.Released.OperatedData WebConsole.Browser.HistoryFilter WebConsole.Browser.Jobs",
     r"src/WebConsole/": "WebConsole Gateway.Http Gateway.LogName",

@@ -56,6 +56,10 @@ public sealed class InvalidArgumentTests
     [InlineData(
         "restore file --data-dir new --log old --until 01/02/2026",
         "--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '01/02/2026'")]
+    [InlineData("restore file --data-dir new --log old --log Password=x", "--log needs data folders, or one connection string")]
+    [InlineData("restore file --database Host=127.0.0.1 --allow-founding", "--allow-founding needs --data-dir")]
+    [InlineData("backup file --accept-loss", "--accept-loss needs --data-dir")]
+    [InlineData("ensemble recover --data-dir a --data-dir ''", "--data-dir needs a value")]
     [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]
     [InlineData(
         "history / --since 600",

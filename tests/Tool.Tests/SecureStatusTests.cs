@@ -1,13 +1,13 @@
 namespace Coordination.Tool.Tests;
 
-/// <summary><c>status --all</c> with TLS, although an ensemble lists only its plain ports.</summary>
+/// <summary><c>status --all</c> with TLS, on the secure port or on a unified one.</summary>
 [Trait("Length", "long")]
 public sealed class SecureStatusTests(Servers servers) : IClassFixture<Servers>
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Status_uses_the_listed_port_only_if_it_accepts_TLS(bool isUnified)
+    public async Task Status_shows_the_kind_of_port_that_it_was_given(bool isUnified)
     {
         var (certificate, key) = servers.TlsFiles;
         int securePort = FreePort.Take();
@@ -28,6 +28,6 @@ public sealed class SecureStatusTests(Servers servers) : IClassFixture<Servers>
 
         DataTesting.Expect(0, run);
         Assert.Matches($"{address} +leader", run.Text);
-        Assert.Equal(!isUnified, run.Error.Contains("does not list its port with TLS"));
+        Assert.DoesNotContain("only the given servers are shown", run.Error);
     }
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using Coordination.Cluster.Tests.Load;
 using static Coordination.Cluster.Tests.Ensembles.EnsembleChecks;
 
@@ -188,30 +187,6 @@ public sealed class OperationTests(ITestOutputHelper output)
         Directory.Delete(ensemble.FolderOf(2), recursive: true);
         ensemble.Silos[2].LaunchAgain();
         Assert.Equal(["ensemble", "standalone", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
-    }
-
-    [Fact]
-    public async Task Export_warns_of_a_member_and_has_all_writes_after_its_recovery()
-    {
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
-        await ensemble.CreateAsync(0, "/last");
-        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
-        var lastZxids = new Dictionary<string, long>();
-        foreach (string folder in Enumerable.Range(0, 3).Select(ensemble.FolderOf))
-        {
-            var (_, report) = await RunToolAsync("ensemble", "recover", "--data-dir", folder, "--dry-run");
-            lastZxids[folder] = Convert.ToInt64(report.Split('\n')[0].Split(' ')[^1], 16);
-        }
-        string latest = lastZxids.MaxBy(static folder => folder.Value).Key;
-        using var back = new TemporaryDirectory();
-        string[] export = ["migrate", "export", back.Path, "--data-dir", latest];
-        var dryRun = await ToolRun.RunAsync(servers: "", [.. export, "--dry-run", "--output", "json"]);
-        Assert.Contains("acknowledged writes can be missing", dryRun.Error);
-        Assert.Contains("acknowledged writes can be missing", JsonNode.Parse(dryRun.Text)!["warnings"]!.ToJsonString());
-
-        await RunToolAsync("ensemble", "recover", "--data-dir", latest);
-        Assert.DoesNotContain("can be missing", (await RunToolAsync(export)).Output);
-        Assert.Contains("/last", await File.ReadAllTextAsync(Directory.GetFiles(back.Combine("version-2"), "snapshot.*").Single()));
     }
 
     private static long FirstPosition(string folder)

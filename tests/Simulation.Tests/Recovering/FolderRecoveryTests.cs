@@ -1,0 +1,85 @@
+using Coordination.Engine;
+using Coordination.Ensemble.Disk;
+using Coordination.Server;
+using Coordination.Server.Backups;
+using Coordination.Storage;
+using Coordination.Storage.Sqlite;
+using static Coordination.Simulation.Tests.Recovering.TestFolders;
+
+namespace Coordination.Simulation.Tests.Recovering;
+
+public sealed class FolderRecoveryTests : IDisposable
+{
+    private readonly TestFolders _folders = new();
+    private readonly TestLog _log = TestLog.Found().Create("/kept").OpenSession(7).Create("/lock", owner: 7);
+
+    public void Dispose() => _folders.Dispose();
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 4)]
+    public async Task Recovered_folder_has_a_new_epoch_and_only_the_kept_sessions(bool endsSessions, int sessions)
+    {
+        // Their deletions need several rows.
+        var log = Enumerable.Range(1, 3)
+            .Aggregate(_log, static (earlier, id) => earlier.OpenSession(id).Create($"/{id}{new string('x', 70_000)}", owner: id));
+        string behind = await _folders.CreateAsync(1, _log);
+        string latest = await _folders.CreateAsync(2, log);
+        string[] before = Hashes(behind);
+
+        await RecoverAsync([behind, latest], endsSessions, allowsFounding: false);
+
+        Assert.Equal(before, Hashes(behind));
+        await using var started = Start(latest);
+        var state = (await ReplicaLoader.LoadAsync(Guid.Empty, started.Log, started.Checkpoint, null, default)).State;
+        Assert.Equal((sessions, 2), (state.Sessions.Count, Zxid.EpochOf(state.LastZxid)));
+        Assert.Equal(endsSessions, state.Tree.Find("/lock"u8) is null);
+        Assert.NotNull(state.Tree.Find("/kept"u8));
+        Assert.Null(started.SqliteLog.ReadRaft());
+        Assert.Null(MemberFile.Read(latest));
+        Assert.False(started.SqliteLog.AllowsFounding);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Write_of_a_server_after_the_verification_prevents_the_recovery(int started)
+    {
+        string[] paths = [await _folders.CreateAsync(1, _log), await _folders.CreateAsync(2, _log)];
+        using var folders = Open(paths);
+        var recovery = new FolderRecovery(folders);
+        await using (var server = Start(paths[started]))
+            server.SqliteLog.Replace([_log.Create("/later").Rows[^1]], _log.Tail, raft: null);
+
+        var failure = await Assert.ThrowsAsync<DataFolderException>(
+            () => recovery.CompleteAsync([_log.Elect(2).Rows[^1]], allowsFounding: false));
+
+        Assert.Equal($"{paths[started]} is in use by another process", failure.Message);
+        Assert.NotNull(MemberFile.Read(paths[0]));
+    }
+
+    [Fact]
+    public async Task Permit_outlasts_a_waiting_start_and_ends_with_the_founding()
+    {
+        string path = await _folders.CreateAsync(1, _log);
+        await RecoverAsync([path], endsSessions: true, allowsFounding: true);
+        Assert.True(new FoundingFile(path).IsFolderOfEnsemble());
+        await using (var waiting = Start(path))
+            waiting.SqliteLog.Replace([], default, new RaftRow(1, 11));
+
+        await using var founder = Start(path);
+        Assert.True(founder.SqliteLog.AllowsFounding);
+        founder.SqliteLog.Replace([], default, new RaftRow(1, 11) { Term = 3 });
+
+        await using var afterKill = Start(_folders.Copy(path));
+        Assert.False(afterKill.SqliteLog.AllowsFounding);
+    }
+
+    private static async Task RecoverAsync(string[] paths, bool endsSessions, bool allowsFounding)
+    {
+        using var folders = Open(paths);
+        var recovery = new FolderRecovery(folders);
+        var rows = RecoveryRows.Create(await LoadAsync(folders), recovery.LastEpoch + 1, endsSessions, DateTimeOffset.UnixEpoch);
+        await recovery.CompleteAsync(rows, allowsFounding);
+    }
+}
