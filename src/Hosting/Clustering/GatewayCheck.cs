@@ -7,10 +7,11 @@ using Coordination.Hooks;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime;
+using Orleans.Serialization;
 
 namespace Coordination.Hosting.Clustering;
 
-/// <summary>Checks what the gateway port assumes about Orleans' internals, before a client connects.</summary>
+/// <summary>Checks what the two ports assume about Orleans' internals, before a client connects.</summary>
 internal static class GatewayCheck
 {
     /// <summary>Returns the bytes of a message without a body.</summary>
@@ -19,6 +20,7 @@ internal static class GatewayCheck
     public static void Run(IServiceProvider services)
     {
         CheckNames(services);
+        CheckPreamble(services);
         if (services.GetRequiredService<IOptions<EndpointOptions>>().Value.GatewayPort == 0)
             return;
         try
@@ -77,8 +79,28 @@ internal static class GatewayCheck
 
     private static void Set(object message, string name, object? value)
     {
-        var property = message.GetType().GetProperty(name) ?? throw new MissingMemberException("Message", name);
+        var property = message.GetType().GetProperty(name) ?? throw new MissingMemberException(message.GetType().Name, name);
         property.SetValue(message, value is string member ? Enum.Parse(property.PropertyType, member) : value);
+    }
+
+    private static void CheckPreamble(IServiceProvider services)
+    {
+        var silo = SiloAddress.New(IPAddress.Loopback, 1, 2);
+        try
+        {
+            var core = typeof(MessagingOptions).Assembly;
+            var type = core.GetType("Orleans.Runtime.Messaging.ConnectionPreamble", throwOnError: true)!;
+            object preamble = Activator.CreateInstance(type, nonPublic: true)!;
+            Set(preamble, "SiloAddress", silo);
+            var bytes = new ArrayBufferWriter<byte>();
+            services.GetRequiredService<ObjectSerializer>().Serialize(preamble, bytes, type);
+            if (!silo.Equals(SiloPipe.ReadSilo(services.GetRequiredService<Serializer>(), new(bytes.WrittenMemory))))
+                throw new InvalidDataException("the address of the silo is in another field");
+        }
+        catch (Exception failure)
+        {
+            throw OrleansHook.Failure(nameof(SiloPipe), $"a sample preamble fails ({failure.Message})", failure);
+        }
     }
 
     private static void CheckNames(IServiceProvider services)

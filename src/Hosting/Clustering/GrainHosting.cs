@@ -89,6 +89,7 @@ internal static class GrainHosting
                 OrleansDashboard.Install(silo);
         });
         builder.Services.AddGrains().AddSingleton<ICallRestrictions, CallRestrictions>();
+        SiloAdmission.Install(builder.Services);
         GatewayPort.Install(builder.Services, usesTls: options.SiloTls is not null);
         mode.Setup.ConfigureOrleans?.Invoke(builder.Services);
         return builder.Build();

@@ -1,9 +1,13 @@
+using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Coordination.Grains.Messages;
+using Microsoft.Extensions.DependencyInjection;
 using Orleans.Hosting;
+using Orleans.Runtime;
+using Orleans.Serialization;
 
 namespace Coordination.Cluster.Tests.Clustering;
 
@@ -61,6 +65,50 @@ public sealed partial class SiloPortTests
         Assert.Equal(1, await silo.WaitForExitAsync(TimeSpan.FromSeconds(60)));
         string line = Assert.Single(silo.Output.TrimEnd('\n').Split('\n'));
         Assert.Equal($"coordination: {option} {port}: 127.0.0.1:{port} is in use", line);
+    }
+
+    [Trait("Length", "long")]
+    [Fact]
+    public async Task Standalone_silo_rejects_an_unknown_silo_and_survives_damaged_preambles()
+    {
+        int port = FreePort.Take();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--silo-port", $"{port}"] });
+        await silo.ExpectOutputAsync(SiloProcess.StartedText);
+        var unknown = SiloAddress.New(IPAddress.Loopback, FreePort.Take(), 1);
+        byte[] preamble = CreatePreamble(unknown);
+        using var caller = new TcpClient { NoDelay = true };
+        await caller.ConnectAsync(IPAddress.Loopback, port);
+        foreach (byte[] chunk in preamble.Chunk(3))
+        {
+            await caller.GetStream().WriteAsync(chunk);
+            await Task.Delay(Wait.Short);
+        }
+        await silo.ExpectOutputAsync($"Rejecting the silo {unknown}");
+        var end = await Record.ExceptionAsync(() => Wait.ForAsync(caller.GetStream().CopyToAsync(Stream.Null)));
+        Assert.True(end is null or IOException, $"the connection stays open: {end}");
+
+        var random = new Random(1);
+        for (int i = 0; i < 100; i++)
+        {
+            byte[] damaged = [.. preamble];
+            damaged[random.Next(damaged.Length)] = (byte)random.Next(256);
+            using var connection = new TcpClient();
+            await connection.ConnectAsync(IPAddress.Loopback, port);
+            await connection.GetStream().WriteAsync(damaged);
+        }
+        await silo.WaitUntilReadyAsync();
+        Assert.DoesNotContain("Starting only Orleans again", silo.Output);
+    }
+
+    private static byte[] CreatePreamble(SiloAddress silo)
+    {
+        var type = Type.GetType("Orleans.Runtime.Messaging.ConnectionPreamble, Orleans.Core", throwOnError: true)!;
+        object preamble = Activator.CreateInstance(type)!;
+        type.GetProperty("SiloAddress")!.SetValue(preamble, silo);
+        using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        var bytes = new ArrayBufferWriter<byte>();
+        services.GetRequiredService<ObjectSerializer>().Serialize(preamble, bytes, type);
+        return [.. BitConverter.GetBytes(bytes.WrittenCount), .. bytes.WrittenSpan];
     }
 
     [GeneratedRegex(@"^  Orleans  clients 127\.0\.0\.1:(?<port>\d+)$", RegexOptions.Multiline)]
