@@ -61,10 +61,10 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         _verifier = new FolderVerifier(_folder, health, stopping);
         _disk = new DiskThread(_folder, _gate, log);
         _reporter = new MemberReporter(_gate, path, log, logger);
-        var handshakes = new Handshakes(_folder.Id, options.Cluster, options.Tls);
+        var handshakes = new Handshakes(_folder.Id, options.Cluster, options.Tls, _gate);
         _network = new PeerNetwork(_folder.Id, handshakes, _gate, log, stopping);
-        _sender = new CheckpointSender(_folder, _gate, handshakes, id => FindAddresses()[id], log, stopping);
-        ReportClient = new ReportClient(handshakes, id => FindAddresses()[id], _network.VersionOf);
+        _sender = new CheckpointSender(_folder, _gate, handshakes, FindAddresses, log, stopping);
+        ReportClient = new ReportClient(handshakes, FindAddresses, _network.VersionOf);
         ReportServer = new ReportServer(stopping);
         var member = new MemberOptions
         {
@@ -84,6 +84,8 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
             AutoReplace = options.AutoReplace,
             FormerFolders = _folder.Former,
             Digests = health.Digests,
+            Predecessors = _folder.Predecessors,
+            IgnoresSuccessor = options.IgnoresSuccessor,
         };
         _gate.Open(new Member(stored, member, _disk, this, repair), _network.Flush);
         _disk.Start();
@@ -170,11 +172,16 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="Copies.PeerScreen.BeginServing"/>
+    public void BeginServing() => _gate.Post(static member => member.Screen.BeginServing());
+
     /// <summary>Waits until <see cref="IsRemoved"/>. One caller waits at a time.</summary>
     public Task WaitForRemovalAsync(CancellationToken cancellationToken) =>
         (_removal = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task.WaitAsync(cancellationToken);
 
     public int? VersionOf(MemberId peer) => _network.VersionOf(peer);
+
+    public void Disconnect(MemberId peer) => _network.Disconnect(peer);
 
     public void Send(Message message)
     {
@@ -235,10 +242,7 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
             await Task.Delay(_poll);
     }
 
-    // The stored address of a server is outdated if it has moved, and that in the options if a reconfig has changed it.
-    private ILookup<int, EnsembleServer> FindAddresses() => (_gate.Read(static member => member.Log.LatestState)?.Servers ?? [])
-        .Concat(_options.Servers).Where(server => server.Id != _options.Self.Id && !server.IsWildcard)
-        .DistinctBy(static server => (server.Id, server.Address)).ToLookup(static server => server.Id);
+    private IEnumerable<EnsembleServer> FindAddresses(int server) => _gate.Read(member => member.Addresses.FindConnected(server));
 
     private void Tick()
     {
@@ -247,7 +251,7 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
             if (ticks < nextCheck)
                 continue;
             nextCheck = ticks + TicksPerCheck;
-            _network.Check(FindAddresses());
+            _network.Check(_gate.Read(static member => member.Addresses.ToDial));
             _reporter.Report();
             if (Health.Damage is var damage && damage != _gate.Read(static member => member.Damage))
                 _gate.Post(member => member.ReportDamage(damage));

@@ -37,6 +37,9 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
     /// <inheritdoc cref="Repairing.RepairOptions.AutoReplace"/>
     public bool AutoReplace { get; init; }
 
+    /// <inheritdoc cref="Repairing.RepairOptions.IgnoresSuccessor"/>
+    public bool IgnoresSuccessor { get; init; }
+
     /// <summary>How many megabytes of the folder are verified per second at most; 0 for none.</summary>
     public int VerifyRate { get; init; }
 }

@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Store;
 using Coordination.Ensemble.Transport;
@@ -8,7 +9,7 @@ using Coordination.Storage;
 namespace Coordination.Ensemble;
 
 /// <summary>Lets threads call the member one at a time, and stops it after its first failure.</summary>
-internal sealed class MemberGate(MemberClock clock) : IPeerListener
+internal sealed class MemberGate(MemberClock clock) : IPeerListener, IPeerScreen
 {
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource<Exception> _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -58,6 +59,13 @@ internal sealed class MemberGate(MemberClock clock) : IPeerListener
         },
         out _);
 
+    public Introduction Introduce() => Read(static member => member.Screen.Introduce());
+
+    public Objection Examine(NewPeer peer) => CallForHandshake(member => member.Screen.Examine(peer));
+
+    public string? Conclude(NewPeer peer, Objection own, Objection received) =>
+        CallForHandshake(member => member.Screen.Conclude(peer, own, received));
+
     public void Connected(MemberId peer) => Post(member => member.Connected(peer));
 
     public void Disconnected(MemberId peer) => Post(member => member.Disconnected(peer));
@@ -102,6 +110,9 @@ internal sealed class MemberGate(MemberClock clock) : IPeerListener
 
     private static LogCorruptException Failure(Exception reason) =>
         new($"this server has left its ensemble: {reason.Message}", reason);
+
+    private T CallForHandshake<T>(Func<Member, T> call) =>
+        TryCall(call, static (member, call) => call(member), out var result) ? result : throw new IOException("this server stops");
 
     private bool TryCall<TArgument, T>(TArgument argument, Func<Member, TArgument, T> call, out T result)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Repairing;
@@ -39,10 +40,9 @@ internal sealed class Suspension(string path, FolderHealth health, ILogger<Ensem
         var id = new MemberId(options.Self.Id, known?.Folder ?? 0);
         int elections = Stopwatch.GetElapsedTime(_lastEnd) < _healthyAfter ? _member?.Elections ?? 0 : 0;
         var member = _member = new SuspendedMember(id, this, new RepairRules(), elections);
+        var handshakes = new Handshakes(id, options.Cluster, options.Tls, new AddressOnly(options.Self.Host, options.Self.Port));
         // Without its id, the server cannot ask for a replacement. It only waits.
-        var network = _network = id.Folder == 0
-            ? null
-            : new PeerNetwork(id, new Handshakes(id, options.Cluster, options.Tls), this, _log, ending.Token);
+        var network = _network = id.Folder == 0 ? null : new PeerNetwork(id, handshakes, this, _log, ending.Token);
         var others = options.Servers.Where(server => server.Id != id.Server && !server.IsWildcard)
             .ToLookup(static server => server.Id);
         _ = network?.ListenAsync(listener, static (transfer, _) => transfer.Dispose());
@@ -119,5 +119,16 @@ internal sealed class Suspension(string path, FolderHealth health, ILogger<Ensem
         health.Emptied(cause);
         _log.GivingUp(cause);
         return true;
+    }
+
+    // Without its log, the server cannot examine the others. But they must recognize a copy, whose report would cost them a voter.
+    private sealed class AddressOnly(string host, int port) : IPeerScreen
+    {
+        public Introduction Introduce() => new(host, port);
+
+        public Objection Examine(NewPeer peer) => Objection.None;
+
+        public string? Conclude(NewPeer peer, Objection own, Objection received) =>
+            received == Objection.None ? null : "it knows this data folder at another address";
     }
 }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Coordination.Consensus;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
@@ -42,9 +43,14 @@ internal sealed class MemberFolder
         _raft = stored?.Server == server ? stored : new RaftRow(server, NewFolderId());
         if (_raft != stored)
             folder.SqliteLog.Replace([], default, _raft);
+        bool isStandalone = !_raft.HasJoined && folder.SqliteLog.ReadTail().Position > 0;
         // The data of a standalone silo is not a copy of anything.
-        Former = _raft.HasJoined || folder.SqliteLog.ReadTail().Position == 0 ? former : [];
+        Former = isStandalone ? [] : former;
+        Predecessors = isStandalone ? PredecessorFile.Read(folder.Path) : null;
     }
+
+    /// <inheritdoc cref="RepairOptions.Predecessors"/>
+    public IReadOnlyList<Guid>? Predecessors { get; }
 
     /// <inheritdoc cref="RepairOptions.FormerFolders"/>
     public IReadOnlyList<long> Former { get; }

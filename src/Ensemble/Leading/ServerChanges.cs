@@ -102,7 +102,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
             if (server.AdvertisedAddress is null && server.Member == raft.Id)
                 state.Write(state.Latest.With(state.Latest.Find(server.Id)!.Advertising(raft.Options.ClientAddress)));
             else if (isProbeDue && (server.Folder == 0 || server.AdvertisedAddress is null || !contacts.IsActive(server.Member)))
-                raft.Send(new Probe(raft.To(server.Member), _rounds.Current));
+                raft.SendProbe(server.Member, _rounds.Current);
             else if (server is { Role: SiloRole.Participant, IsVoter: false } && contacts.HasCaughtUp(server.Member))
                 state.Write(state.Latest.With(state.Latest.Find(server.Id)! with { IsVoter = true }));
         }

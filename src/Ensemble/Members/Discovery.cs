@@ -62,7 +62,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             _rounds.Begin();
             _responses.Clear();
             foreach (int id in reports.Servers)
-                raft.Send(new Probe(raft.To(new MemberId(id, 0)), _rounds.Current));
+                raft.SendProbe(new MemberId(id, 0), _rounds.Current);
         }
     }
 

@@ -13,4 +13,9 @@ internal interface IPeers
 
     /// <summary>The version of the protocol that a member has announced; null if it is not known.</summary>
     int? VersionOf(MemberId peer) => null;
+
+    /// <summary>Begins to close the connections to a member, if there are any. Either side can open another.</summary>
+    void Disconnect(MemberId peer)
+    {
+    }
 }

@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using Coordination.Consensus;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
-using Coordination.Ensemble.Rows;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
@@ -13,11 +13,17 @@ namespace Coordination.Ensemble.Members;
 internal sealed partial class Member
 {
     private readonly RepairOptions _repair;
+    // The members whose connections are being closed. Their remaining messages are ignored.
+    private readonly List<MemberId> _disconnecting = [];
     private PeerReports _reports;
     private HistoryGuard _guard;
     private SelfRepair _selfRepair;
     // Only for the leader.
     private Replacements? _replacements;
+
+    public AddressBook Addresses { get; private set; }
+
+    public PeerScreen Screen { get; private set; }
 
     /// <summary>The files of this member that are known to be damaged.</summary>
     public Damage Damage => _selfRepair.Damage;
@@ -29,6 +35,7 @@ internal sealed partial class Member
     public void Connected(MemberId member)
     {
         _raft.ReportConnectionChange(member);
+        _disconnecting.Remove(member);
         _reports.Connected(member);
         ProcessPending();
     }
@@ -38,16 +45,18 @@ internal sealed partial class Member
     {
         _selfRepair.Damage = damage;
         foreach (var peer in _reports.Current)
-            Answer(peer.From, number: 0);
+            Answer(peer.From, number: 0, witnessed: null);
     }
 
-    [MemberNotNull(nameof(_reports), nameof(_guard), nameof(_selfRepair), nameof(_discovery))]
+    [MemberNotNull(nameof(_reports), nameof(_guard), nameof(_selfRepair), nameof(_discovery), nameof(Addresses), nameof(Screen))]
     private void BeginReports()
     {
         _reports = new PeerReports(_raft);
         _guard = new HistoryGuard(_raft, _reports, _repair.Rules);
         _selfRepair = new SelfRepair(_raft, _reports, _repair.Rules);
         _discovery = new Discovery(_raft, _reports, _repair);
+        Addresses = new AddressBook(_raft, _reports, _repair.CopyRules);
+        Screen = new PeerScreen(_raft, Addresses, _guard, _repair);
         Health.ReadData = () => Damage != Damage.None ? DataState.Damaged
             : _repair.Digests.Differing.Count > 0 ? DataState.Different : DataState.Intact;
     }
@@ -62,19 +71,29 @@ internal sealed partial class Member
             throw new LogCorruptException("its log is damaged, and the leader has removed its folder from the ensemble");
     }
 
-    private void Answer(MemberId asker, long number)
+    private string? ExplainWaiting() => _discovery.Obstacle is { } obstacle && Screen.Strangers.Recent.FirstOrDefault() is { } other
+        ? $"{obstacle}. Also, {other.Description}. {other.Remedy}"
+        : _discovery.Obstacle;
+
+    // If the asker has another history, the mark is that of its copy. It would give up intact files, and cannot always know better.
+    private LogMark? FindWitnessed(Probe probe) =>
+        probe.Committed is { } row && Screen.Contradicts(row) ? null : _reports.FindWitnessed(probe.From);
+
+    private void Answer(MemberId asker, long number, LogMark? witnessed)
     {
         var state = Log.CommittedState;
+        var committed = state is not null && DurableCommitIndex > 0 ? Log.Find(DurableCommitIndex) : null;
         var report = new FolderReport(
             _discovery.Kind, _raft.Options.Participants, _raft.Options.ClientAddress, state?.Id ?? Guid.Empty, state?.Version ?? 0,
             state?.Find(asker.Server)?.Folder)
         {
             Term = Node.Term,
             HasLeader = Leader != MemberId.None,
-            Committed = state is not null && DurableCommitIndex > 0 && Log.FindTail(DurableCommitIndex) is { } tail
-                ? new LogMark(RowEntry.IdOf(tail).Term, tail.Position)
-                : null,
-            Witnessed = _reports.FindWitnessed(asker),
+            Committed = committed is { } row ? new LogMark(row.Term, row.Index) : null,
+            CommittedChecksum = committed?.Checksum,
+            Witnessed = witnessed,
+            Predecessors = state?.Predecessors,
+            Addresses = Addresses.Named,
             Damage = Damage,
             AutoReplace = _repair.AutoReplace,
             FormerFolders = state is null ? _repair.FormerFolders : null,
@@ -85,6 +104,12 @@ internal sealed partial class Member
 
     private void ReceiveReport(ProbeResponse response)
     {
+        if (!Screen.Review(response))
+        {
+            _disconnecting.Add(response.From);
+            _peers.Disconnect(response.From);
+            return;
+        }
         _guard.Check(response);
         _reports.Receive(response);
         _discovery.Receive(response);

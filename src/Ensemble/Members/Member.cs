@@ -50,11 +50,11 @@ internal sealed partial class Member
     /// <summary>The last row that the silo may read. Those after <see cref="DurableCommitIndex"/> are in memory.</summary>
     public long CommitIndex => _raft.CommitIndex;
 
-    /// <summary>Whether this server has had no leader for several elections, so that its clients should try another.</summary>
-    public bool HasLostMajority => _raft.TimeWithoutLeader > _raft.RequestTimeout;
+    /// <inheritdoc cref="RaftDriver.HasLostMajority"/>
+    public bool HasLostMajority => _raft.HasLostMajority;
 
     /// <inheritdoc cref="Discovery.Obstacle"/>
-    public string? Obstacle => Conflict ?? _discovery.Obstacle;
+    public string? Obstacle => Conflict ?? ExplainWaiting();
 
     /// <summary>Whether the silo must not serve: the ensemble has removed this folder, or there is a conflict.</summary>
     public bool IsRemoved => _discovery.IsRemoved || Conflict is not null;
@@ -108,6 +108,7 @@ internal sealed partial class Member
     public void Disconnected(MemberId member)
     {
         _raft.ReportConnectionChange(member);
+        _disconnecting.Remove(member);
         Node.ReportUnreachable(member);
         _leader?.Disconnected(member);
         _election.Disconnected(member);
@@ -174,13 +175,13 @@ internal sealed partial class Member
 
     private void Dispatch(Message message)
     {
-        if (_founding is not null)
+        if (_founding is not null || _disconnecting.Contains(message.From))
             return;
         switch (message)
         {
             case Probe probe:
                 _reports.Receive(probe);
-                Answer(probe.From, probe.Number);
+                Answer(probe.From, probe.Number, FindWitnessed(probe));
                 break;
             case ProbeResponse response:
                 ReceiveReport(response);
@@ -194,6 +195,9 @@ internal sealed partial class Member
                 break;
             case CommandResponse response when Find<PendingCommand>(response.Number) is { } command:
                 command.Response = response.Result;
+                break;
+            // A leader that ignores Raft must lose its quorum, so these do not count as contact.
+            case ForwardRequest when _guard.Contradiction is not null:
                 break;
             case ForwardRequest request:
                 // The responses to heartbeats can wait behind many of these.
@@ -271,7 +275,10 @@ internal sealed partial class Member
         int epoch = (int)Math.Max(Log.Last.Term, options.LastEpoch) + 1;
         var start = RowEntry.BeginEpoch(Log.Tail, epoch, now).Row;
         var id = new Guid([.. BitConverter.GetBytes(Id.Folder), .. BitConverter.GetBytes(options.Seed)]);
-        var state = new EnsembleState(id, start.LastZxid + 1, servers, Registrations: 0, Silos: []);
+        var state = new EnsembleState(id, start.LastZxid + 1, servers, Registrations: 0, Silos: [])
+        {
+            Predecessors = _repair.Predecessors,
+        };
         var members = RowEntry.ChangeState(start.AsTail(), state, changesMembers: true, now).Row;
         _founding = new StoredMember(Id, new StoredState(epoch, MemberId.None, members.Position, state), members.AsTail(), []);
         _disk.BeginWrite(new FolderWrite(null, Log.Tail, [start, members], _founding.State));

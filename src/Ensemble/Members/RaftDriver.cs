@@ -103,6 +103,9 @@ internal sealed class RaftDriver
     /// <summary>Whether there has been no leader for longer than an election takes.</summary>
     public bool IsLeaderless => TimeWithoutLeader > LeaderTimeout;
 
+    /// <summary>Whether this server has had no leader for several elections, so that its clients should try another.</summary>
+    public bool HasLostMajority => TimeWithoutLeader > RequestTimeout;
+
     /// <inheritdoc cref="StoreRules.FindCommitIndex"/>
     public long CommitIndex => Options.StoreRules.FindCommitIndex(Node.CommitIndex, Log.Tail.Position);
 
@@ -129,6 +132,8 @@ internal sealed class RaftDriver
         else
             _peers.Send(message);
     }
+
+    public void SendProbe(MemberId member, long number) => Send(new Probe(To(member), number) { Committed = Node.Committed });
 
     public void Tick()
     {

@@ -117,6 +117,8 @@ internal static class MessageCodec
                 break;
             case Probe probe:
                 Begin(Kind.Probe, probe.Number);
+                if (probe.Committed is { } committed)
+                    WriteId(buffer, committed);
                 break;
             case ProbeResponse response:
                 Begin(Kind.ProbeResponse, response.Number);
@@ -180,7 +182,7 @@ internal static class MessageCodec
             Kind.TurnRequest => new TurnRequest(header, body.ReadLong()),
             Kind.TurnGrant => new TurnGrant(header, body.ReadLong(), body.ReadLong()),
             Kind.TurnRelease => new TurnRelease(header, body.ReadLong()),
-            Kind.Probe => new Probe(header, body.ReadLong()),
+            Kind.Probe => new Probe(header, body.ReadLong()) { Committed = body.Remaining > 0 ? ReadId(ref body) : null },
             Kind.ProbeResponse => new ProbeResponse(header, body.ReadLong(), EnsembleJson.Decode<FolderReport>(body.ReadUtf8())),
             Kind.RepairRequest => new RepairRequest(header),
             Kind.CommandRequest => new CommandRequest(header, body.ReadLong(), EnsembleJson.Decode<Command>(body.ReadUtf8())),
@@ -230,6 +232,15 @@ internal static class MessageCodec
 
     public static UInt128 ReadChecksum(ref JuteReader body) => new((ulong)body.ReadLong(), (ulong)body.ReadLong());
 
+    public static void WriteId(JuteBuffer buffer, EntryId id)
+    {
+        buffer.WriteLong(id.Index);
+        buffer.WriteLong(id.Term);
+        WriteChecksum(buffer, id.Checksum);
+    }
+
+    public static EntryId ReadId(ref JuteReader body) => new(body.ReadLong(), body.ReadLong(), ReadChecksum(ref body));
+
     private static AppendRequest ReadAppend(Header header, ref JuteReader body)
     {
         long commit = body.ReadLong();
@@ -248,13 +259,4 @@ internal static class MessageCodec
 
     private static RowEntry ReadEntry(ref JuteReader body, EntryId previous) =>
         new(ReadRow(ref body, new LogTail(previous.Index, 0, previous.Checksum)));
-
-    private static void WriteId(JuteBuffer buffer, EntryId id)
-    {
-        buffer.WriteLong(id.Index);
-        buffer.WriteLong(id.Term);
-        WriteChecksum(buffer, id.Checksum);
-    }
-
-    private static EntryId ReadId(ref JuteReader body) => new(body.ReadLong(), body.ReadLong(), ReadChecksum(ref body));
 }

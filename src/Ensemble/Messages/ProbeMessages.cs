@@ -1,9 +1,14 @@
+using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 
 namespace Coordination.Ensemble.Messages;
 
 /// <summary>Asks a server what its data folder contains. The recipient's folder is not known yet, and is 0 in the header.</summary>
-internal sealed record Probe(Header Header, long Number) : Message(Header);
+internal sealed record Probe(Header Header, long Number) : Message(Header)
+{
+    /// <summary>The sender's last committed row; null if it has an earlier version, or cannot read its folder.</summary>
+    public EntryId? Committed { get; init; }
+}
 
 internal sealed record ProbeResponse(Header Header, long Number, FolderReport Report) : Message(Header);
 
@@ -38,6 +43,16 @@ internal sealed record FolderReport(
 
     /// <summary>Digests of the tree of the server's silo.</summary>
     public IReadOnlyList<RowDigest>? Digests { get; init; }
+
+    // Servers before version 6 of the protocol neither send nor read these.
+
+    public UInt128? CommittedChecksum { get; init; }
+
+    /// <inheritdoc cref="Servers.EnsembleState.Predecessors"/>
+    public IReadOnlyList<Guid>? Predecessors { get; init; }
+
+    /// <summary>The addresses that the server uses, as <c>ID=HOST:PORT</c>.</summary>
+    public IReadOnlyList<string>? Addresses { get; init; }
 }
 
 /// <summary>Asks a member for its checkpoint, because that of the sender is damaged.</summary>

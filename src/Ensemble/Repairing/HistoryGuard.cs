@@ -2,6 +2,7 @@ using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
+using Coordination.Ensemble.Transport;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Repairing;
@@ -13,11 +14,20 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
     /// <summary>Why this member stays out of its ensemble although its folder is intact; null if it does not.</summary>
     public string? Contradiction { get; private set; }
 
+    /// <summary>Makes the member ignore Raft and keep its files, until its process ends.</summary>
+    public void Stop(string reason) => Contradiction ??= reason;
+
+    /// <param name="other">The server with the other history.</param>
+    public void StopForFork(string other) => Stop(
+        $"{other} lacks writes that this server has committed up to zxid 0x{raft.Log.Committed.LastZxid:x}, so a server has "
+        + "started from an older copy of its folder. This folder is unchanged. Save what you need from it, empty it, and run "
+        + $"'coordination ensemble replace {raft.Id.Server}'");
+
     /// <exception cref="LogCorruptException">This folder is outdated.</exception>
     public void Check(ProbeResponse response)
     {
         // A probe to an unknown folder is answered to its sender, so the mark is that of this folder.
-        if (response.To == raft.Id && response.Report.Witnessed is { } mark
+        if (Contradiction is null && response.To == raft.Id && response.Report.Witnessed is { } mark
             && rules.IsOutdated(new LogMark(raft.Node.Term, raft.Node.Last.Index), mark))
         {
             throw Outdated(response.From, mark);
@@ -44,6 +54,9 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
                 return rules.CanWin(MarkOf(request.Last), reports.Committed);
             // A leader of an earlier version reports no mark, but commits only what this member has confirmed.
             case HeartbeatRequest request when rules.IsOutdated(new(0, node.Last.Index), new(0, request.Commit)):
+                // A heartbeat cannot show whether the leader has another history. Its next report does.
+                if (raft.VersionOf(message.From) >= Hello.IntroductionVersion)
+                    return false;
                 throw Outdated(message.From, new LogMark(message.Term, request.Commit));
             case AppendRequest request when Contradicts(request):
                 return StayOut(message.From);
@@ -79,9 +92,7 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
     {
         if (!rules.StaysOutOfOtherHistory)
             return true;
-        Contradiction = $"the leader, server {leader.Server}, lacks writes that this server has committed up to zxid "
-            + $"0x{raft.Log.Committed.LastZxid:x}, so a server has started from an older copy of its folder. This folder is "
-            + $"unchanged. Save what you need from it, empty it, and run 'coordination ensemble replace {raft.Id.Server}'";
+        StopForFork($"the leader, server {leader.Server},");
         return false;
     }
 

@@ -118,5 +118,5 @@ internal sealed class PeerReports(RaftDriver raft)
             _witnessed[member.Server] = (member.Folder, mark);
     }
 
-    private void Ask(int server) => raft.Send(new Probe(raft.To(new MemberId(server, 0)), _number));
+    private void Ask(int server) => raft.SendProbe(new MemberId(server, 0), _number);
 }

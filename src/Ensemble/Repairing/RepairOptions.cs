@@ -1,3 +1,5 @@
+using Coordination.Ensemble.Copies;
+
 namespace Coordination.Ensemble.Repairing;
 
 /// <summary>How a member deals with lost and damaged folders.</summary>
@@ -15,5 +17,13 @@ internal sealed record RepairOptions
     /// <summary>The digests that the silo of this server records.</summary>
     public TreeDigests Digests { get; init; } = new();
 
+    /// <summary>The predecessors of the ensemble that this folder founds; null unless it was recovered.</summary>
+    public IReadOnlyList<Guid>? Predecessors { get; init; }
+
+    /// <summary>Whether this server serves although it finds an ensemble that was recovered from its own.</summary>
+    public bool IgnoresSuccessor { get; init; }
+
     public RepairRules Rules { get; init; } = new();
+
+    public CopyRules CopyRules { get; init; } = new();
 }

@@ -1,4 +1,5 @@
 using Coordination.Consensus;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Servers;
@@ -31,6 +32,9 @@ internal sealed class EnsembleStore(
     public int? LeaderId => gate.Read(static member => member.Leader == MemberId.None ? (int?)null : member.Leader.Server);
 
     public MemberStatus Status => gate.Read(static member => member.ReadStatus());
+
+    /// <inheritdoc cref="Strangers"/>
+    public List<Stranger> ReadStrangers() => gate.Read(static member => member.Screen.Strangers.Recent.ToList());
 
     public bool IsInSyncWith(EnsembleServer server) => gate.Read(member => member.IsInSyncWith(server.Member));
 

@@ -3,15 +3,17 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Coordination.Consensus;
-using Coordination.Protocol;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Servers;
+using Coordination.Protocol;
 
 namespace Coordination.Ensemble.Transport;
 
 /// <summary>Opens and accepts connections between members, and authenticates the other side.</summary>
 /// <param name="cluster">The name that both sides must have.</param>
 /// <param name="tls">Null for connections without encryption, which never leave the machine.</param>
-internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
+/// <param name="screen">Null to announce nothing, and to accept every authenticated server.</param>
+internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IPeerScreen? screen = null)
 {
     private const string Hint =
         "Do both servers have the same --ensemble-secret-file, or certificates of the same authority for the name silo.CLUSTER?";
@@ -35,7 +37,7 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
                     throw new IOException("connections to other machines need --ensemble-secret-file or --silo-tls");
                 // The resolution of a name does not always observe the token.
                 await socket.ConnectAsync(server.Host, server.Port, timeout.Token).AsTask().WaitAsync(timeout.Token);
-                var (frames, peer) = await GreetAsync(socket, isServer: false, purpose, timeout.Token);
+                var (frames, peer) = await GreetAsync(socket, dialled: server.Id, purpose, timeout.Token);
                 return peer.From.Server == server.Id ? (frames, peer) : throw new IOException($"it is server {peer.From.Server}");
             }
             catch (Exception failure) when (FrameStream.IsConnectionFailure(failure))
@@ -53,7 +55,7 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(_timeout);
-        return await GreetAsync(socket, isServer: true, Purpose.Messages, timeout.Token);
+        return await GreetAsync(socket, dialled: null, Purpose.Messages, timeout.Token);
     }
 
     // A socket for both families reports 127.0.0.2 as ::ffff:127.0.0.2, which .NET does not count as loopback.
@@ -61,7 +63,7 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
         IPAddress.IsLoopback(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
 
     private async Task<(FrameStream, Hello)> GreetAsync(
-        Socket socket, bool isServer, Purpose purpose, CancellationToken cancellationToken)
+        Socket socket, int? dialled, Purpose purpose, CancellationToken cancellationToken)
     {
         socket.NoDelay = true;
         SendQueue.LimitUnsentBytes(socket);
@@ -76,12 +78,18 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
                 await Task.Yield();
                 var encrypted = new SslStream(stream);
                 stream = encrypted;
-                await tls.AuthenticateAsync(encrypted, isServer, cancellationToken);
+                await tls.AuthenticateAsync(encrypted, isServer: dialled is null, cancellationToken);
             }
             var frames = new FrameStream(stream);
-            await frames.WriteFrameAsync(new Hello(Hello.CurrentVersion, cluster, self, purpose).Write, cancellationToken);
+            var hello = new Hello(Hello.CurrentVersion, cluster, self, purpose) { Introduction = screen?.Introduce() };
+            await frames.WriteFrameAsync(hello.Write, cancellationToken);
             var peer = Hello.Read((await frames.ReadAsync(Hello.MaxLength, cancellationToken)).Span);
-            Check(peer);
+            if (peer.Cluster != cluster)
+                throw new WrongPeerException($"its --cluster is not {cluster}");
+            // Before the ids are compared, since a successor can have other ids at the same addresses.
+            await ScreenAsync(frames, new NewPeer(peer.From, peer.Introduction, dialled), cancellationToken);
+            if (peer.From.Server == self.Server)
+                throw new WrongPeerException($"it has the id of this server, {self.Server}");
             return (frames, peer);
         }
         catch (Exception failure) when (failure is AuthenticationException or IOException or MalformedRecordException)
@@ -92,12 +100,20 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls)
         }
     }
 
-    private void Check(Hello peer)
+    private async Task ScreenAsync(FrameStream frames, NewPeer peer, CancellationToken cancellationToken)
     {
-        if (peer.Cluster != cluster)
-            throw new WrongPeerException($"its --cluster is not {cluster}");
-        if (peer.From.Server == self.Server)
-            throw new WrongPeerException($"it has the id of this server, {self.Server}");
+        if (screen is null)
+            return;
+        var own = screen.Examine(peer);
+        var received = Objection.None;
+        if (peer.Introduction is not null)
+        {
+            await frames.WriteFrameAsync(buffer => buffer.WriteByte((byte)own), cancellationToken);
+            var frame = await frames.ReadAsync(Hello.MaxLength, cancellationToken);
+            received = (Objection)new JuteReader(frame.Span).ReadByte();
+        }
+        if (screen.Conclude(peer, own, received) is { } reason)
+            throw new WrongPeerException(reason);
     }
 
     private sealed class WrongPeerException(string message) : IOException(message);

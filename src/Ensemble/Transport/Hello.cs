@@ -1,6 +1,7 @@
 using Coordination.Consensus;
-using Coordination.Protocol;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Servers;
+using Coordination.Protocol;
 
 namespace Coordination.Ensemble.Transport;
 
@@ -10,13 +11,18 @@ namespace Coordination.Ensemble.Transport;
 /// <param name="Purpose">What follows. The side that opens the connection decides.</param>
 internal sealed record Hello(int Version, string Cluster, MemberId From, Purpose Purpose)
 {
-    public const int CurrentVersion = 5;
+    public const int CurrentVersion = 6;
     public const int ReportVersion = 3;
     // From this version on, a server knows EnsembleState.ListVersion.
     public const int ListVersion = 4;
     // From this version on, a server can verify the rows of LogFormat.DigestLevel.
     public const int DigestVersion = 5;
+    // From this version on, a server sends an introduction.
+    public const int IntroductionVersion = 6;
     public const int MaxLength = 2048;
+
+    /// <summary>Earlier versions ignore it. If both sides have one, each then sends its <see cref="Objection"/>.</summary>
+    public Introduction? Introduction { get; init; }
 
     private static ReadOnlySpan<byte> Magic => "CoEn"u8;
 
@@ -27,7 +33,10 @@ internal sealed record Hello(int Version, string Cluster, MemberId From, Purpose
         if (!body.TryTake(Magic))
             throw new MalformedRecordException("the other side is not a silo");
         var hello = new Hello(
-            body.ReadInt(), body.ReadString(), new MemberId(body.ReadInt(), body.ReadLong()), (Purpose)body.Take(1)[0]);
+            body.ReadInt(), body.ReadString(), new MemberId(body.ReadInt(), body.ReadLong()), (Purpose)body.Take(1)[0])
+        {
+            Introduction = body.Remaining > 0 ? Introduction.Read(ref body) : null,
+        };
         return hello is { Version: >= 1, From: { Server: >= 0 and <= EnsembleServer.MaxId, Folder: not 0 } }
             && Enum.IsDefined(hello.Purpose)
             ? hello
@@ -42,6 +51,7 @@ internal sealed record Hello(int Version, string Cluster, MemberId From, Purpose
         buffer.WriteInt(From.Server);
         buffer.WriteLong(From.Folder);
         buffer.WriteByte((byte)Purpose);
+        Introduction?.Write(buffer);
     }
 }
 

@@ -86,6 +86,13 @@ internal sealed class PeerNetwork(
         }
     }
 
+    /// <summary>Closes the connections on another thread, because that can call the member.</summary>
+    public void Disconnect(MemberId peer)
+    {
+        foreach (var connection in _connections.Where(connection => connection.Peer == peer))
+            _ = Task.Run(() => connection.Close("its report shows another history or ensemble"), CancellationToken.None);
+    }
+
     public void Close()
     {
         foreach (var connection in _connections)

@@ -44,6 +44,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private Suspension? _suspension;
     private int _repairsInARow;
     private long _lastDamage;
+    private bool _hasServed;
 
     public override TimeSpan? SyncLimit => SharedLog.SyncLimitOf(Options);
 
@@ -106,6 +107,11 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         // A leader of an earlier version publishes the address of each entry, so it must not be a guess.
         string address = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : $"{Options.ClientEndPoint}";
         var entered = await SharedLog.RegisterAsync(_store.Silos, state, Options, address, cancellationToken);
+        // As late as possible, which gives a successor the most time to be found.
+        _node!.BeginServing();
+        if (_node.Conflict is { } conflict)
+            throw new SiloRestartException(conflict);
+        _hasServed = true;
         return new EnsembleView(state.Replica.Identity, Options.PeerType, entered, _store);
     }
 
@@ -249,6 +255,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         return ensemble with
         {
             AwaitsImport = AwaitsImport,
+            IgnoresSuccessor = ensemble.IgnoresSuccessor || _hasServed,
             ClientAddress = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : "",
             Tls = Options.SiloTls is { } tls ? new CertificateTls(tls, Options.Cluster, Logging) : ensemble.Tls,
         };

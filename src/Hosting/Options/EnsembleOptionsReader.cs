@@ -48,6 +48,7 @@ internal static class EnsembleOptionsReader
             LastEpoch = Engine.Zxid.EpochOf(options.FirstZxid),
             NoFounding = options[KnownOptions.NoFounding],
             AutoReplace = options[KnownOptions.AutoReplace],
+            IgnoresSuccessor = options[KnownOptions.IgnoreSuccessor],
             VerifyRate = options[KnownOptions.VerifyRate],
         };
     }

@@ -20,6 +20,7 @@ internal static class KnownOptions
     public static readonly NumberOption LeaderPriority = new("leader-priority", 0, 0, 1000);
     public static readonly FlagOption NoFounding = new("no-founding", false);
     public static readonly FlagOption AutoReplace = new("auto-replace", false);
+    public static readonly FlagOption IgnoreSuccessor = new("ignore-successor", false);
     public static readonly NumberOption VerifyRate = new("verify-rate", 1, 0, 1000);
     public static readonly FlagOption ReconfigEnabled = new("reconfig-enabled", true);
 

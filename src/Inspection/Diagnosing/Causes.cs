@@ -27,6 +27,7 @@ internal static class Causes
     public const string MissingServer = "missing-server";
     public const string Damaged = "damaged";
     public const string DifferentTree = "different-tree";
+    public const string OtherEnsemble = "other-ensemble";
     public const string SlowedClient = "slowed-client";
     public const string TakingTurns = "taking-turns";
     public const string Jobs = "jobs";
@@ -44,6 +45,6 @@ internal static class Causes
         DeadLetters, HangingClaim, OverdueQueue, HighCounter,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, LowDiskSpace, SlowedClient, TakingTurns, Jobs,
+        Damaged, DifferentTree, OtherEnsemble, LowDiskSpace, SlowedClient, TakingTurns, Jobs,
     ];
 }

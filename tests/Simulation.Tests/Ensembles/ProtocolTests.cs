@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Messages;
@@ -17,6 +18,26 @@ namespace Coordination.Simulation.Tests.Ensembles;
 public sealed class ProtocolTests
 {
     private static readonly Header _header = new(new MemberId(1, 11), new MemberId(2, 22), 3);
+    private static readonly Hello _hello = new(Hello.CurrentVersion, "cluster", _header.From, Purpose.Messages)
+    {
+        Introduction = new Introduction("host", 2888)
+        {
+            Ensemble = Guid.AllBitsSet,
+            Predecessors = [new Guid(1, 2, 3, new byte[8])],
+            Committed = new EntryId(4, 5, UInt128.MaxValue),
+            HasLeader = true,
+        },
+    };
+
+    [Fact]
+    public void Introduction_follows_the_released_hello()
+    {
+        byte[] released = Encode((_hello with { Introduction = null }).Write);
+        byte[] frame = Encode(_hello.Write);
+        Assert.Equal(released, frame[..released.Length]);
+        Assert.Null(Hello.Read(released).Introduction);
+        Assert.Equal(frame, Encode(Hello.Read(frame).Write));
+    }
 
     [Fact]
     public void Messages_survive_a_round_trip()
@@ -45,6 +66,7 @@ public sealed class ProtocolTests
         [
             .. Messages().Select(static message => (Encode(message), (Action<byte[]>)(static frame => Decode(frame)))),
             (Encode(new Hello(1, "cluster", _header.From, Purpose.Transfer).Write), static frame => Hello.Read(frame)),
+            (Encode(_hello.Write), static frame => Hello.Read(frame)),
             (Encode(new TransferHeader(1, Guid.Empty, new byte[32], default, 1).Write), static frame => TransferHeader.Read(frame)),
         ];
         int rejected = 0;
@@ -103,7 +125,7 @@ public sealed class ProtocolTests
             new VoteResponse(_header, true, false), new TimeoutNowRequest(_header), new ProposalRequest(_header, change.Id, write),
             new ReadIndexRequest(_header, 1), new ReadIndexResponse(_header, 1, 2), new TurnRequest(_header, 1),
             new TurnGrant(_header, 1, 2),
-            new TurnRelease(_header, 1), new Probe(_header, 1),
+            new TurnRelease(_header, 1), new Probe(_header, 1), new Probe(_header, 1) { Committed = write.Id },
             new HealthRequest(_header),
             new HealthResponse(_header, new(1, true, false, DiskState.Slow, TimeSpan.FromSeconds(2), 3, 4, DataState.Damaged)),
             new ForwardRequest(_header, [1, 2]), new FlushReport(_header, write.Id),
@@ -111,6 +133,7 @@ public sealed class ProtocolTests
             new ProbeResponse(_header, 1, new FolderReport(FolderKind.Joining, "", "", Guid.Empty, 1, 2)
             {
                 Witnessed = new(1, 2), Damage = Damage.Log, FormerFolders = [3], Digests = [new(4, ulong.MaxValue)],
+                CommittedChecksum = UInt128.MaxValue, Predecessors = [Guid.AllBitsSet], Addresses = ["1=a:1"],
             }),
             new RepairRequest(_header),
             new CommandRequest(_header, 1, new Command(CommandKind.Add) { Server = state.Servers[0], Entry = silo, Version = 1 }),

@@ -81,18 +81,8 @@ public sealed class RepairTests(ITestOutputHelper output)
         }
     }
 
-    private static string? Play(string scenario, int seed, RepairRules rules)
-    {
-        try
-        {
-            _scenarios[scenario](new RepairRun(seed, rules));
-            return null;
-        }
-        catch (Exception failure) when (failure is Simulating.SimulationFailure or InvariantViolationException)
-        {
-            return failure is InvariantViolationException ? $"invariant: {failure.Message}" : failure.Message;
-        }
-    }
+    private static string? Play(string scenario, int seed, RepairRules rules) =>
+        RepairRun.Play(_scenarios[scenario], seed, new Mutation { Repair = rules }, static world => new Network(world));
 
     // The options of the first server name only itself.
     private static SimulatedServer LoseFounder(RepairRun run)
@@ -331,7 +321,11 @@ public sealed class RepairTests(ITestOutputHelper output)
         var servers = StopAllAndRestoreOne(run);
         var intact = servers[0].Disk.Tail;
         foreach (var server in servers)
+        {
             server.IsUnchecked = true;
+            // The leader's rows must show the fork, as they do between two reports. CopyTests has the other case.
+            server.Repair = server.Repair with { CopyRules = new IgnoresForks() };
+        }
         servers[1].Start();
         servers[2].Start();
         run.Until(() => run.Leader?.Member!.Node is { } node && node.Committed.Term == node.Term, "no leader");

@@ -91,7 +91,7 @@ internal sealed class Faults(World world, Network network, int founders)
                     each.Trim(kept: world.Random.Next(5));
                 break;
             case 11:
-                network.Disconnect(server.Id);
+                network.Disconnect(server);
                 break;
             case 12:
                 Execute(server, new Command(CommandKind.Transfer) { ServerId = world.Any(world.Servers).Id.Server });

@@ -46,6 +46,13 @@ internal sealed class Ledger
             (_written[row.Checksum], previous) = ((row, previous.Checksum), row.AsTail());
     }
 
+    /// <summary>Records the rows that copies of another ensemble's folders can contain.</summary>
+    public void Inherit(Ledger original)
+    {
+        foreach (var (checksum, row) in original._written)
+            _written[checksum] = row;
+    }
+
     public void Committed(LogTail tail)
     {
         var rows = new Stack<LogRow>();

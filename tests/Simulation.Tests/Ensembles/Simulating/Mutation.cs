@@ -1,5 +1,7 @@
 using Coordination.Consensus;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Members;
+using Coordination.Ensemble.Recovering;
 using Coordination.Ensemble.Repairing;
 using Coordination.Server.Forwarding;
 
@@ -13,6 +15,10 @@ internal class Mutation
     public virtual StoreRules StoreRules { get; } = new();
 
     public RepairRules Repair { get; init; } = new();
+
+    public CopyRules Copies { get; init; } = new();
+
+    public RecoveryRules Recovery { get; init; } = new();
 
     public virtual ForwardingRules Forwarding { get; } = new();
 
@@ -57,6 +63,8 @@ internal class Mutation
     {
         Mutation mutation => mutation,
         RepairRules repair => new() { Repair = repair },
+        CopyRules copies => new() { Copies = copies },
+        RecoveryRules recovery => new() { Recovery = recovery },
         var rules => new ReplacedRules(rules),
     };
 

@@ -6,7 +6,7 @@ using Coordination.Ensemble.Rows;
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
 /// <summary>Loses, repeats, delays and reorders messages. Links can be narrow, and cut in one direction.</summary>
-internal sealed class Network(World world)
+internal class Network(World world)
 {
     private readonly Dictionary<(int From, int To), long> _cutUntil = [];
     private readonly Dictionary<(MemberId From, MemberId To), List<ForwardRequest>> _forwarded = [];
@@ -25,7 +25,7 @@ internal sealed class Network(World world)
     }
 
     /// <summary>Connects a server to the running ones, if either knows the address of the other.</summary>
-    public void Connect(SimulatedServer server)
+    public virtual void Connect(SimulatedServer server)
     {
         if (server.Member is null)
             return;
@@ -39,12 +39,20 @@ internal sealed class Network(World world)
         }
     }
 
-    public void Disconnect(MemberId peer)
+    /// <summary>Closes all connections of a server.</summary>
+    public virtual void Disconnect(SimulatedServer closing)
     {
+        var peer = closing.Id;
         int inFlight = world.IsQuiet ? world.LinkDelay + 9 : 0;
         foreach (var server in world.Servers.Where(server => server.Id != peer))
             server.After(inFlight + world.Random.Next(10), member => member.Disconnected(peer));
     }
+
+    /// <summary>Closes the connections to a member with another history, which must not exist in this network.</summary>
+    public virtual void Reject(SimulatedServer server, MemberId peer) =>
+        throw new SimulationFailure($"lost row: {server.Id} finds another history at {peer}");
+
+    public virtual int? VersionOf(SimulatedServer server, MemberId peer) => null;
 
     public void Send(SimulatedServer sender, Message message)
     {
@@ -56,17 +64,17 @@ internal sealed class Network(World world)
         if (message is RepairResponse)
         {
             if (!IsLost(message.Header))
-                Deliver(message.To, _ => world.Servers[message.To.Server - 1].Restore(Damage.Checkpoint));
+                Deliver(sender, message.To, _ => FindRecipient(sender, message.To)?.Restore(Damage.Checkpoint));
             return;
         }
         if (message is ForwardRequest request && world.HasFaults)
-            RepeatEarlierTerm(request);
+            RepeatEarlierTerm(sender, request);
         bool isLost = IsLost(message.Header);
         if (world.IsTraced && message is not (HeartbeatRequest or HeartbeatResponse))
             world.Trace($"{message}{(isLost ? " is lost" : "")}");
         if (isLost)
             return;
-        if (world.Servers[message.To.Server - 1] is { Suspended: { } suspended } recipient)
+        if (FindRecipient(sender, message.To) is { Suspended: { } suspended } recipient)
         {
             world.Clock.After(1 + world.LinkDelay, () =>
             {
@@ -75,28 +83,34 @@ internal sealed class Network(World world)
             });
             return;
         }
-        if (Narrow.TryCarry(sender, message, each => Deliver(each.To, member => member.Receive(each))))
+        if (Narrow.TryCarry(sender, message, each => Deliver(sender, each.To, member => member.Receive(each))))
             return;
-        Deliver(message.To, member => member.Receive(message));
+        Deliver(sender, message.To, member => member.Receive(message));
         if (world.HasFaults && world.Chance(0.03))
-            Deliver(message.To, member => member.Receive(message));
+            Deliver(sender, message.To, member => member.Receive(message));
     }
 
+    protected World World => world;
+
+    protected bool IsCut(MemberId from, MemberId to) => _cutUntil.GetValueOrDefault((from.Server, to.Server)) > world.Clock.Now;
+
+    protected virtual SimulatedServer? FindRecipient(SimulatedServer sender, MemberId to) => world.Servers[to.Server - 1];
+
+    protected virtual bool CanTransfer(SimulatedServer sender, MemberId to) => true;
+
     // Random delays are too short for a message to reach the same leader in a later term, when its numbers are in use again.
-    private void RepeatEarlierTerm(ForwardRequest request)
+    private void RepeatEarlierTerm(SimulatedServer sender, ForwardRequest request)
     {
         if (!_forwarded.TryGetValue((request.From, request.To), out var earlier))
             _forwarded[(request.From, request.To)] = earlier = [];
         if (earlier is [var first, ..] && first.Term < request.Term)
         {
             foreach (var old in earlier.Take(world.Random.Next(4)))
-                Deliver(old.To, member => member.Receive(old));
+                Deliver(sender, old.To, member => member.Receive(old));
             earlier.Clear();
         }
         earlier.Add(request);
     }
-
-    private bool IsCut(MemberId from, MemberId to) => _cutUntil.GetValueOrDefault((from.Server, to.Server)) > world.Clock.Now;
 
     private bool IsLost(Header header) => IsCut(header.From, header.To) || (world.HasFaults && world.Chance(0.02));
 
@@ -111,16 +125,17 @@ internal sealed class Network(World world)
             sender.After(10, _ => Transfer(sender, header, checkpoint));
             return;
         }
-        bool isSent = leads && !IsLost(header) && !sender.Damage.HasFlag(Damage.Checkpoint);
+        bool isSent = leads && !IsLost(header) && !sender.Damage.HasFlag(Damage.Checkpoint) && CanTransfer(sender, header.To);
         world.Trace($"checkpoint up to {checkpoint.Tail.Position} from {header}{(isSent ? "" : " fails")}");
         if (isSent)
-            Deliver(header.To, member => member.Receive(header, checkpoint));
+            Deliver(sender, header.To, member => member.Receive(header, checkpoint));
         sender.After(100, member => member.ReportCheckpoint(header.To, isSent));
     }
 
-    private void Deliver(MemberId to, Action<Ensemble.Members.Member> receive)
+    private void Deliver(SimulatedServer sender, MemberId to, Action<Ensemble.Members.Member> receive)
     {
-        var recipient = world.Servers[to.Server - 1];
+        if (FindRecipient(sender, to) is not { } recipient)
+            return;
         int delay = world.HasFaults && world.Chance(0.03) ? world.Random.Next(1_000) : 1 + world.Random.Next(8);
         long arrival = world.Clock.Now + delay + world.LinkDelay;
         // A healthy connection keeps the order. The ensemble promises progress only with such connections.
@@ -128,7 +143,7 @@ internal sealed class Network(World world)
             arrival = _lastArrival[to.Server] = Math.Max(arrival, _lastArrival.GetValueOrDefault(to.Server));
         world.Clock.At(arrival, () =>
         {
-            if (to.Folder == 0 || recipient.Id == to)
+            if ((to.Folder == 0 || recipient.Id == to) && FindRecipient(sender, to) == recipient)
                 recipient.After(0, receive);
         });
     }

@@ -59,7 +59,7 @@ internal sealed class QuietEnsemble
     }
 
     /// <summary>Closes the connections of a server, which it opens again.</summary>
-    public void Disconnect(SimulatedServer server) => _network.Disconnect(server.Id);
+    public void Disconnect(SimulatedServer server) => _network.Disconnect(server);
 
     public void Run(long milliseconds)
     {

@@ -1,6 +1,5 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Messages;
-using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
 
@@ -8,16 +7,15 @@ namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
 /// <summary>A run whose faults a scenario chooses, because random ones rarely combine as it needs. The seed decides the
 /// timing.</summary>
-internal sealed class RepairRun(int seed, RepairRules rules)
+internal sealed class RepairRun(World world, Network network)
 {
     private const long MaxWait = 20_000;
 
-    private readonly World _world =
-        new(seed, new Mutation { Repair = rules }, trace: null) { HasFaults = false, HasProposals = true, MaxCounter = 1_000_000 };
+    public World World => world;
 
-    public Network Network => field ??= new Network(_world);
+    public Network Network => network;
 
-    public IReadOnlyList<SimulatedServer> Servers => _world.Servers;
+    public IReadOnlyList<SimulatedServer> Servers => world.Servers;
 
     public SimulatedServer Leader => Servers.Where(static server => server.Member?.Node.Role == NodeRole.Leader)
         .MaxBy(static server => server.Member!.Node.Term)!;
@@ -25,8 +23,23 @@ internal sealed class RepairRun(int seed, RepairRules rules)
     /// <summary>The fewest voters since all servers had joined.</summary>
     public int MinVoters { get; private set; }
 
-    private bool IsHealthy => _world.Checker.State is { } state && Servers.All(server =>
+    private bool IsHealthy => world.Checker.State is { } state && Servers.All(server =>
         server is { Member.Log.CommittedState: not null, Damage: Damage.None } && state.Membership.IsVoter(server.Id));
+
+    /// <returns>The violation; null if there is none.</returns>
+    public static string? Play(Action<RepairRun> scenario, int seed, Mutation mutation, Func<World, Network> createNetwork)
+    {
+        try
+        {
+            var created = CreateWorld(seed, mutation, new VirtualClock());
+            scenario(new RepairRun(created, createNetwork(created)));
+            return null;
+        }
+        catch (Exception failure) when (failure is SimulationFailure or InvariantViolationException)
+        {
+            return failure is InvariantViolationException ? $"invariant: {failure.Message}" : failure.Message;
+        }
+    }
 
     public static void Expect(bool condition, string failure) => _ = condition ? 0 : throw new SimulationFailure(failure);
 
@@ -36,8 +49,8 @@ internal sealed class RepairRun(int seed, RepairRules rules)
     {
         EnsembleServer[] all = [.. Enumerable.Range(1, count).Select(
             static id => new EnsembleServer(id, $"host{id}", 2888, 3888, SiloRole.Participant, ""))];
-        _world.Servers.AddRange(all.Select(server => new SimulatedServer(server, all[..(founders ?? count)], _world, Network)));
-        _world.Servers.ForEach(static server => server.Start());
+        world.Servers.AddRange(all.Select(server => new SimulatedServer(server, all[..(founders ?? count)], world, Network)));
+        StartAll();
         AwaitWrites();
         foreach (var added in all.Skip(founders ?? count))
             Execute(new Command(CommandKind.Add) { Server = added });
@@ -45,6 +58,31 @@ internal sealed class RepairRun(int seed, RepairRules rules)
         MinVoters = count;
         return [Leader, .. Servers.Where(server => server != Leader)];
     }
+
+    /// <summary>Begins a second history on the same network, with a checker of its own, and without servers.</summary>
+    public RepairRun Fork()
+    {
+        var fork = CreateWorld(world.Random.Next(), world.Mutation, world.Clock);
+        fork.Checker.Ledger.Inherit(world.Checker.Ledger);
+        return new RepairRun(fork, network);
+    }
+
+    /// <summary>Creates a stopped server with an <c>--ensemble</c>, in place of the one with its id.</summary>
+    public SimulatedServer Place(MemberId id, SimulatedDisk disk, string options)
+    {
+        var list = ServerList.Parse(options);
+        var server = new SimulatedServer(list.Single(each => each.Id == id.Server), list, world, network);
+        server.Mount(id.Folder, disk);
+        world.Servers.Find(each => each.Id.Server == id.Server)?.Crash(closesConnections: true);
+        world.Servers.RemoveAll(each => each.Id.Server == id.Server);
+        world.Servers.Add(server);
+        world.Servers.Sort(static (one, other) => one.Id.CompareTo(other.Id));
+        return server;
+    }
+
+    public void StartAll() => world.Servers.ForEach(static server => server.Start());
+
+    public void StopAll() => world.Servers.ForEach(static server => server.Crash(closesConnections: true));
 
     public void Execute(Command command)
     {
@@ -61,23 +99,23 @@ internal sealed class RepairRun(int seed, RepairRules rules)
 
     public void AwaitWrites(int count = 10)
     {
-        int appends = _world.Checker.Appends + count;
-        Until(() => _world.Checker.Appends >= appends, "no writes");
+        int appends = world.Checker.Appends + count;
+        Until(() => world.Checker.Appends >= appends, "no writes");
     }
 
     public void Pass(long time)
     {
-        long end = _world.Clock.Now + time;
-        _world.Clock.At(end, static () => { });
-        Until(() => _world.Clock.Now >= end, "the time does not pass", time + MaxWait);
+        long end = world.Clock.Now + time;
+        world.Clock.At(end, static () => { });
+        Until(() => world.Clock.Now >= end, "the time does not pass", time + MaxWait);
     }
 
     public void Until(Func<bool> condition, string otherwise, long maxWait = MaxWait)
     {
-        for (long end = _world.Clock.Now + maxWait; !condition(); _world.Clock.RunNext())
+        for (long end = world.Clock.Now + maxWait; !condition(); world.Clock.RunNext())
         {
-            Expect(_world.Clock.Now < end, $"progress: {otherwise}");
-            MinVoters = Math.Min(MinVoters, _world.Checker.State?.Servers.Count(static server => server.IsVoter) ?? 0);
+            Expect(world.Clock.Now < end, $"progress: {otherwise}");
+            MinVoters = Math.Min(MinVoters, world.Checker.State?.Servers.Count(static server => server.IsVoter) ?? 0);
         }
     }
 
@@ -90,4 +128,7 @@ internal sealed class RepairRun(int seed, RepairRules rules)
             Network.Cut(other.Id.Server, server.Id.Server, int.MaxValue);
         }
     }
+
+    private static World CreateWorld(int seed, Mutation mutation, VirtualClock clock) =>
+        new(seed, mutation, trace: null) { Clock = clock, HasFaults = false, HasProposals = true, MaxCounter = 1_000_000 };
 }

@@ -24,6 +24,13 @@ internal sealed class SimulatedDisk
         State = State with { Commit = row.Position };
     }
 
+    /// <summary>Makes this the folder of a standalone silo, which continues with a row.</summary>
+    public void LeaveEnsemble(LogRow row)
+    {
+        State = new StoredState(0, MemberId.None, 0, null);
+        AddStandalone(row);
+    }
+
     public SimulatedDisk Copy()
     {
         var copy = new SimulatedDisk { _trimmed = _trimmed, State = State, Checkpoint = Checkpoint };

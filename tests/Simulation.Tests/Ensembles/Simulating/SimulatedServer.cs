@@ -26,6 +26,12 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     public EnsembleServer Address => address;
 
+    /// <summary>The host at which the others reach it.</summary>
+    public string PublicHost { get; set; } = address.Host;
+
+    /// <summary>Whether it has a version that neither introduces itself nor examines others.</summary>
+    public bool IsReleased => Repair.CopyRules is ReleasedRules;
+
     public MemberId Id { get; private set; } = new(address.Id, 1);
 
     public SimulatedDisk Disk { get; private set; } = new();
@@ -55,7 +61,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     /// <summary>The last position that was compared with the other members.</summary>
     public long Checked { get; set; }
 
-    public RepairOptions Repair { get; set; } = new() { Rules = world.Mutation.Repair };
+    public RepairOptions Repair { get; set; } = new() { Rules = world.Mutation.Repair, CopyRules = world.Mutation.Copies };
 
     public Damage Damage { get; private set; }
 
@@ -139,7 +145,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         _unflushed.Clear();
         _waiting.Clear();
         if (closesConnections)
-            network.Disconnect(Id);
+            network.Disconnect(this);
     }
 
     public void LoseDisk()
@@ -163,6 +169,9 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     /// <summary>Replaces the folder of the stopped server by an older copy.</summary>
     public void Restore(SimulatedDisk copy) => (Disk, Checked, IsRestored) = (copy, 0, true);
+
+    /// <summary>Gives the stopped server another folder.</summary>
+    public void Mount(long folder, SimulatedDisk disk) => (Id, Disk, Checked) = (Id with { Folder = folder }, disk, 0);
 
     public void Spoil(Damage files) => SetDamage(Damage | files);
 
@@ -230,6 +239,10 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     public LogTail? FindTail(long position) => Disk.FindTail(position);
 
     public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => Disk.Read(after, through);
+
+    public int? VersionOf(MemberId peer) => network.VersionOf(this, peer);
+
+    public void Disconnect(MemberId peer) => network.Reject(this, peer);
 
     public void Send(Message message)
     {

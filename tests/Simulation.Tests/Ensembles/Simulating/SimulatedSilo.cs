@@ -96,6 +96,8 @@ internal sealed class SimulatedSilo(SimulatedServer server, World world)
         Execute(member, new Command(CommandKind.Register) { Entry = entry }, result =>
         {
             _order = result?.State.Silos.FirstOrDefault(silo => silo.Entry == entry)?.Order ?? 0;
+            if (_order != 0)
+                member.Screen.BeginServing();
             Next(_order == 0 ? Register : SendHeartbeat);
         });
     }

@@ -3,7 +3,7 @@ namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 /// <summary>What all parts of a run share.</summary>
 internal sealed class World(int seed, Mutation mutation, List<string>? trace) : TimeProvider
 {
-    public VirtualClock Clock { get; } = new();
+    public VirtualClock Clock { get; init; } = new();
 
     public Random Random { get; } = new(seed);
 

@@ -1,0 +1,82 @@
+using Coordination.Ensemble.Copies;
+using Coordination.Ensemble.Messages;
+using Coordination.Ensemble.Recovering;
+using Coordination.Ensemble.Rows;
+using Coordination.Ensemble.Servers;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>What operators do with the folders of an ensemble.</summary>
+internal static class CopySteps
+{
+    private const int NewFolder = 100;
+    private const int SkippedEpochs = 1000;
+
+    /// <summary>The <c>--ensemble</c> of the servers 1, 2 and so on.</summary>
+    public static string At(params string[] hosts) => string.Join(',', hosts.Select(static (host, i) => $"{i + 1}={host}:2888"));
+
+    public static FolderLog ReadLog(SimulatedServer server) => FolderLog.Of(server.Disk.Load(server.Id));
+
+    public static bool Reports(this SimulatedServer server, Objection objection) =>
+        server.Member!.Screen.Strangers.Recent.Any(stranger => stranger.Objection == objection);
+
+    /// <summary>Takes snapshots of all disks, for servers that are not started yet.</summary>
+    public static RepairRun Copy(this RepairRun run, string options)
+    {
+        var copy = run.Fork();
+        foreach (var server in run.Servers)
+            copy.Place(server.Id, server.Disk.Copy(), options);
+        return copy;
+    }
+
+    /// <summary>Stops a server, and gives it other options.</summary>
+    public static SimulatedServer Move(this RepairRun run, SimulatedServer server, string options) =>
+        run.Place(server.Id, server.Disk, options);
+
+    /// <summary>Recovers a snapshot of one disk. The other participants get empty folders, and none is started yet.</summary>
+    public static RepairRun Recover(this RepairRun run, SimulatedServer source, string options)
+    {
+        var successor = run.Fork();
+        var disk = source.Disk.Copy();
+        var row = RowEntry.BeginEpoch(disk.Tail, (int)disk.State.Term + SkippedEpochs, DateTimeOffset.UnixEpoch).Row;
+        successor.World.Checker.Ledger.Written(disk.Tail, [row]);
+        disk.LeaveEnsemble(row);
+        long folder = source.Id.Folder + NewFolder;
+        foreach (var server in ServerList.Parse(options).Where(static server => server.Role == Storage.SiloRole.Participant))
+            successor.Place(new(server.Id, folder), new SimulatedDisk(), options);
+        var founder = successor.Place(source.Id with { Folder = folder }, disk, options);
+        founder.Repair = founder.Repair with { Predecessors = ReadLog(source).State!.Lineage };
+        return successor;
+    }
+
+    public static void Serve(this RepairRun run)
+    {
+        run.StartAll();
+        run.AwaitHealth();
+    }
+
+    /// <summary>Stops all servers. They have a released version when they start again.</summary>
+    public static void Downgrade(this RepairRun run)
+    {
+        run.StopAll();
+        foreach (var server in run.Servers)
+            server.Repair = server.Repair with { CopyRules = new ReleasedRules() };
+    }
+
+    public static void Add(this RepairRun run, string line) =>
+        run.Execute(new Command(CommandKind.Add) { Server = ServerList.Parse(line)[0] });
+
+    public static void Transfer(this RepairRun run, int server)
+    {
+        run.Execute(new Command(CommandKind.Transfer) { ServerId = server });
+        run.AwaitWrites();
+    }
+
+    public static void TrimAll(this RepairRun run) => run.World.Servers.ForEach(static server => server.Trim(kept: 0));
+
+    public static void AwaitCatchUp(this RepairRun run)
+    {
+        long commit = run.World.Checker.Commit;
+        run.Until(() => run.Servers.All(server => server.Member?.DurableCommitIndex > commit), "a server stays behind");
+    }
+}

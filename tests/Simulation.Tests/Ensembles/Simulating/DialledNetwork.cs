@@ -1,0 +1,115 @@
+using Coordination.Consensus;
+using Coordination.Ensemble.Copies;
+using Coordination.Ensemble.Members;
+using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Transport;
+
+namespace Coordination.Simulation.Tests.Ensembles.Simulating;
+
+/// <summary>A network in which several servers can have one id. Messages need a connection, which a server opens by dialling an
+/// address, and which both sides must accept.</summary>
+internal sealed class DialledNetwork(World world) : Network(world)
+{
+    private const int DialInterval = 500;
+
+    private readonly List<SimulatedServer> _machines = [];
+    // One for each direction of a connection, the newest last.
+    private readonly List<Link> _links = [];
+
+    public override void Connect(SimulatedServer server)
+    {
+        if (_machines.Contains(server))
+        {
+            server.After(0, _ => Dial(server));
+            return;
+        }
+        _machines.Add(server);
+        KeepDialling(server);
+    }
+
+    /// <summary>Connects two running servers without a handshake.</summary>
+    public void Join(SimulatedServer one, SimulatedServer other)
+    {
+        foreach (var link in (Link[])[new(one, other), new(other, one)])
+        {
+            _links.Add(link);
+            link.From.After(0, member => member.Connected(link.Peer));
+        }
+    }
+
+    public override void Disconnect(SimulatedServer closing) => Close(link => link.From == closing || link.To == closing);
+
+    public override void Reject(SimulatedServer server, MemberId peer) =>
+        Close(link => (link.From == server && link.Peer == peer) || (link.To == server && link.From.Id == peer));
+
+    public override int? VersionOf(SimulatedServer server, MemberId peer) => FindRecipient(server, peer) switch
+    {
+        null => null,
+        { IsReleased: true } => Hello.IntroductionVersion - 1,
+        _ => Hello.CurrentVersion,
+    };
+
+    protected override SimulatedServer? FindRecipient(SimulatedServer sender, MemberId to) => _links.FindLast(
+        link => link.From == sender && link.IsOpen && (link.Peer == to || link.Peer with { Folder = 0 } == to))?.To;
+
+    protected override bool CanTransfer(SimulatedServer sender, MemberId to) =>
+        Reach(sender, sender.Member!.Addresses.FindConnected(to.Server))?.Id == to;
+
+    private static bool Greet(SimulatedServer caller, SimulatedServer called, int dialled)
+    {
+        var first = caller.IsReleased ? null : caller.Member!.Screen;
+        var second = called.IsReleased ? null : called.Member!.Screen;
+        var answering = new NewPeer(called.Id, second?.Introduce(), dialled);
+        var calling = new NewPeer(caller.Id, first?.Introduce(), Dialled: null);
+        var ofFirst = first?.Examine(answering) ?? Objection.None;
+        var ofSecond = second?.Examine(calling) ?? Objection.None;
+        string? firstReason = first?.Conclude(answering, ofFirst, ofSecond);
+        string? secondReason = second?.Conclude(calling, ofSecond, ofFirst);
+        return firstReason is null && secondReason is null && called.Id.Server == dialled;
+    }
+
+    private void KeepDialling(SimulatedServer server)
+    {
+        server.After(0, _ => Dial(server));
+        World.Clock.After(DialInterval, () => KeepDialling(server));
+    }
+
+    private void Dial(SimulatedServer server)
+    {
+        _links.RemoveAll(static link => !link.IsOpen);
+        foreach (var addresses in server.Member!.Addresses.ToDial)
+        {
+            if (FindRecipient(server, new MemberId(addresses.Key, 0)) is null && Reach(server, addresses) is { } other)
+                Join(server, other);
+        }
+    }
+
+    private SimulatedServer? Reach(SimulatedServer caller, IEnumerable<EnsembleServer> addresses)
+    {
+        foreach (var address in addresses)
+        {
+            var called = _machines.Find(machine => machine.Member is not null && machine.PublicHost == address.Host);
+            if (called is null || IsCut(caller.Id, called.Id) || IsCut(called.Id, caller.Id))
+                continue;
+            if (Greet(caller, called, address.Id))
+                return called;
+        }
+        return null;
+    }
+
+    private void Close(Predicate<Link> isClosed)
+    {
+        foreach (var link in _links.FindAll(isClosed))
+            link.From.After(0, member => member.Disconnected(link.Peer));
+        _links.RemoveAll(isClosed);
+    }
+
+    private sealed record Link(SimulatedServer From, SimulatedServer To)
+    {
+        private readonly (Member?, Member?) _members = (From.Member, To.Member);
+
+        public MemberId Peer { get; } = To.Id;
+
+        public bool IsOpen => _members == (From.Member, To.Member);
+    }
+}
