@@ -285,6 +285,27 @@ tests:
         eval_time: 17m
         exp_samples: []
 
+  - name: Writes that are not copied raise an alert, but not within their interval
+    interval: 1m
+    input_series:
+      - *running
+      - *serving
+      - series: backup_changes_interval_seconds{job="coordination", instance="a"}
+        values: 60x17
+      - series: backup_uncopied_age_seconds{job="coordination", instance="a"}
+        values: 70x6 130+60x8 0 0
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="CoordinationWritesNotCopied"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples: []
+
   - name: A silo above the hard memory limit raises one alert
     interval: 1m
     input_series:

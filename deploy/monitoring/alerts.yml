@@ -219,6 +219,18 @@ groups:
           summary: "The scheduled backup of {{ $labels.instance }} is overdue"
           description: "Check the space, the permissions and the speed of --backup-dir."
 
+      # Only the leader has the metric. The job is its only label here, so that a new leader does not restart the wait.
+      - alert: CoordinationWritesNotCopied
+        expr: >-
+          max by (job) (backup_uncopied_age_seconds{job=~"coordination.*"}
+          > 2 * backup_changes_interval_seconds{job=~"coordination.*"} + 60)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backups of {{ $labels.job }} lack the writes of the last {{ $value | humanizeDuration }}"
+          description: "`coordination status` names a failure. Otherwise check the speed of --backup-program and --backup-dir."
+
       - alert: CoordinationCertificateExpiring
         expr: diagnosis_finding{job=~"coordination.*", cause="expiring-certificate"} == 1
         labels:

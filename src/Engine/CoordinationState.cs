@@ -87,6 +87,8 @@ internal sealed class CoordinationState
     /// <summary>The memory of the znodes, the sessions and the counters.</summary>
     public long MemoryBytes => Tree.MemoryBytes + _bytesBesideTree;
 
+    public bool HasCounters => _counters.Count > 0;
+
     /// <summary>The next number of a named counter; 0 for a new one.</summary>
     public long NextOfCounter(string name) => _counters.GetValueOrDefault(name);
 

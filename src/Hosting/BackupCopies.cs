@@ -1,32 +1,34 @@
 using System.Runtime.ExceptionServices;
+using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Server.Backups;
 using Coordination.Server.Cluster;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Hosting;
 
 /// <summary>Verifies each scheduled backup, and runs the operator's program with it. In a cluster the leader does this.</summary>
 /// <remarks>It is a task of its own, so that a program that hangs delays no backup.</remarks>
 internal sealed partial class BackupCopies(
-    BackupProgram program, BackupFolder folder, BackupSchedule schedule, ClusterView cluster, TimeProvider time,
-    BackgroundTasks tasks, ILogger<BackupCopies> logger)
+    BackupProgram program, BackupFolder folder, BackupSchedule schedule, ScheduledBackups backups, ClusterView cluster,
+    Replica replica, BackgroundTasks tasks, ILogger<BackupCopies> logger, ChangeFolder? changes = null)
 {
-    private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var task = tasks.Get("backup program");
-        var (usual, longest) = (Min(_maxPause, schedule.Interval), Min(_maxRetryDelay, schedule.Interval));
+        var (usual, longest) = (Min(schedule.Poll, schedule.Interval), Min(_maxRetryDelay, schedule.ShortestInterval));
         try
         {
             for (var pause = TimeSpan.FromSeconds(1); ;)
             {
-                await Task.Delay(pause, time, cancellationToken);
+                await backups.WaitForBackupAsync(pause, cancellationToken);
                 try
                 {
-                    if (cluster.IsLeader)
+                    if (cluster.IsLeader && ClientWrites.AreIn(replica))
                         await CopyAllAsync(cancellationToken);
                     task.Succeeded();
                     pause = usual;
@@ -70,14 +72,18 @@ internal sealed partial class BackupCopies(
             catch (InvalidBackupException e)
             {
                 damage ??= ExceptionDispatchInfo.Capture(e);
+                changes?.RemoveBackup(file);
                 continue;
             }
             await BackupFolder.CopyAsync(file, () => program.RunAsync(file, cancellationToken));
             LogCopied(file);
         }
+        string? mark = folder.FindAbandoned();
+        if (mark is not null)
+            changes?.RemoveBackup(mark[..^BackupFolder.Copying.Length]);
         damage?.Throw();
         // There is nothing to retry, but the task has not succeeded.
-        if (folder.FindAbandoned() is { } mark)
+        if (mark is not null)
             throw new IOException($"the program has moved a backup, but has not succeeded. For a new backup now, delete {mark}");
     }
 

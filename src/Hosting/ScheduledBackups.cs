@@ -1,3 +1,4 @@
+using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Cluster;
@@ -9,16 +10,19 @@ namespace Coordination.Hosting;
 /// this.</summary>
 internal sealed partial class ScheduledBackups(
     BackupProducer producer, BackupFolder folder, BackupSchedule schedule, ClusterView cluster, TimeProvider time,
-    BackgroundTasks tasks, ILogger<ScheduledBackups> logger)
+    Replica replica, BackgroundTasks tasks, ILogger<ScheduledBackups> logger, ChangeRecorder? changes = null)
 {
     public const string TaskName = "backup";
 
-    // Another silo may become the leader, or the latest backup may be deleted.
-    private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(10);
+    // The names of backups have whole seconds.
+    private static readonly TimeSpan _minInterval = TimeSpan.FromSeconds(1);
     // A backup may take one interval, within these limits.
     private static readonly (double Min, double Max) _allowedSeconds = (20, 3600);
 
+    private readonly SemaphoreSlim _written = new(0, 1);
     private volatile Progress _progress = new(null, null);
+    // Whether the service had no data at the last check. A backup from an earlier version, or with other options, is then empty.
+    private bool _wasEmpty;
 
     /// <summary>The time of the latest backup; null if there is none, or another silo writes them.</summary>
     public DateTimeOffset? Latest => cluster.IsLeader ? _progress.Latest : null;
@@ -29,6 +33,24 @@ internal sealed partial class ScheduledBackups(
             ? elapsed
             : null;
 
+    /// <summary>Starts this task, and those that the further options of backups need.</summary>
+    public static void StartAll(SiloTasks silo)
+    {
+        var settings = silo.Get<BackupSchedule>();
+        silo.Run(silo.Get<ScheduledBackups>().RunAsync);
+        if (settings.HasProgram)
+            silo.Run(silo.Get<BackupCopies>().RunAsync);
+        if (settings.ChangeInterval is null)
+            return;
+        silo.Run(silo.Get<ContinuousBackup>().WriteAsync);
+        if (settings.HasProgram)
+            silo.Run(silo.Get<ContinuousBackup>().CopyAsync);
+    }
+
+    /// <summary>Waits until this silo has written a further backup, or for a time.</summary>
+    public Task WaitForBackupAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        _written.WaitAsync(timeout, cancellationToken);
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -37,7 +59,7 @@ internal sealed partial class ScheduledBackups(
         {
             while (true)
             {
-                var pause = _maxPause;
+                var pause = schedule.Poll;
                 try
                 {
                     if (cluster.IsLeader)
@@ -52,7 +74,7 @@ internal sealed partial class ScheduledBackups(
                     task.Failed(e);
                 }
                 _progress = _progress with { Started = null };
-                await Task.Delay(pause < _maxPause ? pause : _maxPause, time, cancellationToken);
+                await Task.Delay(pause < schedule.Poll ? pause : schedule.Poll, time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -63,20 +85,47 @@ internal sealed partial class ScheduledBackups(
     // Returns the time until the next backup is due.
     private async Task<TimeSpan> WriteIfDueAsync(CancellationToken cancellationToken)
     {
-        var now = time.GetUtcNow();
+        // New machines must not displace the backups of the service that they are to restore.
+        if ((schedule.HasProgram || changes is not null) && !ClientWrites.AreIn(replica))
+        {
+            _wasEmpty = true;
+            return _minInterval;
+        }
         // Before the folder is listed, which can hang as well.
         _progress = _progress with { Started = time.GetTimestamp() };
+        bool isNeeded = changes is not null && await OnThreadAsync(() => changes.NeedsBackup(cancellationToken));
+        var now = time.GetUtcNow();
         _progress = _progress with { Latest = folder.FindLatest(now) };
-        if (_progress.Latest is { } latest && latest + schedule.Interval > now)
-            return latest + schedule.Interval - now;
-        // Reading the data folder occupies a thread.
-        string file = await Task.Factory.StartNew(
-            () => folder.WriteAsync(now, stream => producer.WriteAsync(stream, cancellationToken)),
-            cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+        var interval = _wasEmpty ? _minInterval : isNeeded ? schedule.ShortestInterval : schedule.Interval;
+        if (_progress.Latest is { } latest && latest + interval > now)
+            return latest + interval - now;
+        string file = await OnThreadAsync(() => WriteAsync(now, cancellationToken)).Unwrap();
+        _wasEmpty = false;
         _progress = _progress with { Latest = now };
         folder.Trim(schedule.Kept, now);
         LogWritten(file);
+        if (_written.CurrentCount == 0)
+            _written.Release();
         return schedule.Interval;
+    }
+
+    // Reading the data folder occupies a thread.
+    private static Task<T> OnThreadAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private async Task<string> WriteAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        BackupHeader? header = null;
+        string file = await folder.WriteAsync(now, async stream =>
+        {
+            await producer.WriteAsync(stream, cancellationToken);
+            // Once the file has its name, the program can move it.
+            stream.Position = 0;
+            using var written = await BackupReader.OpenAsync(stream, "the new backup", cancellationToken);
+            header = written.Header;
+        });
+        changes?.AddBackup(now, header!.State);
+        return file;
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Wrote the backup {File}")]
@@ -90,4 +139,15 @@ internal sealed partial class ScheduledBackups(
 
 /// <param name="Interval">The time between two backups.</param>
 /// <param name="Kept">How many backups are kept.</param>
-internal sealed record BackupSchedule(TimeSpan Interval, int Kept);
+/// <param name="ChangeInterval">The time between two change files; null if there are none.</param>
+/// <param name="HasProgram">Whether a program copies the files.</param>
+internal sealed record BackupSchedule(TimeSpan Interval, int Kept, TimeSpan? ChangeInterval, bool HasProgram)
+{
+    private static readonly TimeSpan _maxPoll = TimeSpan.FromSeconds(10);
+
+    /// <summary>The time between two backups if a chain needs a new one.</summary>
+    public TimeSpan ShortestInterval => ChangeInterval < Interval ? ChangeInterval.Value : Interval;
+
+    /// <summary>How often the folder is checked. Another silo may become the leader, or a file may be deleted.</summary>
+    public TimeSpan Poll => ChangeInterval / 2 < _maxPoll ? ChangeInterval!.Value / 2 : _maxPoll;
+}

@@ -95,9 +95,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         tasks.Run(tasks.Get<FormatLevelKeeper>().RunAsync);
         tasks.Run(tasks.Get<ExtensionsPublisher>().RunAsync);
         if (tasks.Get<SiloOptions>()[KnownOptions.BackupDir] is not null)
-            tasks.Run(tasks.Get<ScheduledBackups>().RunAsync);
-        if (tasks.Get<SiloOptions>()[KnownOptions.BackupProgram] is not null)
-            tasks.Run(tasks.Get<BackupCopies>().RunAsync);
+            ScheduledBackups.StartAll(tasks);
     }
 
     /// <summary>Runs a silo until the token is cancelled, and starts it again whenever its mode asks for that.</summary>

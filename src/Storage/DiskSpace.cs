@@ -26,9 +26,9 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     public bool IsAlmostFull => Available < TrimLimit;
 
     /// <exception cref="IOException">The volume or the file cannot be examined.</exception>
-    public static DiskSpace Measure(string folder, string logFile)
+    public static DiskSpace Measure(string folder, string? logFile)
     {
-        long log = new FileInfo(logFile).Length;
+        long log = logFile is null ? 0 : new FileInfo(logFile).Length;
         // On Windows, DriveInfo accepts no network path, and ignores volumes that are mounted in a folder.
         if (OperatingSystem.IsWindows())
         {

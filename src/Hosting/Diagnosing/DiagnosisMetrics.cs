@@ -8,7 +8,8 @@ namespace Coordination.Hosting.Diagnosing;
 /// <summary>The findings as metrics, and the measurements behind them that no other metric has.</summary>
 internal sealed class DiagnosisMetrics(
     SiloDiagnosis diagnosis, SlowLinks links, MembershipChecks membership, CertificateChecks certificates,
-    Checkpointer checkpointer, DiskSpaceMonitor disk, TimeProvider time, ScheduledBackups? backups = null) : IMetricSource
+    Checkpointer checkpointer, DiskSpaceMonitor disk, TimeProvider time, ScheduledBackups? backups = null,
+    ContinuousBackup? changes = null) : IMetricSource
 {
     public IEnumerable<Metric> ReadMetrics()
     {
@@ -28,6 +29,8 @@ internal sealed class DiagnosisMetrics(
             ("disk_reserve_bytes", space?.Reserve),
             ("log_retention_bytes", checkpointer.Retention),
             ("backup_age_seconds", (now - backups?.Latest)?.TotalSeconds),
+            ("backup_uncopied_age_seconds", changes?.UncopiedAge?.TotalSeconds),
+            ("backup_changes_interval_seconds", changes?.Interval.TotalSeconds),
             ("certificate_expiry_seconds", (certificates.FirstExpiry - now)?.TotalSeconds),
         ];
         foreach (var (name, value) in gauges.Where(static gauge => gauge.Value is not null))

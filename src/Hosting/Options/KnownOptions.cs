@@ -102,6 +102,7 @@ internal static class KnownOptions
     public static readonly Option BackupDir = new("backup-dir");
     public static readonly MillisecondsOption BackupInterval = new("backup-interval", 24 * 60 * 60 * 1000, 1000, int.MaxValue);
     public static readonly NumberOption BackupKeep = new("backup-keep", 7, 1, 1_000_000);
+    public static readonly IntervalFlagOption BackupChanges = new("backup-changes", 60_000, 1000, 86_400_000);
     public static readonly Option BackupProgram = new("backup-program");
     public static readonly MillisecondsOption BackupProgramTimeout = new("backup-program-timeout", 3_600_000, 1000, int.MaxValue);
     public static readonly MegabytesOption MemorySoftLimit = new(

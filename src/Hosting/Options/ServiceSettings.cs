@@ -6,6 +6,7 @@ using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Tls;
 using Coordination.Grains;
 using Coordination.Hosting.Modes;
+using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Memory;
@@ -13,6 +14,7 @@ using Coordination.Server.Sessions;
 using Coordination.Server.Sweeping;
 using Coordination.Server.Writing;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Hosting.Options;
 
@@ -73,11 +75,26 @@ internal static class ServiceSettings
                 provider.GetRequiredService<ILogger<WritePipeline>>(), options.Memory);
         });
         if (options[KnownOptions.BackupDir] is { } backups)
+            AddBackups(services, options, BackupFolder.Of(backups, options.Cluster, state.Store));
+    }
+
+    private static void AddBackups(IServiceCollection services, SiloOptions options, BackupFolder folder)
+    {
+        string? program = options[KnownOptions.BackupProgram];
+        var schedule = new BackupSchedule(
+            options[KnownOptions.BackupInterval], options[KnownOptions.BackupKeep], options[KnownOptions.BackupChanges],
+            HasProgram: program is not null);
+        services.AddSingleton(folder).AddSingleton(schedule).AddSingleton<ScheduledBackups>();
+        if (schedule.ChangeInterval is { } interval)
         {
-            services.AddSingleton(BackupFolder.Of(backups, options.Cluster, state.Store)).AddSingleton<ScheduledBackups>();
-            services.AddSingleton(new BackupSchedule(options[KnownOptions.BackupInterval], options[KnownOptions.BackupKeep]));
+            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram));
+            services.AddSingleton<ChangeRecorder>().AddSingleton<ContinuousBackup>().AddSingleton(provider =>
+            {
+                var checkpointer = provider.GetRequiredService<Checkpointer>();
+                return new ChangeOptions(interval, schedule.Kept, () => checkpointer.Retention);
+            });
         }
-        if (options[KnownOptions.BackupProgram] is { } program)
+        if (program is not null)
         {
             services.AddSingleton<BackupCopies>().AddSingleton(provider => ActivatorUtilities.CreateInstance<BackupProgram>(
                 provider, Path.GetFullPath(program), options[KnownOptions.BackupProgramTimeout]));

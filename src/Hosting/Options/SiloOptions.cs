@@ -104,6 +104,8 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     public bool this[FlagOption option] => option.Read(Values);
 
+    public TimeSpan? this[IntervalFlagOption option] => option.Read(Values);
+
     public IPAddress this[AddressOption option] => option.Read(Values);
 
     public IReadOnlySet<string> this[ListOption option] => option.Read(Values);

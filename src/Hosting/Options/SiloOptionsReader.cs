@@ -42,6 +42,8 @@ internal static class SiloOptionsReader
             CheckClusterOptions(options);
         if (options[KnownOptions.AuditFile] is not null && !options[KnownOptions.AuditEnable])
             throw new OptionException("--audit-file needs --audit-enable true");
+        if (options[KnownOptions.BackupChanges] is not null && options[KnownOptions.BackupDir] is null)
+            throw new OptionException("--backup-changes needs --backup-dir");
         if (options[KnownOptions.BackupProgram] is { } program)
         {
             if (options[KnownOptions.BackupDir] is null)

@@ -10,15 +10,23 @@ namespace Coordination.Storage.Backups;
 /// <param name="service">The end of the file names, which distinguishes services of one name. Other files are ignored.</param>
 internal sealed class BackupFolder(string path, string name, string service)
 {
-    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
-    private const string Temporary = ".tmp";
+    public const string Suffix = ".backup";
+    public const string Temporary = ".tmp";
     // An empty file with this suffix records that a backup was copied elsewhere, for the next start and the next leader.
-    private const string Copied = ".copied";
+    public const string Copied = ".copied";
     // Likewise while the program runs, and after it has moved the backup and failed.
-    private const string Copying = ".copying";
+    public const string Copying = ".copying";
+
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const int ServiceIdLength = 4;
 
-    private readonly string _ending = $"-{service}.backup";
+    private readonly string _ending = $"-{service}{Suffix}";
+
+    public string Location => Path.GetFullPath(path);
+
+    public string Name => name;
+
+    public string Service { get; } = service;
 
     private string[] Endings => [_ending, _ending + Copying, _ending + Copied];
 
@@ -30,6 +38,13 @@ internal sealed class BackupFolder(string path, string name, string service)
         byte[] id = HMACSHA256.HashData(store.TicketKey.Span, Encoding.UTF8.GetBytes($"backups of {place}"));
         return new BackupFolder(path, Uri.EscapeDataString(cluster), Convert.ToHexStringLower(id, 0, ServiceIdLength));
     }
+
+    public static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(
+        text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time : null;
+
+    /// <summary>The path of the backup of a time, without its suffix.</summary>
+    public string StemOf(DateTimeOffset time) =>
+        Path.Combine(Location, $"{name}-{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{Service}");
 
     /// <summary>Returns the time of the latest backup; null if there is none.</summary>
     /// <param name="now">Backups with a later time are ignored: the clock was wrong when they were written.</param>
@@ -75,7 +90,7 @@ internal sealed class BackupFolder(string path, string name, string service)
         // A silo that was killed may have left one.
         foreach (var (left, _) in Files(_ending + Temporary))
             File.Delete(left);
-        string file = Path.Combine(path, $"{name}-{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{_ending}");
+        string file = StemOf(time) + Suffix;
         string written = file + Temporary;
         try
         {
@@ -110,7 +125,7 @@ internal sealed class BackupFolder(string path, string name, string service)
     }
 
     // It is not flushed: without it, the backup is only written or copied again.
-    private static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
+    public static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
 
     // The latest first.
     private List<(string Path, DateTimeOffset Time)> Files(string ending)
@@ -120,12 +135,8 @@ internal sealed class BackupFolder(string path, string name, string service)
             return files;
         foreach (string file in Directory.EnumerateFiles(path, $"{name}-*{ending}"))
         {
-            string time = Path.GetFileName(file)[(name.Length + 1)..^ending.Length];
-            if (DateTimeOffset.TryParseExact(
-                time, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var parsed))
-            {
-                files.Add((file, parsed));
-            }
+            if (ParseTime(Path.GetFileName(file)[(name.Length + 1)..^ending.Length]) is { } time)
+                files.Add((file, time));
         }
         files.Sort(static (one, other) => other.Time.CompareTo(one.Time));
         return files;

@@ -150,6 +150,7 @@ securityContext:
   {{- if .enabled }}
     {{- $interval := mul .intervalMinutes 60000 | toString }}
     {{- $_ := merge $options (dict "backup-dir" "/backups" "backup-interval" $interval "backup-keep" (toJson .keep)) }}
+    {{- if .changes }}{{ $_ := set $options "backup-changes" "true" }}{{ end }}
   {{- end }}
 {{- end }}
 {{- range $name, $value := .Values.options }}

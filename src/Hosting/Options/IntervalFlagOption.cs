@@ -1,0 +1,23 @@
+namespace Coordination.Hosting.Options;
+
+/// <summary>Enables a regular task: <c>true</c> with its usual interval, or a time with that one.</summary>
+internal sealed class IntervalFlagOption(string name, int usual, int min, int max) : Option(name)
+{
+    /// <returns>Null if the task is disabled, which is the default.</returns>
+    public TimeSpan? Read(IConfiguration values)
+    {
+        string text = Text(values) ?? "false";
+        if (FlagOption.Parse(text) is { } isEnabled)
+            return isEnabled ? TimeSpan.FromMilliseconds(usual) : null;
+        try
+        {
+            return TimeSpan.FromMilliseconds(new MillisecondsOption(Name, usual, min, max).Read(values));
+        }
+        catch (OptionException)
+        {
+            throw Invalid(text, $"true, false, or a time from {min} to {max} ms");
+        }
+    }
+
+    public override void Check(IConfiguration values) => Read(values);
+}

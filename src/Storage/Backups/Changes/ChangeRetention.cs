@@ -1,0 +1,54 @@
+namespace Coordination.Storage.Backups.Changes;
+
+/// <summary>Deletes the change files that no kept backup needs, and the oldest ones if all take too much space.</summary>
+/// <param name="folder">The folder.</param>
+/// <param name="kept">How many backups are kept.</param>
+/// <param name="grace">The time that the program gets for a file that such a backup has made unnecessary.</param>
+internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan grace)
+{
+    // Two weeks at the default interval. The silo lists the folder for each file.
+    private const int MaxFiles = 20_000;
+
+    private Dictionary<string, long> _lengths = [];
+
+    /// <summary>How many bytes all change files may have: a quarter of the space that is free without them.</summary>
+    public long Budget { get; private set; }
+
+    /// <summary>The part of the budget that a link of the last <see cref="Trim"/> takes.</summary>
+    public long WeightOf(ChainLink link) => Math.Max(_lengths.GetValueOrDefault(link.Path), Budget / MaxFiles);
+
+    /// <returns>The remaining links of the current chain.</returns>
+    public List<ChainLink> Trim(uint chain, DateTimeOffset now)
+    {
+        var links = folder.List();
+        _lengths = links.Where(static link => link.Exists).ToDictionary(static link => link.Path, ReadLength);
+        Budget = (folder.ReadAvailable() + _lengths.Values.Sum()) / 4;
+        var backups = links.Where(static link => link is { IsBackup: true, IsLost: false }).ToList();
+        // As for the backups themselves, those from a wrong clock displace no others.
+        var oldest = backups.Select(static link => (DateTimeOffset?)link.Time).Where(time => time <= now)
+            .OrderDescending().Take(kept).LastOrDefault();
+        var starts = backups.Where(link => !(link.Time < oldest)).DistinctBy(static link => link.Chain)
+            .ToDictionary(static link => link.Chain, static link => link.To);
+        var deleted = links.Where(link => link.IsLost || (link.Time < oldest && (link.IsBackup || IsObsolete(link)))).ToHashSet();
+        long bytes = 0;
+        var newestFirst = links.Where(static link => !link.IsBackup).Except(deleted)
+            .OrderByDescending(link => (link.Chain == chain, link.To)).ToList();
+        foreach (var link in newestFirst)
+        {
+            bytes += WeightOf(link);
+            if (bytes > Budget)
+                deleted.Add(link);
+        }
+        foreach (var link in deleted)
+            ChangeFolder.Delete(link);
+        return [.. links.Where(link => link.Chain == chain && !deleted.Contains(link))];
+
+        // The current chain can still be waiting for its first backup.
+        bool IsObsolete(ChainLink link) => (link.IsCopied || now - oldest > grace)
+            && (starts.TryGetValue(link.Chain, out long start) ? link.To <= start : link.Chain != chain);
+    }
+
+    private long ReadLength(ChainLink link) => _lengths.TryGetValue(link.Path, out long length) ? length
+        : new FileInfo(link.Path) is { Exists: true } file ? file.Length
+        : 0;
+}
