@@ -50,15 +50,6 @@ internal sealed partial class BackupCopies(
         static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
     }
 
-    private static async Task VerifyAsync(string file, CancellationToken cancellationToken)
-    {
-        await using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
-        using var backup = await BackupReader.OpenAsync(stream, file, cancellationToken);
-        while (await backup.SkipAsync(cancellationToken))
-        {
-        }
-    }
-
     private async Task CopyAllAsync(CancellationToken cancellationToken)
     {
         ExceptionDispatchInfo? damage = null;
@@ -67,7 +58,7 @@ internal sealed partial class BackupCopies(
         {
             try
             {
-                await VerifyAsync(file, cancellationToken);
+                await BackupReader.VerifyAsync(file, cancellationToken);
             }
             catch (InvalidBackupException e)
             {

@@ -5,6 +5,7 @@ using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Server.Backups;
 
@@ -16,14 +17,26 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
 
     private readonly HashSet<byte[]> _ephemerals = new(ByteSequenceComparer.Instance);
 
-    /// <summary>The log from which later entries are applied, too; null for none. It must continue the log of the backup.</summary>
+    /// <summary>The chain that begins with the backup; null for the backup alone.</summary>
+    public BackupChain? Chain { get; init; }
+
+    /// <summary>The known files of the service. New zxids are also above those that are not restored.</summary>
+    public IEnumerable<CatalogFile> KnownFiles { get; init; } = [];
+
+    /// <summary>The log from which later entries are applied, too; null for none. It must continue the backup or chain.</summary>
     public ILogSource? Log { get; init; }
 
-    /// <summary>Which entries of <see cref="Log"/> are applied.</summary>
+    /// <summary>Which entries of <see cref="Chain"/> and <see cref="Log"/> are applied.</summary>
     public ReplayLimit Limit { get; init; }
 
     /// <summary>The last zxid of the original service that is restored. Valid after all changes were read.</summary>
     public long LastZxid { get; private set; } = backup.Header.State.Zxid;
+
+    /// <summary>The time of the last restored entry, or else of the backup. Valid after all changes were read.</summary>
+    public DateTimeOffset LastTime { get; private set; } = backup.Header.Time;
+
+    /// <summary>The number of restored znodes. Valid after all changes were read.</summary>
+    public long Znodes { get; private set; }
 
     /// <summary>Creates the content. Its changes read the backup to its end, and so can be read once.</summary>
     /// <exception cref="InvalidBackupException">A newer version has made the backup, or no log can continue it.</exception>
@@ -41,12 +54,14 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
             throw new InvalidBackupException("the backup was made by a client, so no log continues it");
         if (Log is not null)
             epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf((await Log.ReadTailAsync(cancellationToken)).LastZxid), now));
+        foreach (var file in KnownFiles)
+            epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf(file.To.LastZxid), now, file.Time));
         // Any level can store the backup of a lower one, and the rows of the log may need a higher one.
         var (log, state) = NewLog.BeginAt(Zxid.FirstOf(epoch), LogFormat.InitialLevel, now);
         return new RestoredContent(log, state, ReadAsync(state, cancellationToken));
     }
 
-    private static CheckpointDelta Delta(
+    public static CheckpointDelta Delta(
         CheckpointState state, IReadOnlyCollection<ZnodeChange> znodes, IReadOnlyDictionary<string, long> counters) => new()
     {
         Base = state,
@@ -64,28 +79,25 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
             NoteEphemerals(rows.Znodes);
             yield return Delta(state, rows.Znodes, rows.Counters);
         }
-        if (Log is not null)
+        await foreach (var replayed in ReplayAsync(cancellationToken))
         {
-            await foreach (var replayed in ReplayAsync(Log, cancellationToken))
-            {
-                NoteEphemerals(replayed.Znodes);
-                yield return Delta(state, replayed.Znodes, replayed.Counters);
-            }
+            NoteEphemerals(replayed.Znodes);
+            yield return Delta(state, replayed.Znodes, replayed.Counters);
         }
+        Znodes += backup.Counts.Znodes - _ephemerals.Count;
         foreach (byte[][] paths in _ephemerals.Chunk(MaxRows))
             yield return Delta(state, Delete(paths, state.Zxid), new Dictionary<string, long>());
     }
 
-    private async IAsyncEnumerable<CheckpointDelta> ReplayAsync(
-        ILogSource log, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<CheckpointDelta> ReplayAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var saved = backup.Header.State;
-        var builder = new CheckpointBuilder(saved);
+        var builder = new CheckpointBuilder(backup.Header.State);
         long bytes = 0;
-        await foreach (var row in log.ReadAsync(new LogTail(saved.Position, saved.Zxid, saved.Checksum), cancellationToken))
+        await foreach (var row in ReadRowsAsync(cancellationToken))
         {
             long last = Limit.LastZxidIn(row);
             builder.Fold(row.Position, row.Checksum, row.Body, last);
+            Count(row, last);
             LastZxid = builder.Zxid;
             if (last < row.LastZxid)
                 break;
@@ -99,6 +111,41 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
         }
         yield return ToDelta(builder);
     }
+
+    private async IAsyncEnumerable<LogRow> ReadRowsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var saved = backup.Header.State;
+        var tail = new LogTail(saved.Position, saved.Zxid, saved.Checksum);
+        foreach (var row in Chain?.ReadRows() ?? [])
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            tail = row.AsTail();
+            yield return row;
+        }
+        if (Log is null)
+            yield break;
+        await foreach (var row in Log.ReadAsync(tail, cancellationToken))
+            yield return row;
+    }
+
+    // A delta does not show whether a znode that it deletes or replaces has existed before it.
+    private void Count(in LogRow row, long lastZxid)
+    {
+        var entries = new BatchReader(row.Body);
+        while (entries.TryRead(out var entry) && entry.Header.Zxid <= lastZxid)
+        {
+            Znodes += GrowthOf(entry.Change);
+            LastTime = DateTimeOffset.FromUnixTimeMilliseconds(entry.Header.Time);
+        }
+    }
+
+    private static int GrowthOf(Change change) => change.Kind switch
+    {
+        EntryKind.Create => 1,
+        EntryKind.Delete => -1,
+        EntryKind.Multi or EntryKind.CloseSession => change.Items.Sum(GrowthOf),
+        _ => 0,
+    };
 
     private static CheckpointDelta ToDelta(CheckpointBuilder builder) => builder.ToDelta(new Dictionary<long, byte[]?>(), applied: null);
 

@@ -61,6 +61,16 @@ internal sealed class BackupReader : IDisposable
         }
     }
 
+    /// <exception cref="InvalidBackupException">The backup is incomplete or damaged.</exception>
+    public static async Task VerifyAsync(string file, CancellationToken cancellationToken)
+    {
+        await using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete);
+        using var backup = await OpenAsync(stream, file, cancellationToken);
+        while (await backup.SkipAsync(cancellationToken))
+        {
+        }
+    }
+
     /// <summary>Reads the next block.</summary>
     /// <returns>Null after the end, when the whole backup is checked.</returns>
     /// <exception cref="InvalidBackupException">The backup is incomplete or damaged.</exception>

@@ -110,7 +110,11 @@ internal sealed record BackupJson(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Lacks,
     [property: JsonIgnore(Condition = WhenWritingNull)] long? Ephemerals = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] IEnumerable<TreeSize>? Subtrees = null) : JsonRecord;
-internal sealed record RestoreJson(string Zxid, string FirstZxid) : JsonRecord;
+internal sealed record RestoreJson(
+    string Zxid, string FirstZxid, string? Service, string Time, long Znodes, string[] Jobs, string[] Queues, string[] Counters)
+    : JsonRecord;
+
+internal sealed record ChainJson(string Service, string Time, string Zxid, long Znodes, string[] Files) : JsonRecord;
 
 // migrate check, import and export, takeover, verify
 internal sealed record FindingJson(string Subject, string Problem) : JsonRecord;

@@ -27,12 +27,13 @@ public sealed partial class MonitoringTests
     public async Task Alerts_and_panels_find_the_metrics_of_silos()
     {
         var (siloPort, memberPort) = (FreePort.Take(), FreePort.Take());
+        using var folder = new TemporaryDirectory();
+        string[] backups = ["--backup-dir", folder.Combine("backups"), "--backup-changes", "true"];
         // Every process exceeds this limit.
         await using var silo = await TestSilo.StartAsync(
-            new TestSiloOptions { Arguments = ["--http-port", $"{siloPort}", "--memory-hard-limit", "1"] });
+            new TestSiloOptions { Arguments = ["--http-port", $"{siloPort}", "--memory-hard-limit", "1", .. backups] });
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Silos = 1, Arguments = _ => ["--http-port", $"{memberPort}"] });
-        using var folder = new TemporaryDirectory();
         string settings = PackedLibraries.Replace(
             Read("prometheus.yml"), "127.0.0.1:8080", $"127.0.0.1:{siloPort}\", \"127.0.0.1:{memberPort}");
         await File.WriteAllTextAsync(folder.Combine("prometheus.yml"), PackedLibraries.Replace(settings, "15s", "1s"));

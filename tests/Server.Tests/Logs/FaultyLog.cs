@@ -14,7 +14,7 @@ internal sealed class FaultyLog(ILog inner) : ILog
 
     public Guid Incarnation => inner.Incarnation;
 
-    public bool IsShared => inner.IsShared;
+    public bool IsShared { get; init; } = inner.IsShared;
 
     /// <summary>The number of attempted appends.</summary>
     public int Appends => Volatile.Read(ref _appends);

@@ -6,5 +6,5 @@ namespace Coordination.Tool.Commands.Backups;
 internal sealed class AcceptLossOption : Option<bool>
 {
     public AcceptLossOption()
-        : base("--accept-loss") => Description = "read a damaged log up to the damage, although later writes are lost";
+        : base("--accept-loss") => Description = "read a source up to its damage or gap, although later writes are lost";
 }

@@ -5,7 +5,7 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>A backup that a command reads from a file or from standard input.</summary>
 internal sealed class BackupInput : IDisposable
 {
-    private const string StandardInput = "-";
+    public const string StandardInput = "-";
 
     private readonly Stream _stream;
 

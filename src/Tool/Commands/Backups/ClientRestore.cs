@@ -15,6 +15,7 @@ internal sealed class ClientRestore(CommandScope scope, BackupReader backup)
 {
     private const string ServerRoot = "zookeeper";
 
+    private readonly RepeatableWork _work = new();
     private long _ephemerals;
     private long _expiring;
     private long _quotas;
@@ -46,6 +47,7 @@ internal sealed class ClientRestore(CommandScope scope, BackupReader backup)
     {
         while (await backup.ReadAsync(cancellationToken) is { } rows)
         {
+            _work.Add(rows.Znodes, rows.Counters.Keys);
             foreach (var znode in rows.Znodes)
             {
                 if (ToContent(znode) is { } content)
@@ -82,6 +84,7 @@ internal sealed class ClientRestore(CommandScope scope, BackupReader backup)
         Report(_ephemerals, "ephemeral znodes were left out");
         Report(_expiring, "containers and znodes with a time to live became persistent");
         Report(_quotas, "quotas were left out; 'coordination quota' sets them");
+        _work.Report(keepsZnodes: false);
     }
 
     private static void Report(long count, string what)

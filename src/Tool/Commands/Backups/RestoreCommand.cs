@@ -1,7 +1,10 @@
 using System.CommandLine;
+using Coordination.Engine.Checkpoint;
+using Coordination.Inspection;
 using Coordination.Server.Backups;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -11,7 +14,7 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary><c>restore</c>: creates a service from a backup.</summary>
 internal sealed class RestoreCommand
 {
-    private readonly Argument<string> _file = FileArgument.Create("a backup; - for standard input");
+    private readonly Argument<string> _file = FileArgument.Create("a backup, or a folder of backups; - for standard input");
     private readonly StoreOptions _store = new("create this data folder", "fill this PostgreSQL database");
     private readonly Option<string[]> _log = new("--log")
     {
@@ -23,10 +26,12 @@ internal sealed class RestoreCommand
     private readonly Option<string> _logCluster = StoreOptions.CreateCluster("--log-cluster", "the name of the original cluster");
     private readonly Option<string?> _until = new("--until")
     {
-        Description = "with --log: stop after this zxid (0x...) or this time (2026-01-31T12:00:00Z, 14:05, 10m)",
+        Description = "with a folder or --log: stop after this zxid (0x...) or this time (2026-01-31T12:00:00Z, 14:05, 10m)",
         HelpName = "ZXID|TIME",
     };
 
+    private readonly ChainOptions _chain = new();
+    private readonly Option<bool> _pausesJobs = new("--pause-jobs") { Description = "restore all recurring jobs as paused" };
     private readonly AcceptLossOption _acceptsLoss = new();
     private readonly AllowFoundingOption _allowsFounding = new();
     private readonly Option<bool> _resumes =
@@ -43,6 +48,8 @@ internal sealed class RestoreCommand
         command.Options.Add(restore._log);
         command.Options.Add(restore._logCluster);
         command.Options.Add(restore._until);
+        restore._chain.AddTo(command);
+        command.Options.Add(restore._pausesJobs);
         command.Options.Add(restore._acceptsLoss);
         command.Options.Add(restore._allowsFounding);
         command.Options.Add(restore._resumes);
@@ -57,22 +64,48 @@ internal sealed class RestoreCommand
         var target = _store.Read(arguments);
         var log = ReadLog(arguments);
         var limit = ReplayLimits.Parse(arguments.GetValue(_until));
-        if (log is null && limit != default)
-            throw new ToolException(ExitCode.Usage, "--until needs --log");
+        if (log is null && limit != default && !Directory.Exists(file))
+            throw new ToolException(ExitCode.Usage, "--until needs --log, or a folder of backups");
         if (target.IsGiven == ConnectionOptions.AreServersGiven(arguments))
             throw new ToolException(ExitCode.Usage, "restore needs one of --data-dir, --database and --servers");
         if (!target.IsGiven && log is not null)
             throw new ToolException(ExitCode.Usage, "--log needs --data-dir or --database");
         if (target.Folder is null && arguments.GetValue(_allowsFounding))
             throw new ToolException(ExitCode.Usage, "--allow-founding needs --data-dir");
-        using var input = await BackupInput.OpenAsync(file, scope.CancellationToken);
+        if (!target.IsGiven && arguments.GetValue(_pausesJobs))
+            throw new ToolException(ExitCode.Usage, "--pause-jobs needs --data-dir or --database");
+        bool acceptsLoss = arguments.GetValue(_acceptsLoss);
+        var catalog = await _chain.ReadCatalogAsync(scope, file);
+        var chain = catalog is null ? null : await _chain.FindAsync(scope, catalog, limit, acceptsLoss);
+        if (!target.IsGiven && chain?.Changes.Count > 0)
+            throw new ToolException(ExitCode.Usage, $"the change files in {file} need --data-dir or --database");
+        if (chain is not null && log is null)
+            CheckReach(limit, chain.Last, acceptsLoss);
+        using var input = await BackupInput.OpenAsync(chain?.Backup.Path ?? file, scope.CancellationToken);
         CheckLimit(limit, input.Backup.Header, file);
         if (!target.IsGiven)
             return await new ClientRestore(scope, input.Backup).RunAsync(arguments.GetValue(_resumes));
         scope.InterruptionMessage = "interrupted; repeat the command to restore the backup";
         await using var source = log is null ? null : await StoreFiles.OpenAsync(log, Messages.Warning, scope.CancellationToken);
-        await RestoreAsync(scope, new Restoration(input.Backup, TimeProvider.System) { Log = source?.Log, Limit = limit }, target);
+        var restoration = new Restoration(input.Backup, TimeProvider.System)
+        {
+            Chain = chain,
+            KnownFiles = catalog?.Files ?? [],
+            Log = source?.Log,
+            Limit = limit,
+        };
+        await RestoreAsync(scope, restoration, target, catalog?.Service);
         return BackupSummary.ReportOmission(input.Backup);
+    }
+
+    private static void CheckReach(ReplayLimit limit, CatalogFile last, bool acceptsLoss)
+    {
+        string end = $"the chain ends before --until, with {last}";
+        if (last.To.LastZxid < limit.Zxid)
+            ChainOptions.ReportLoss(end, acceptsLoss);
+        // An idle service writes no files, so this loss is only possible.
+        if (last.Time < limit.Time)
+            Messages.Warning($"{end}. Any later writes are missing");
     }
 
     private static void CheckLimit(ReplayLimit limit, BackupHeader backup, string file)
@@ -101,10 +134,16 @@ internal sealed class RestoreCommand
         };
     }
 
-    private async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target)
+    private async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target, string? service)
     {
+        var work = new RepeatableWork();
+        var pause = scope.Arguments.GetValue(_pausesJobs) ? new JobPause(work.Jobs) : null;
         var content = await restoration.CreateAsync(scope.CancellationToken);
-        content = content with { AllowsFounding = scope.Arguments.GetValue(_allowsFounding) };
+        content = content with
+        {
+            Changes = ExamineAsync(content, work, pause),
+            AllowsFounding = scope.Arguments.GetValue(_allowsFounding),
+        };
         try
         {
             await StoreFiles.CreateAsync(target, content, "znodes restored", scope.CancellationToken);
@@ -113,14 +152,40 @@ internal sealed class RestoreCommand
         {
             throw new ToolException(ExitCode.Failure, $"the log of --log does not continue the backup: {e.Message}");
         }
-        string last = ZnodeText.Hex(restoration.LastZxid);
-        string first = ZnodeText.Hex(content.State.Zxid);
+        Report(scope, new RestoreJson(
+            ZnodeText.Hex(restoration.LastZxid), ZnodeText.Hex(content.State.Zxid), service,
+            ZnodeText.Time(restoration.LastTime.ToUnixTimeMilliseconds()), restoration.Znodes + (pause?.Created ?? 0),
+            [.. work.Jobs], [.. work.Queues], work.Counters));
+        work.Report(keepsZnodes: true, arePaused: pause is not null);
+        if (pause is null && work.Jobs.Count > 0)
+            Messages.Hint("To check the jobs before they run, restore again with --pause-jobs.");
+    }
+
+    private static async IAsyncEnumerable<CheckpointDelta> ExamineAsync(
+        RestoredContent content, RepeatableWork work, JobPause? pause)
+    {
+        await foreach (var delta in content.Changes)
+        {
+            work.Add(delta.Znodes, delta.Counters.Keys);
+            pause?.Add(delta.Znodes);
+            yield return delta;
+        }
+        if (pause is null)
+            yield break;
+        var controls = pause.Complete(content.State.Zxid, DateTimeOffset.UtcNow);
+        yield return Restoration.Delta(content.State, controls, new Dictionary<string, long>());
+    }
+
+    private static void Report(CommandScope scope, RestoreJson result)
+    {
         if (scope.IsJson)
         {
-            JsonOutput.Write(new RestoreJson(last, first));
+            JsonOutput.Write(result);
             return;
         }
         using var output = StandardOutput.OpenText();
-        output.WriteLine($"restored up to zxid {last}; new writes begin at {first}");
+        if (result.Service is { } service)
+            output.WriteLine($"service {Printable.Line(service)} as of {result.Time}: {result.Znodes} znodes");
+        output.WriteLine($"restored up to zxid {result.Zxid}; new writes begin at {result.FirstZxid}");
     }
 }

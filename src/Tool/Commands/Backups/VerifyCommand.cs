@@ -2,10 +2,12 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
+using Coordination.Inspection;
 using Coordination.Server;
 using Coordination.Server.Backups;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Commands.Programs;
 using Coordination.Tool.Output;
@@ -22,24 +24,29 @@ internal static class VerifyCommand
 
     public static Command Create()
     {
-        var file = FileArgument.Create("a backup; - for standard input");
+        var file = FileArgument.Create("a backup, or a folder of backups; - for standard input");
         var folder = new Option<string?>(FolderOption) { Description = "restore into this folder, in this process", Hidden = true };
         var command = new Command(Name, "Restore a backup in a temporary process, open it as a silo does, and compare.") { file, folder };
+        var options = new ChainOptions();
+        options.AddTo(command);
         BackupCommands.SetAction(command, scope =>
         {
             string name = scope.Arguments.GetValue(file)!;
-            return scope.Arguments.GetValue(folder) is { } existing ? VerifyAsync(scope, name, existing) : RunProcessAsync(scope, name);
+            return scope.Arguments.GetValue(folder) is { } existing
+                ? VerifyAsync(scope, name, existing, options)
+                : RunProcessAsync(scope, name, options);
         });
         return command;
     }
 
-    private static async Task<int> RunProcessAsync(CommandScope scope, string file)
+    private static async Task<int> RunProcessAsync(CommandScope scope, string file, ChainOptions options)
     {
         string folder = LocalFiles.CreateTemporaryFolder("coordination-verify-");
         try
         {
             string[] format = scope.IsJson ? ["--output", "json"] : [];
-            var program = new GuardedProgram(OwnProgram.StartInfo([Name, FolderOption, folder, .. format, "--", file]), TimeSpan.Zero);
+            string[] arguments = [Name, FolderOption, folder, .. format, .. options.Repeat(scope.Arguments), "--", file];
+            var program = new GuardedProgram(OwnProgram.StartInfo(arguments), TimeSpan.Zero);
             int exitCode = await program.RunAsync(CancellationToken.None, scope.CancellationToken) ?? ExitCode.Failure;
             if (exitCode is > ExitCode.Signal and not (ExitCode.Interrupted or ExitCode.Terminated or ExitCode.ClosedPipe))
             {
@@ -56,13 +63,15 @@ internal static class VerifyCommand
         }
     }
 
-    private static async Task<int> VerifyAsync(CommandScope scope, string file, string folder)
+    private static async Task<int> VerifyAsync(CommandScope scope, string file, string folder, ChainOptions options)
     {
         // The folder is deleted at the end.
         if (Directory.EnumerateFileSystemEntries(folder).Any())
             throw new ToolException(ExitCode.Usage, $"{folder} is not empty");
         try
         {
+            if (await options.ReadCatalogAsync(scope, file) is { } catalog)
+                return await VerifyChainAsync(scope, catalog, options, folder);
             using var input = await BackupInput.OpenAsync(file, scope.CancellationToken);
             using var expected = new TreeDigest();
             var content = await new Restoration(input.Backup, TimeProvider.System).CreateAsync(scope.CancellationToken);
@@ -82,6 +91,38 @@ internal static class VerifyCommand
         }
     }
 
+    private static async Task<int> VerifyChainAsync(CommandScope scope, BackupCatalog catalog, ChainOptions options, string folder)
+    {
+        var token = scope.CancellationToken;
+        // Also the earlier files, which a restore with --until can need.
+        await catalog.VerifyAsync(catalog.Files, token);
+        var chain = await options.FindAsync(scope, catalog, limit: default, acceptsLoss: false);
+        using var input = await BackupInput.OpenAsync(chain.Backup.Path, token);
+        var restoration = new Restoration(input.Backup, TimeProvider.System) { Chain = chain };
+        await FolderRestore.RunAsync(folder, await restoration.CreateAsync(token), token);
+        int znodes = (await LoadAsync(folder, token)).Count;
+        if (znodes != restoration.Znodes)
+            throw new ToolException(ExitCode.Failure, $"the restored service has {znodes} znodes instead of {restoration.Znodes}");
+        foreach (var (before, after) in catalog.FindGaps().Where(static gap => !gap.Before.IsBackup || !gap.After.IsBackup))
+            Messages.Warning($"--until cannot restore the time between {before} and {after.Name}");
+        var result = new ChainJson(
+            catalog.Service, ZnodeText.Time(restoration.LastTime.ToUnixTimeMilliseconds()), ZnodeText.Hex(restoration.LastZxid),
+            znodes, [.. chain.Files.Select(static file => file.Name)]);
+        Report(scope, result);
+        return BackupSummary.ReportOmission(input.Backup);
+    }
+
+    private static void Report(CommandScope scope, ChainJson chain)
+    {
+        if (scope.IsJson)
+        {
+            JsonOutput.Write(chain);
+            return;
+        }
+        using var output = StandardOutput.OpenText();
+        output.WriteLine($"service {Printable.Line(chain.Service)} as of {chain.Time}: {chain.Znodes} znodes, zxid {chain.Zxid}");
+    }
+
     private static async IAsyncEnumerable<CheckpointDelta> MeasureAsync(
         IAsyncEnumerable<CheckpointDelta> changes, TreeDigest digest, Progress progress,
         [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -99,11 +140,16 @@ internal static class VerifyCommand
         }
     }
 
-    private static async Task CompareAsync(string folder, TreeDigest expected, CancellationToken cancellationToken)
+    private static async Task<ZnodeTree> LoadAsync(string folder, CancellationToken cancellationToken)
     {
         await using var store = DataFolder.Open(folder, Genesis.State, []);
         var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), store.Log, store.Checkpoint, listener: null, cancellationToken);
-        using var restored = TreeDigest.Of(replica.State.Tree);
+        return replica.State.Tree;
+    }
+
+    private static async Task CompareAsync(string folder, TreeDigest expected, CancellationToken cancellationToken)
+    {
+        using var restored = TreeDigest.Of(await LoadAsync(folder, cancellationToken));
         if (!restored.IsEqualTo(expected))
         {
             throw new ToolException(
