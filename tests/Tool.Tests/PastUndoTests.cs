@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Coordination.Client.Recipes;
 using Coordination.Testing.Following;
 using Coordination.Testing.RawProtocol;
 using static Coordination.Tool.Tests.DataTesting;
@@ -62,6 +63,24 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
         Assert.DoesNotContain("inside", (await RunAsync(0, Silo, "undo", "/split", "--before", start, "--yes")).Error);
         Assert.Equal(before, await ReadAsync(Silo, "/split"));
         Assert.Contains("there is no zxid", (await RunAsync(4, Silo, "history", "--since", "0x7000000000000000")).Error);
+    }
+
+    [Fact]
+    public async Task Undo_restores_a_job_that_an_instance_has_created_again()
+    {
+        await using var client = await Client.CoordinationClient.ConnectAsync(Silo);
+        var job = new DistributedJob(client, "/undone/job", JobSchedule.Every(TimeSpan.FromDays(1)));
+        var controller = new DistributedJobController(client, job.Path);
+        await job.RunTickAsync(DateTimeOffset.UtcNow, static (_, _) => Task.CompletedTask);
+        await controller.PauseAsync();
+        string before = await ReadAsync(Silo, "/undone");
+        string zxid = $"0x{client.LastZxidSeen:x}";
+        await client.DeleteRecursiveAsync("/undone");
+        await job.RunNowAsync(static (_, _) => Task.CompletedTask);
+
+        Assert.DoesNotContain("inside", (await RunAsync(0, Silo, "undo", "/undone", "--to", zxid, "--yes")).Error);
+        Assert.Equal(before, await ReadAsync(Silo, "/undone"));
+        Assert.True((await controller.GetStatusAsync()).IsPaused);
     }
 
     [Fact]

@@ -162,9 +162,18 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         {
             _cost++;
             if (deletion.BeganAfter(logged) || (createsOrDeletes && deletion.Root.Length == path.Length))
+            {
                 Close(deletion);
+            }
+            else if (deletion.IsOpen && deletion.BeginsWithCreation(logged))
+            {
+                deletion.ExcludeStart();
+                Close(deletion);
+            }
             else if (deletion.IsOpen)
+            {
                 isIncluded |= deletion.TryInclude(logged);
+            }
         }
         if (isIncluded)
             _oldestTime = logged.Header.Time;
@@ -179,6 +188,8 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         private long _time = last.Header.Time;
         // Whether another session has written in the subtree just before the start.
         private bool _followsWrite;
+        // The zxid of the second transaction; null if there is only one.
+        private long? _afterStart;
 
         public byte[] Root { get; } = last.Change.Path.ToArray();
 
@@ -193,11 +204,19 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         public bool BeganAfter(in LoggedChange earlier) => _time - earlier.Header.Time > MaxPauseMilliseconds
             || (earlier.Change.Kind != EntryKind.Delete && earlier.Header.Zxid < Start && HasSession(earlier));
 
+        /// <summary>A transaction that also creates znodes in the subtree is an ordinary write, such as that of a job.</summary>
+        public bool BeginsWithCreation(in LoggedChange earlier) =>
+            earlier.Change.Kind == EntryKind.Create && earlier.Header.Zxid == Start && _afterStart is not null;
+
+        public void ExcludeStart() => Start = _afterStart!.Value;
+
         public bool TryInclude(in LoggedChange earlier)
         {
             _followsWrite |= earlier.Change.Kind != EntryKind.Delete;
             if (!IsRequestedDeletion(earlier) || !(HasSession(earlier) || (!_followsWrite && HasClient(earlier))))
                 return false;
+            if (earlier.Header.Zxid < Start)
+                _afterStart = Start;
             (Start, _session, _time, _followsWrite) = (earlier.Header.Zxid, earlier.SessionId, earlier.Header.Time, false);
             return true;
         }

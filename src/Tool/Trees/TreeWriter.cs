@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
@@ -48,6 +49,12 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         if (IsConditional && _bytesInFlight > MaxBytesInFlight)
             await WaitAsync();
         var expected = IsConditional ? change.Stat : null;
+        if (IsRecordOfJob(change))
+        {
+            _writes.Enqueue(ReplaceAsync(content, expected, cancellationToken));
+            Updated++;
+            return;
+        }
         bool isCreated = change.Kind == ChangeKind.Create;
         if (isCreated && Created + Updated == 0 && !IsConditional)
             await CreateParentAsync(content.Path, cancellationToken);
@@ -88,6 +95,28 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         while (_writes.TryDequeue(out var write))
             await write;
         _bytesInFlight = 0;
+    }
+
+    // No client may set these znodes. Instances replace them, too, so that the job's ACL decides.
+    private static bool IsRecordOfJob(TreeChange change)
+    {
+        string name = change.Path[(change.Path.LastIndexOf('/') + 1)..];
+        return change is { Before: { } before, Stat.NumChildren: 0, After.HasChildren: false }
+            && (name is JobZnodes.ControlName or JobZnodes.RecordName || ResultName.TryParse(name) is not null)
+            && before.Acl.All(static entry => entry.Permissions == Permissions.Read);
+    }
+
+    private async Task ReplaceAsync(ZnodeContent content, Stat? expected, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await client.BeginTransaction().Delete(content.Path, expected?.Version ?? AnyVersion)
+                .Create(content.Path, content.Data, content.Options with { Acl = content.Acl }).CommitAsync(cancellationToken);
+        }
+        catch (TransactionFailedException failure)
+        {
+            throw failure.Reason;
+        }
     }
 
     private async Task CreateAsync(ZnodeContent content, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
