@@ -2,6 +2,7 @@ using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
+using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
 using static System.FormattableString;
@@ -43,6 +44,10 @@ internal sealed class UndoPlan(ICoordinationClient client, EarlierTree earlier, 
             Messages.Hint(Invariant(
                 $"New znodes stay if they have ephemeral or hidden children: {_kept.Count:N0}, such as {_kept[0]}."));
         }
+        var work = new RepeatableWork();
+        foreach (var change in Changes.Where(static change => change.ChangesData))
+            work.Add(change.Path, change.After!.Data.Span, isCreated: change.Kind == ChangeKind.Create);
+        work.Report(keepsZnodes: false);
     }
 
     private async Task AddWritesAsync()

@@ -16,23 +16,26 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
     /// <exception cref="ToolException">Another client has changed a znode.</exception>
     public async Task WriteAsync(string repetition)
     {
+        var jobs = await JobUndo.PrepareAsync(client, plan.Changes, _cancellationToken);
         await CheckAsync();
         if (plan.Changes.Count > 0)
             scope.BeginWrites();
         try
         {
-            await ApplyAsync();
+            await ApplyAsync(jobs);
         }
         catch (Exception e)
         {
             Messages.Hint($"Some changes may have been applied. {repetition} shows the remaining ones and completes the undo.");
             if (_writer.HasTemporaryAcls)
                 Messages.Hint("Until it is complete, the ACLs of some znodes have an additional entry for this client.");
-            if (e is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
+            var cause = (e as TransactionFailedException)?.Reason ?? e;
+            if (cause is BadVersionException or NodeExistsException or NoNodeException or NotEmptyException)
                 throw new ToolException(ExitCode.ConditionFailed, ChangedMeanwhile(((CoordinationException)e).Path));
             throw;
         }
-        TreeUpdate.Report(scope, new UpdateJson(_writer.Created, _writer.Updated, plan.Count(ChangeKind.Delete), plan.Unchanged));
+        TreeUpdate.Report(scope, new UpdateJson(
+            plan.Count(ChangeKind.Create), plan.Count(ChangeKind.Update), plan.Count(ChangeKind.Delete), plan.Unchanged));
     }
 
     private static string ChangedMeanwhile(string? path) => $"another client has changed {path} meanwhile";
@@ -62,11 +65,11 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         }
     }
 
-    private async Task ApplyAsync()
+    private async Task ApplyAsync(JobUndo jobs)
     {
         using var progress = new Progress("znodes written");
         var counters = new SequenceCounters(client, scope.MaxRequestLength);
-        foreach (var change in plan.Changes.Where(static change => change.Kind != ChangeKind.Delete))
+        foreach (var change in jobs.RestOf(plan.Changes).Where(static change => change.Kind != ChangeKind.Delete))
         {
             if (change.Kind == ChangeKind.Create)
                 counters.Add(change.After!);
@@ -75,9 +78,11 @@ internal sealed class UndoWriter(CommandScope scope, ICoordinationClient client,
         }
         await _writer.WaitAsync();
         // Before the final ACLs, which may forbid the deletions and the counters.
-        var deletions = plan.Changes.Where(static change => change.Kind == ChangeKind.Delete).Reverse();
+        var deletions = jobs.RestOf(plan.Changes).Where(static change => change.Kind == ChangeKind.Delete).Reverse();
         await foreach (var _ in ReadAhead.SelectAsync(deletions, DeleteAsync))
             progress.Add();
+        foreach (var transaction in jobs.Transactions)
+            await transaction.CommitAsync(_cancellationToken);
         string? warning = await counters.AdvanceAsync(static () => { }, _cancellationToken);
         await _writer.CompleteAsync(_cancellationToken);
         progress.Dispose();
