@@ -48,7 +48,9 @@ public sealed class BackupProgramTests : IDisposable
             }
             Directory.Delete(Backups, recursive: true);
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
-            string restore = code["sh"].Single(static block => block.Contains("rclone cat")).Replace("rclone", rclone);
+            string restore = code["sh"].Single(static block => block.Contains("rclone copy s3:"));
+            await DocumentationPage.ReadBlockAsync("docs/operate/disasters.md", restore.Split('\n')[0]);
+            restore = restore.Replace("rclone", rclone);
             Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
 
             // The program must not try to create a bucket, which most keys may not do.
@@ -71,7 +73,7 @@ public sealed class BackupProgramTests : IDisposable
     public async Task Failure_is_a_finding_until_the_program_succeeds(string script, string cause)
     {
         WriteProgram($"#!/bin/sh\n[ -e \"$0.mended\" ] && exit\n{script}");
-        await using var silo = await BackupSilo.StartProcessAsync(
+        await using var silo = await StartWithDataAsync(
             [.. Options, "--backup-interval", "2000", "--backup-keep", "3", "--backup-program-timeout", "1s"]);
         string findings = "";
         await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains(cause), () => findings);
@@ -87,7 +89,7 @@ public sealed class BackupProgramTests : IDisposable
     public async Task Damaged_backup_is_not_copied_and_a_moved_one_is_not_written_again()
     {
         WriteProgram("#!/bin/sh\necho \"$1\" >> \"$0.files\"\nrm \"$1\"");
-        await using var silo = await BackupSilo.StartProcessAsync(Options);
+        await using var silo = await StartWithDataAsync(Options);
         await Wait.UntilAsync(() => Find("*.copied").Length == 1);
         string copied = Path.Combine(Backups, Path.GetFileNameWithoutExtension(Find("*.copied")[0]));
         string earlier = $"coordination-20200101T000000Z{copied[copied.LastIndexOf('-')..]}";
@@ -102,7 +104,7 @@ public sealed class BackupProgramTests : IDisposable
     public async Task Program_that_moves_a_backup_and_fails_causes_a_finding_but_no_other_backup()
     {
         WriteProgram("#!/bin/sh\necho \"$1\" >> \"$0.files\"\nrm \"$1\"\nexit 1");
-        await using var silo = await BackupSilo.StartProcessAsync(Options);
+        await using var silo = await StartWithDataAsync(Options);
         await silo.ExpectOutputAsync("has exited with 1");
         await silo.KillAsync();
         await silo.StartAgainAsync();
@@ -113,12 +115,21 @@ public sealed class BackupProgramTests : IDisposable
 
     [Theory]
     [InlineData("--backup-program needs --backup-dir")]
+    [InlineData("--backup-changes needs --backup-dir", "--backup-changes", "true")]
+    [InlineData("--backup-changes is 60, but must be true, false, or a time from 1000 to", "--backup-changes", "60")]
     [InlineData("must be the path of an existing file, without arguments", "--backup-dir", "backups")]
     public async Task Unusable_program_is_rejected_at_the_start(string message, params string[] arguments)
     {
         var run = await ToolRun.RunAsync("", ["serve", "--backup-program", "rclone copy", .. arguments]);
         Expect(1, run);
         Assert.Contains(message, run.Error);
+    }
+
+    private static async Task<SiloProcess> StartWithDataAsync(string[] options)
+    {
+        var silo = await BackupSilo.StartProcessAsync(options);
+        await CreateAsync(silo.HostAndPort, "/shop");
+        return silo;
     }
 
     private static Task<string> DiagnoseAsync(SiloProcess silo) =>

@@ -25,6 +25,9 @@ public sealed class PageCommandTests(Servers servers) : IClassFixture<Servers>
     [Theory]
     [InlineData("docs/reference/options.md", "--client-address 0.0.0.0", "coordination ls / --servers 127.0.0.2:2181", "zookeeper")]
     [InlineData(Backup, "--backup-interval", "await sh -c 'ls backups/*.backup'; coordination verify backups/*.backup", " znodes")]
+    [InlineData(
+        Backup, "--backup-changes", "coordination create /a; await sh -c 'ls backups/*.backup'; coordination verify backups",
+        "6 znodes")]
     [InlineData(Security, "--silo-tls true", "coordination ls /", "zookeeper")]
     public async Task Silo_starts_with_the_printed_options(string page, string part, string check, string expected) =>
         Assert.Contains(expected, await RunWithOwnSiloAsync(await ReadBlockAsync(page, part), check));

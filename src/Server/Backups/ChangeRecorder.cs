@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Coordination.Engine.Checkpoint;
 using Coordination.Server.History;
 using Coordination.Storage;
@@ -16,7 +17,7 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
     private readonly Lock _gate = new();
     private readonly ChangeRetention _retention = new(folder, options.KeptBackups, options.Overlap);
     // Random, because a copy of the service, or the service after a recovery, has other rows at the same positions.
-    private volatile uint _chain = (uint)replica.Identity.GetHashCode();
+    private volatile uint _chain = (uint)RandomNumberGenerator.GetInt32(int.MaxValue);
     // Where the next file begins; null unless this silo leads.
     private LogTail? _end;
     private long _appliedBytesAtEnd;

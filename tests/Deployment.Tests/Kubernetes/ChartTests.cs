@@ -228,6 +228,12 @@ public sealed class ChartTests
         Assert.Equal("", (string?)Find(objects, "PersistentVolumeClaim")["storageClassName"]);
     }
 
+    [Theory]
+    [InlineData("backup.enabled=true", false)]
+    [InlineData("backup.enabled=true,backup.changes=true", true)]
+    public async Task Changes_are_backed_up_if_requested(string setting, bool isSet) => Assert.Equal(
+        isSet, $"{Find(await RenderAsync("--set", setting), "StatefulSet")}".Contains("COORDINATION_BACKUP_CHANGES"));
+
     [Fact]
     public async Task All_ports_listen_on_IPv6_if_requested()
     {

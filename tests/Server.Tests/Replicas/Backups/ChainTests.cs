@@ -1,0 +1,187 @@
+using System.Text;
+using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Tree;
+using Coordination.Server.Backups;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Storage;
+using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
+
+namespace Coordination.Server.Tests.Replicas.Backups;
+
+/// <summary>What a restore makes of the copies of backups and change files.</summary>
+public sealed class ChainTests : IAsyncLifetime
+{
+    private readonly RecordedService _service = new();
+    private readonly List<string> _losses = [];
+
+    // A backup, and two change files.
+    public Task InitializeAsync() => _service.SaveAsync("/a", "/b", "/c");
+
+    public async Task DisposeAsync() => await _service.DisposeAsync();
+
+    [Fact]
+    public async Task Each_moment_is_restored_across_leaders_and_backups()
+    {
+        var random = new Random(84);
+        var moments = new List<(ReplayLimit Limit, TreeDigest Tree)>();
+        for (int step = 0; step < 30; step++)
+        {
+            string path = $"/a/{random.Next(4)}";
+            long zxid = await _service.WriteAsync(_service.Replica.State.Tree.Find(Writes.Utf8(path)) is null ? Writes.Create(path)
+                : random.Next(2) == 0 ? Writes.Delete(path) : Writes.Multi(Writes.Delete(path), Writes.Create(path, $"{step}")));
+            var limit = step % 2 == 0 ? new ReplayLimit(zxid) : new ReplayLimit(Time: _service.Time.GetUtcNow());
+            moments.Add((limit, TreeDigest.Of(_service.Replica.State.Tree)));
+            if (step % 5 == 4)
+                _service.Lead($"leader{step % 3}");
+            if (step % 3 != 2)
+                continue;
+            await _service.RecordAsync();
+            await _service.CopyAsync();
+        }
+        foreach (var (limit, expected) in moments.Append((default, moments[^1].Tree)))
+            Assert.True(expected.IsEqualTo(TreeDigest.Of(await RestoreTreeAsync(limit))), $"{limit}");
+        Assert.Empty(_losses);
+    }
+
+    [Fact]
+    public async Task New_leader_continues_the_chain_before_its_backup_is_copied()
+    {
+        await _service.WriteAsync(Writes.Create("/d"));
+        _service.Lead("second");
+        await _service.SaveAsync("/e");
+        File.Delete(Copies("*.backup")[^1]);
+        Assert.Equal("a b c d e", await RestoreAsync());
+        Assert.Empty(_losses);
+    }
+
+    [Fact]
+    public async Task Gap_is_a_loss_unless_a_backup_follows_it()
+    {
+        long zxid = _service.Replica.LastZxid;
+        await _service.SaveAsync("/d");
+        File.Delete(Copies("*.changes")[^2]);
+        Assert.Equal("a b", await RestoreAsync(last: Copies("*.changes")[^2]));
+        Assert.Empty(_losses);
+        Assert.Equal("a b", await RestoreAsync());
+        Assert.Contains("has a gap", Assert.Single(_losses));
+
+        await _service.BackUpAsync();
+        await _service.CopyAsync();
+        Assert.Equal("a b c d", await RestoreAsync());
+        Assert.Single(_losses);
+        Assert.Equal("a b", await RestoreAsync(new ReplayLimit(zxid)));
+        Assert.Equal(2, _losses.Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Fork_needs_a_choice_and_mixes_no_histories(bool hasOnlyLongerBackup)
+    {
+        await _service.WriteAsync(Writes.Create("/d"));
+        await using var clone = await _service.CloneAsync();
+        for (int i = 0; hasOnlyLongerBackup && i < 5; i++)
+            await clone.WriteAsync(Writes.Set("/a", "test"));
+        string[] before = Copies("*");
+        await clone.SaveAsync("/staging");
+        string staging = Copies("*.backup")[^1];
+        if (hasOnlyLongerBackup)
+            File.Delete(Copies("*.changes").Except(before).Single());
+        before = Copies("*");
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        await _service.WriteAsync(Writes.Create("/e"));
+        await _service.SaveAsync("/f");
+        string original = Copies("*").Except(before).Single();
+
+        var fork = await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync());
+        Assert.Contains("have a fork", fork.Message);
+        Assert.Contains(Path.GetFileName(original), fork.Message);
+        Assert.Equal("a b c d e f", await RestoreAsync(last: original));
+        Assert.Equal("a b c d staging", await RestoreAsync(last: staging));
+    }
+
+    [Fact]
+    public async Task Several_services_need_a_choice()
+    {
+        await using var other = new RecordedService(_service.Time) { Bucket = _service.Bucket };
+        other.Lead("first", service: "00000002");
+        await other.SaveAsync("/other");
+        var failure = await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync());
+        Assert.Matches("(?s)2 services.*shop-00000002.*shop-5f0c9a1e", failure.Message);
+        Assert.Equal("a b c", await RestoreAsync(service: "shop-5f0c9a1e"));
+        Assert.Equal("other", await RestoreAsync(service: "00000002"));
+        await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync(service: "00000003"));
+    }
+
+    [Theory]
+    [InlineData("*.backup", "a b c d")]
+    [InlineData("*.changes", "a b c")]
+    public async Task Truncated_file_is_reported_and_the_others_are_used(string pattern, string expected)
+    {
+        await _service.BackUpAsync();
+        await _service.SaveAsync("/d");
+        string file = Copies(pattern)[^1];
+        File.WriteAllBytes(file, File.ReadAllBytes(file)[..^1]);
+        Assert.Equal(expected, await RestoreAsync());
+        Assert.StartsWith($"{file} is incomplete", Assert.Single(_losses));
+    }
+
+    [Fact]
+    public async Task Restore_needs_a_backup_from_before_its_limit()
+    {
+        var early = await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync(new ReplayLimit(Zxid: 1)));
+        Assert.Contains("no intact backup from before --until", early.Message);
+        File.Delete(Assert.Single(Copies("*.backup")));
+        await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync());
+    }
+
+    [Fact]
+    public async Task Change_file_is_rejected_after_any_change_of_a_byte_or_of_its_length()
+    {
+        await _service.WriteAsync(Writes.Create("/d"));
+        await _service.SaveAsync("/e");
+        byte[] intact = File.ReadAllBytes(Copies("*.changes")[^1]);
+        var random = new Random(84);
+        int files = 0;
+        AssertRejected([.. intact, 0]);
+        for (int i = 0; i < intact.Length; i++)
+        {
+            AssertRejected(intact[..i]);
+            AssertRejected([.. intact[..i], (byte)(intact[i] ^ random.Next(1, 256)), .. intact[(i + 1)..]]);
+        }
+
+        void AssertRejected(byte[] bytes)
+        {
+            string file = _service.PathOf($"{files++}");
+            File.WriteAllBytes(file, bytes);
+            Assert.Throws<InvalidBackupException>(() => ChangeReader.Verify(file, default));
+        }
+    }
+
+    private string[] Copies(string pattern) => [.. Directory.GetFiles(_service.Bucket, pattern).Order(StringComparer.Ordinal)];
+
+    // Returns the children of the root.
+    private async Task<string> RestoreAsync(ReplayLimit limit = default, string? last = null, string? service = null)
+    {
+        var names = new List<string>();
+        foreach (var child in (await RestoreTreeAsync(limit, last, service)).Root.Children)
+            names.Add(Encoding.UTF8.GetString(child.Name));
+        return string.Join(' ', names.Except(["zookeeper"]).Order(StringComparer.Ordinal));
+    }
+
+    private async Task<ZnodeTree> RestoreTreeAsync(ReplayLimit limit, string? last = null, string? service = null)
+    {
+        var catalog = await BackupCatalog.ReadAsync(_service.Bucket, service, default);
+        var chain = await new ChainSearch(catalog, limit, _losses.Add).RunAsync(Path.GetFileName(last), default);
+        await using var file = File.OpenRead(chain.Backup.Path);
+        using var backup = await BackupReader.OpenAsync(file, file.Name, default);
+        var restoration = new Restoration(backup, _service.Time) { Chain = chain, Limit = limit };
+        using var target = new TempFolder();
+        await FolderRestore.RunAsync(target.Path, await restoration.CreateAsync(default), default);
+        await using var store = DataFolder.Open(target.Path, Genesis.State, []);
+        var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), store.Log, store.Checkpoint, listener: null, default);
+        Assert.Equal(replica.State.Tree.Count, restoration.Znodes);
+        return replica.State.Tree;
+    }
+}

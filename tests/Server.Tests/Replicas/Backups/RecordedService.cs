@@ -1,0 +1,123 @@
+using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Requests;
+using Coordination.Protocol;
+using Coordination.Server.Backups;
+using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Logs;
+using Coordination.Storage;
+using Coordination.Storage.Backups;
+using Coordination.Storage.Backups.Changes;
+
+namespace Coordination.Server.Tests.Replicas.Backups;
+
+/// <summary>A log with a continuous backup, whose steps the test takes.</summary>
+internal sealed class RecordedService : IAsyncDisposable
+{
+    private readonly TempFolder _temp = new();
+    private readonly DataFolder _store;
+    private readonly WriterInProcess _writer;
+    private BackupFolder _backups = null!;
+
+    public RecordedService(ManualTimeProvider? time = null)
+    {
+        Time = time ?? new ManualTimeProvider();
+        _store = DataFolder.Open(PathOf("data"), Genesis.State, Genesis.Znodes());
+        _writer = new WriterInProcess(_store.Log, time: Time);
+        _writer.Loop.Start();
+        Bucket = Directory.CreateDirectory(PathOf("bucket")).FullName;
+        Lead("first");
+    }
+
+    public static TimeSpan Interval { get; } = TimeSpan.FromMinutes(1);
+
+    public ManualTimeProvider Time { get; }
+
+    public ILog Log => _store.Log;
+
+    public Replica Replica => _writer.Replica;
+
+    public ChangeRecorder Recorder { get; private set; } = null!;
+
+    /// <summary>The destination of the copies.</summary>
+    public string Bucket { get; init; }
+
+    public long VolumeSize { get; set; } = 1L << 40;
+
+    public long LogRetention { get; set; } = 256 << 20;
+
+    public string PathOf(string name) => Path.Combine(_temp.Path, name);
+
+    public string[] Find(string pattern) => [.. Directory.GetFiles(_backups.Location, pattern).Order(StringComparer.Ordinal)];
+
+    public long BytesOf(string pattern) => Find(pattern).Sum(static file => new FileInfo(file).Length);
+
+    /// <summary>Continues as a new leader, which keeps two backups in a folder.</summary>
+    public void Lead(string folder, string service = "5f0c9a1e")
+    {
+        _backups = new BackupFolder(PathOf(folder), "shop", service);
+        var changes = new ChangeFolder(_backups, hasProgram: true) { MeasureSpace = _ => VolumeSize - BytesOf("*") };
+        var options = new ChangeOptions(Interval, KeptBackups: 2, () => LogRetention);
+        Recorder = new ChangeRecorder(new FaultyLog(Log) { IsShared = true }, Replica, changes, options, Time);
+    }
+
+    /// <summary>Starts a copy of the disk that uses the same bucket.</summary>
+    public async Task<RecordedService> CloneAsync()
+    {
+        var clone = new RecordedService(Time) { Bucket = Bucket };
+        Assert.True(await clone.Log.AppendAsync(await Log.ReadAsync(default, default).ToListAsync(), default));
+        await clone._writer.CatchUpAsync();
+        return clone;
+    }
+
+    /// <returns>The zxid.</returns>
+    public async Task<long> WriteAsync(WriteOperation operation)
+    {
+        Time.Advance(TimeSpan.FromSeconds(1));
+        var reply = await _writer.WriteAsync(operation);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
+        await Wait.UntilAsync(() => Replica.Tail.LastZxid >= reply.Zxid);
+        return reply.Zxid;
+    }
+
+    /// <summary>For each path: creates the znode, and writes and copies the files that are due an interval later.</summary>
+    public async Task SaveAsync(params string[] paths)
+    {
+        foreach (string path in paths)
+        {
+            await WriteAsync(Writes.Create(path));
+            await RecordAsync();
+            await CopyAsync();
+        }
+    }
+
+    public async Task RecordAsync()
+    {
+        Time.Advance(Interval);
+        Recorder.WriteIfDue(default);
+        if (Recorder.NeedsBackup(default))
+            await BackUpAsync();
+    }
+
+    public async Task BackUpAsync()
+    {
+        var (now, producer) = (Time.GetUtcNow(), new BackupProducer(Log, _store.Checkpoint, Time));
+        await using var file = File.OpenRead(await _backups.WriteAsync(now, stream => producer.WriteAsync(stream, default)));
+        using var backup = await BackupReader.OpenAsync(file, file.Name, default);
+        Recorder.AddBackup(now, backup.Header.State);
+        _backups.Trim(2, now);
+    }
+
+    /// <summary>Like a program that moves each file.</summary>
+    public async Task CopyAsync()
+    {
+        foreach (string file in Find("*.backup").Concat(Find("*.changes")))
+            await BackupFolder.CopyAsync(file, () => Task.Run(() => File.Move(file, Path.Combine(Bucket, Path.GetFileName(file)))));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _writer.DisposeAsync();
+        await _store.DisposeAsync();
+        _temp.Dispose();
+    }
+}

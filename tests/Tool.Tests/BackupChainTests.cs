@@ -1,0 +1,128 @@
+using System.Globalization;
+using System.Runtime.Versioning;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using static Coordination.Tool.Tests.DataTesting;
+using static Coordination.Tool.Tests.PastTesting;
+
+namespace Coordination.Tool.Tests;
+
+/// <summary>The continuous backup of a complete silo, and the commands for its files.</summary>
+[Trait("Length", "long")]
+[UnsupportedOSPlatform("windows")]
+public sealed class BackupChainTests : IDisposable
+{
+    private readonly TemporaryDirectory _files = new();
+    private readonly int _port = FreePort.Take();
+
+    private string Bucket => _files.Combine("bucket");
+
+    public void Dispose() => _files.Dispose();
+
+    [Fact]
+    public async Task Chain_is_restored_to_its_end_or_a_moment_and_a_gap_fails()
+    {
+        await using var silo = await StartAsync("--backup-changes", "1s");
+        string server = silo.ConnectionString;
+        await SaveAsync(server, "/shop");
+        await using var session = await ConnectAsync(server);
+        await SaveAsync(server, "/shop/first");
+        string zxid = $"0x{(await session.ExistsAsync("/shop/first")).Value.Czxid:x}";
+        await SaveAsync(server, "/shop/second");
+        await SaveAsync(server, "/shop/third");
+        Assert.False(IsCopied(session.Password));
+
+        Assert.Matches(@"^service \S+ as of \S+Z: 9 znodes, zxid 0x\w+\n$", (await RunAsync(0, "", "verify", Bucket)).Text);
+        Assert.Matches(@"^service \S+ as of \S+Z: 9 znodes\nrestored up to zxid ", (await RestoreAsync(0, "all")).Text);
+        await using (var restored = await BackupSilo.StartInAsync(_files.Combine("all")))
+            Assert.Equal(await ReadAsync(server, "/shop"), await ReadAsync(restored.ConnectionString, "/shop"));
+        var early = JsonNode.Parse((await RestoreAsync(0, "early", "--until", zxid, "--output", "json")).Text)!;
+        Assert.Equal($"{zxid} 7", $"{early["zxid"]} {early["znodes"]}");
+        Assert.Contains("ends before --until", (await RestoreAsync(1, "late", "--until", "0x900000000")).Error);
+
+        File.Delete(Copies("*.changes")[^2]);
+        Assert.Contains("has a gap", (await RunAsync(1, "", "verify", Bucket)).Error);
+        Assert.Contains("has a gap", (await RestoreAsync(1, "gap")).Error);
+        Assert.False(Directory.Exists(_files.Combine("gap")));
+        Assert.Contains(": 7 znodes", (await RestoreAsync(0, "gap", "--accept-loss")).Text);
+        var continued = await RestoreAsync(0, "log", "--last", Copies("*.changes")[^2], "--log", silo.DataFolder);
+        Assert.Contains(": 9 znodes", continued.Text);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("true")]
+    public async Task Empty_service_copies_nothing_until_the_first_write(string changes)
+    {
+        await using var silo = await StartAsync($"--backup-changes={changes}");
+        await using var session = await ConnectAsync(silo.ConnectionString);
+        // A service with data copies its first backup within a second.
+        await Task.Delay(2000);
+        Assert.Empty(Copies("*"));
+        await SaveAsync(silo.ConnectionString, "/shop");
+        Assert.Single(Copies("*.backup"));
+        if (changes == "")
+        {
+            Assert.All(Directory.GetFiles(_files.Combine("local")), static file => Assert.Contains(".backup", file));
+            return;
+        }
+        await SaveAsync(silo.ConnectionString, "/shop/first");
+        Assert.Single(Copies("*.changes"));
+        Assert.Equal(60, await ReadMetricAsync("backup_changes_interval_seconds"));
+    }
+
+    [Theory]
+    [InlineData("exit 1", false)]
+    [InlineData("while [ -e fault ]; do sleep 0.1; done", false)]
+    [InlineData("rm \"$1\"; exit 1", true)]
+    [InlineData("echo damage >>\"$1\"; exit 1", true)]
+    public async Task Faulty_program_raises_the_metric_and_the_chain_recovers(string fault, bool beginsNewChain)
+    {
+        await using var silo = await StartAsync("--backup-changes", "1s");
+        await SaveAsync(silo.ConnectionString, "/shop");
+        await File.WriteAllTextAsync(_files.Combine("fault"), $"touch reached; {fault}");
+        await CreateAsync(silo.ConnectionString, "/shop/first");
+        await Wait.UntilAsync(() => File.Exists(_files.Combine("reached")));
+        await CreateAsync(silo.ConnectionString, "/shop/second");
+        await Wait.UntilAsync(async () => await ReadMetricAsync("backup_uncopied_age_seconds") > 3);
+        File.Delete(_files.Combine("fault"));
+        await Wait.UntilAsync(async () => await ReadMetricAsync("backup_uncopied_age_seconds") == 0);
+        Assert.Contains(": 8 znodes", (await RestoreAsync(0, "restored")).Text);
+        Assert.Equal(beginsNewChain, Copies("*.backup").Length > 1);
+    }
+
+    private Task<TestSilo> StartAsync(params string[] arguments)
+    {
+        string program = _files.Combine("copy");
+        Directory.CreateDirectory(Bucket);
+        File.WriteAllText(program, """
+            #!/bin/sh
+            cd "${0%/*}"
+            eval "$(cat fault 2>/dev/null)"
+            cp "$1" $$ && mv $$ "bucket/${1##*/}"
+            """);
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        return BackupSilo.StartAsync(
+            ["--backup-dir", _files.Combine("local"), "--backup-program", program, "--http-port", $"{_port}", .. arguments]);
+    }
+
+    private async Task SaveAsync(string server, string path)
+    {
+        await CreateAsync(server, path);
+        await Wait.UntilAsync(() => IsCopied(System.Text.Encoding.UTF8.GetBytes(path)));
+    }
+
+    private bool IsCopied(byte[] bytes) => Copies("*").Any(file => File.ReadAllBytes(file).AsSpan().IndexOf(bytes) >= 0);
+
+    private string[] Copies(string pattern) => [.. Directory.GetFiles(Bucket, pattern).OrderBy(File.GetLastWriteTimeUtc)];
+
+    private Task<ToolRun> RestoreAsync(int exitCode, string folder, params string[] arguments) =>
+        RunAsync(exitCode, "", ["restore", Bucket, "--data-dir", _files.Combine(folder), .. arguments]);
+
+    private async Task<double> ReadMetricAsync(string name)
+    {
+        using var http = new HttpClient();
+        string metrics = await http.GetStringAsync($"http://127.0.0.1:{_port}/metrics");
+        return double.Parse(Regex.Match(metrics, $"\n{name} (.+)").Groups[1].Value, CultureInfo.InvariantCulture);
+    }
+}
