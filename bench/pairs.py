@@ -5,12 +5,13 @@
 
 The speed of a shared machine drifts within seconds. So the two runs of a pair take turns every 50 ms: while one silo and its load
 generator run, the others are stopped. The first turn is an advantage under some loads, so each build has it in one half of a pair.
-The environment variable ZKLOAD names another build of the load generator.
+The environment variable ZKLOAD names another build of the load generator, and NEW_OPTIONS has further options for the new silo.
 """
 import contextlib
 import json
 import os
 import pathlib
+import shlex
 import signal
 import socket
 import statistics
@@ -47,12 +48,12 @@ def start(arguments, output):
 
 
 @contextlib.contextmanager
-def start_silo(assembly):
+def start_silo(assembly, options=""):
     """Returns a stopped silo and its port."""
     port = free_port()
     with tempfile.TemporaryDirectory() as data, tempfile.NamedTemporaryFile() as log:
         arguments = ["--client-port", str(port), "--http-port", "0", "--gateway-port", "0", "--data-dir", data]
-        with start(["dotnet", assembly, *arguments], log) as process:
+        with start(["dotnet", assembly, *arguments, *shlex.split(options)], log) as process:
             deadline = time.monotonic() + TIMEOUT_SECONDS
             while b"  connect  " not in pathlib.Path(log.name).read_bytes():
                 if process.poll() is not None or time.monotonic() > deadline:
@@ -118,7 +119,7 @@ def measure_fanout(zkload, silos, load, root):
 
 def measure_ratios(zkload, assemblies, load, halves, warm_up):
     """Starts two silos, and returns the ratios of throughput and of CPU time for each half of a pair."""
-    with start_silo(assemblies[0]) as old, start_silo(assemblies[1]) as new:
+    with start_silo(assemblies[0]) as old, start_silo(assemblies[1], os.environ.get("NEW_OPTIONS", "")) as new:
         ratios = []
         for half in halves:
             silos = (old, new) if half % 2 else (new, old)
