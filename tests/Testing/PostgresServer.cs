@@ -108,6 +108,20 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Sets <c>fsync=off</c>, which managed services with their own storage report too.</summary>
     public Task DisableFsyncAsync() => SetAsync("fsync", "off");
 
+    /// <summary>Changes a setting of the server, and reloads it. Open sessions have it with their next statement.</summary>
+    public async Task SetAsync(string setting, string value)
+    {
+        string loaded = await QueryAsync("SELECT pg_conf_load_time()");
+        await QueryAsync($"ALTER SYSTEM SET {setting} = '{value}'", "SELECT pg_reload_conf()");
+        // The main process signals all sessions before it accepts another one.
+        await Wait.UntilAsync(async () => await QueryAsync("SELECT pg_conf_load_time()") != loaded, "the server has reloaded");
+    }
+
+    /// <summary>Runs commands in a new session of the administrator, and returns their rows and warnings.</summary>
+    public async Task<string> QueryAsync(params string[] commands) => (await RunAsync("psql", [
+        "-h", "127.0.0.1", "-p", Port.ToString(CultureInfo.InvariantCulture), "-U", "coordination", "-XAtq",
+        "-v", "ON_ERROR_STOP=1", .. commands.Select(static command => $"--command={command}"), "postgres"])).Trim();
+
     public Task PromoteAsync() => RunAsync("pg_ctl", ["promote", "-w", "-D", DataFolder]);
 
     /// <summary>Runs a SQL script, such as a dump, and stops at the first error.</summary>
@@ -219,18 +233,7 @@ public sealed class PostgresServer : IAsyncDisposable
         return data;
     }
 
-    // Each process of the server applies the setting after a moment.
-    private async Task SetAsync(string setting, string value)
-    {
-        foreach (string command in (string[])[$"ALTER SYSTEM SET {setting} = '{value}'", "SELECT pg_reload_conf()"])
-        {
-            await RunAsync("psql", [
-                "-h", "127.0.0.1", "-p", Port.ToString(CultureInfo.InvariantCulture), "-U", "coordination", "-c", command,
-                "postgres"]);
-        }
-    }
-
-    private static async Task RunAsync(string program, string[] arguments)
+    private static async Task<string> RunAsync(string program, string[] arguments)
     {
         using var process = new Process { StartInfo = StartInfo(program, arguments) };
         var output = new ProcessOutput();
@@ -242,6 +245,7 @@ public sealed class PostgresServer : IAsyncDisposable
         await process.WaitForExitAsync(timeout.Token);
         if (process.ExitCode != 0)
             throw new InvalidOperationException($"{program} failed:\n{output.All}");
+        return output.All;
     }
 
     // Keeps the owner and the permissions, which PostgreSQL checks.

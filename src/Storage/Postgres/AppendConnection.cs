@@ -18,9 +18,10 @@ internal sealed class AppendConnection : IDisposable
 
     // It has the parameters of InsertText, and ignores the last two.
     private const string InsertFirstText =
-        """
+        $"""
         INSERT INTO log (position, first_zxid, last_zxid, checksum, body)
         SELECT $1, $2, $3, $4, $5 WHERE NOT EXISTS (SELECT FROM log) AND EXISTS (SELECT FROM log_state WHERE forgotten_position = 0)
+          AND {DurableCommit.Condition}
         ON CONFLICT (position) DO NOTHING
         """;
 
@@ -170,7 +171,8 @@ internal sealed class AppendConnection : IDisposable
         $"""
         INSERT INTO log (position, first_zxid, last_zxid, checksum, body)
         SELECT $1, $2, $3, $4, $5 FROM log
-        WHERE position = $1 - 1 AND checksum = $6 AND (NOT $7 OR pg_try_advisory_xact_lock({lockKey})) FOR KEY SHARE
+        WHERE position = $1 - 1 AND checksum = $6 AND (NOT $7 OR pg_try_advisory_xact_lock({lockKey}))
+          AND {DurableCommit.Condition} FOR KEY SHARE
         ON CONFLICT (position) DO NOTHING
         """);
 

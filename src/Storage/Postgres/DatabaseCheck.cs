@@ -9,7 +9,7 @@ internal static class DatabaseCheck
         """
         SELECT concat_ws(', ', 'fsync=' || nullif(current_setting('fsync'), 'on'),
             'full_page_writes=' || nullif(current_setting('full_page_writes'), 'on')),
-          current_setting('synchronous_commit') <> 'off', current_setting('server_encoding')
+          current_setting('server_encoding')
         """;
 
     /// <param name="connection">A connection to the database.</param>
@@ -29,9 +29,7 @@ internal static class DatabaseCheck
                 $"the database reports {unsafeSettings}: it can lose committed writes. If it is a managed service that is durable "
                 + "nevertheless, set --database-assume-durable");
         }
-        if (!reader.GetBoolean(1))
-            throw new DatabaseException("synchronous_commit=off in the connection string: committed writes can be lost");
-        if (reader.GetString(2) is var encoding && encoding != "UTF8")
+        if (reader.GetString(1) is var encoding && encoding != "UTF8")
             throw new DatabaseException($"the database's encoding is {encoding}; it must be UTF8");
     }
 }

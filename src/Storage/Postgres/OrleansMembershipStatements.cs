@@ -56,8 +56,8 @@ internal static class OrleansMembershipStatements
     /// <summary>Allocates a generation for a silo, above all earlier ones. Parameters: the deployment, and the minimum
     /// generation.</summary>
     public const string TakeGeneration =
-        """
-        INSERT INTO orleans_membership (deployment, version, generation) VALUES ($1, 0, $2)
+        $"""
+        INSERT INTO orleans_membership (deployment, version, generation) SELECT $1, 0, $2 WHERE {DurableCommit.Condition}
         ON CONFLICT (deployment) DO UPDATE
           SET generation = greatest(orleans_membership.generation + 1, excluded.generation)
         RETURNING generation

@@ -77,7 +77,8 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
         {
             var state = await ReadStateAsync(connection, cancellationToken);
             // The flush of this commit includes all earlier commits in the WAL.
-            await using var command = new NpgsqlCommand("UPDATE checkpoint_state SET flushes = flushes + 1", connection);
+            await using var command = new NpgsqlCommand(
+                $"UPDATE checkpoint_state SET flushes = flushes + 1 WHERE {DurableCommit.Condition}", connection);
             await command.ExecuteNonQueryAsync(cancellationToken);
             return state;
         },

@@ -114,12 +114,12 @@ internal sealed class PostgresLog : ILog
         // the silos. The statement selects ranges instead of joining, since a join on a table that was not analyzed yet can compare
         // all pairs of rows.
         const string text =
-            """
+            $"""
             WITH bounds AS (
               SELECT least($1, (SELECT max(position) FROM log), checkpoint_state.position + 1) AS first_kept
               FROM checkpoint_state),
             state AS (
-              SELECT forgotten_position FROM log_state FOR UPDATE),
+              SELECT forgotten_position FROM log_state WHERE {DurableCommit.Condition} FOR UPDATE),
             candidates AS (
               SELECT position, sum(octet_length(body)) OVER (ORDER BY position) - octet_length(body) AS bytes_before
               FROM log

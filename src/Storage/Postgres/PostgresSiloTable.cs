@@ -27,6 +27,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
             async connection =>
             {
                 await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+                await DurableCommit.RequireAsync(connection, cancellationToken);
                 // Silos are added one after the other. An advisory lock does not block heartbeats, as a table lock would.
                 await using (var lockSilos = new NpgsqlCommand(
                     "SELECT pg_advisory_xact_lock('silo'::regclass::oid::bigint)", connection))
@@ -52,7 +53,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
         async connection =>
         {
             await using var command = new NpgsqlCommand(
-                "UPDATE silo SET heartbeat = heartbeat + 1 WHERE identity = $1", connection);
+                $"UPDATE silo SET heartbeat = heartbeat + 1 WHERE identity = $1 AND {DurableCommit.Condition}", connection);
             command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = identity });
             return await command.ExecuteNonQueryAsync(cancellationToken) == 1;
         },
@@ -88,7 +89,8 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
     public Task LeaveAsync(Guid identity, CancellationToken cancellationToken) => RunAsync(
         async connection =>
         {
-            await using var command = new NpgsqlCommand("DELETE FROM silo WHERE identity = $1", connection);
+            await using var command = new NpgsqlCommand(
+                $"DELETE FROM silo WHERE identity = $1 AND {DurableCommit.Condition}", connection);
             command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = identity });
             return await command.ExecuteNonQueryAsync(cancellationToken);
         },
@@ -97,7 +99,8 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
     public Task<bool> RemoveAsync(SiloRecord silo, CancellationToken cancellationToken) => RunAsync(
         async connection =>
         {
-            await using var command = new NpgsqlCommand("DELETE FROM silo WHERE identity = $1 AND heartbeat = $2", connection);
+            await using var command = new NpgsqlCommand(
+                $"DELETE FROM silo WHERE identity = $1 AND heartbeat = $2 AND {DurableCommit.Condition}", connection);
             command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = silo.Identity });
             command.Parameters.Add(PostgresValues.Number(silo.Heartbeat));
             return await command.ExecuteNonQueryAsync(cancellationToken) == 1;

@@ -30,6 +30,7 @@ internal static class SchemaName
         if (schema == cluster)
             return;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+        await DurableCommit.RequireAsync(connection, cancellationToken);
         // Another cluster may start at the same time.
         await using (var lockSchema = new NpgsqlCommand($"SELECT pg_advisory_xact_lock({SchemaPreparation.AdvisoryLock})", connection))
             await lockSchema.ExecuteNonQueryAsync(cancellationToken);

@@ -36,6 +36,7 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
                 return incarnation;
         }
         await using var transaction = await BeginAsync(cancellationToken);
+        await DurableCommit.RequireAsync(connection, cancellationToken);
         await ExecuteAsync($"SELECT pg_advisory_xact_lock({AdvisoryLock})", table: null, cancellationToken);
         var (there, missing) = await FindMissingAsync(cancellationToken);
         await SetLockTimeoutAsync(tableLockTimeout, cancellationToken);

@@ -45,8 +45,6 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         Add("SET default_transaction_deferrable = off");
         if (!waitsForStandby)
             Add("SET synchronous_commit = local");
-        else if (!IsSetByOperator("synchronous_commit"))
-            Add("SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'");
         AddLimit("lock_timeout", string.Create(CultureInfo.InvariantCulture, $"{(int)maxLockWait.TotalMilliseconds}"));
         // A silo that is disconnected or paused must not block the others for long.
         AddLimit("idle_in_transaction_session_timeout", "10s");

@@ -27,8 +27,9 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
             await connection.OpenAsync();
             await QueryAsync<string>(connection, "ALTER ROLE coordination SET client_min_messages = error; SELECT ''");
         }
+        // Commits must wait although the session's default does not.
         _database = await PostgresDatabase.OpenAsync(
-            _server.ConnectionString, "cluster", Genesis.State, Genesis.Znodes(), default);
+            $"{_server.ConnectionString};Options=-c synchronous_commit=off", "cluster", Genesis.State, Genesis.Znodes(), default);
     }
 
     public async Task DisposeAsync()

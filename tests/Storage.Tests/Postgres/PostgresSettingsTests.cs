@@ -1,0 +1,130 @@
+using System.Net;
+using Coordination.Engine.Log;
+using Coordination.Storage.Postgres;
+
+namespace Coordination.Storage.Tests.Postgres;
+
+/// <summary>The administrator changes the database while a silo's connections are open.</summary>
+[Trait("Length", "long")]
+public sealed class PostgresSettingsTests : AdministeredDatabaseTest
+{
+    private const string TakeCommits =
+        "WITH taken AS (DELETE FROM commits RETURNING *) SELECT string_agg(DISTINCT setting, ' ') FROM taken";
+
+    private LogTail _tail;
+
+    [Fact]
+    public async Task Each_commit_follows_a_reload_of_synchronous_commit_except_to_off()
+    {
+        await RecordCommitsAsync();
+        foreach (string value in (string[])["off", "remote_apply", "local", "off", "remote_write", "on"])
+        {
+            await Server.SetAsync("synchronous_commit", value);
+            await WriteEverythingAsync();
+            Assert.Equal(value == "off" ? "on" : value, await Server.QueryAsync(TakeCommits));
+            Assert.Equal("local", await QueryAsOrleansAsync("SHOW synchronous_commit"));
+        }
+    }
+
+    [Fact]
+    public async Task Reload_between_an_append_and_its_commit_has_no_effect()
+    {
+        const int syncLength = 5;
+        _tail = await Database.Log.AppendAsync(_tail, "first");
+        await RecordCommitsAsync();
+        await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, Server.Port));
+        await using var connections = PostgresConnections.To($"{Server.ConnectionString};Port={proxy.EndPoint.Port}", "cluster");
+        using var appender = new PostgresAppender(connections.Dedicated, lockKey: 1, AppendLockLimits.ForSilo());
+        Assert.NotNull(appender.Read(_tail));
+        proxy.SilenceWithin(static request => request.Length - syncLength);
+        var appending = Task.Run(() => appender.TryInsert([LogRows.After(_tail, "second")], _tail));
+        await Wait.UntilAsync(async () => await Server.QueryAsync("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'") == "1");
+
+        await Server.SetAsync("synchronous_commit", "off");
+        proxy.Restore();
+
+        await Wait.ForAsync(appending);
+        Assert.Equal("on", await Server.QueryAsync(TakeCommits));
+    }
+
+    [Fact]
+    public async Task New_tables_are_durable_although_synchronous_commit_is_off()
+    {
+        await RecordCommitsAsync();
+        await Server.SetAsync("synchronous_commit", "off");
+        await Server.QueryAsync(
+            """
+            CREATE FUNCTION record_definition() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER
+              AS $$ BEGIN INSERT INTO public.commits VALUES (current_setting('synchronous_commit')); END $$;
+            CREATE EVENT TRIGGER recording ON ddl_command_end EXECUTE FUNCTION record_definition()
+            """);
+        await using var created = await OpenAsync("created");
+        Assert.Equal("on", await Server.QueryAsync(TakeCommits));
+    }
+
+    [Fact]
+    public async Task Reload_does_not_reach_the_settings_of_a_session()
+    {
+        (string Name, string Value)[] changes =
+        [
+            ("default_transaction_isolation", "serializable"), ("default_transaction_deferrable", "on"),
+            ("client_min_messages", "error"), ("search_path", "public"), ("statement_timeout", "1min"), ("lock_timeout", "1h"),
+            ("idle_session_timeout", "1min"), ("idle_in_transaction_session_timeout", "1h"), ("tcp_user_timeout", "1h"),
+            ("tcp_keepalives_idle", "1h"), ("client_connection_check_interval", "1h"),
+        ];
+        if (await Server.QueryAsync("SELECT current_setting('transaction_timeout', true)") != "")
+            changes = [.. changes, ("transaction_timeout", "1min")];
+        await WriteEverythingAsync();
+        foreach (var (name, value) in changes)
+        {
+            object? before = await QueryAsOrleansAsync($"SHOW {name}");
+            await Server.SetAsync(name, value);
+            Assert.Equal((name, before), (name, await QueryAsOrleansAsync($"SHOW {name}")));
+        }
+        await WriteEverythingAsync();
+    }
+
+    // A deferred trigger runs during the commit.
+    private Task RecordCommitsAsync() => Server.QueryAsync([
+        "CREATE TABLE commits (setting text)",
+        """
+        CREATE FUNCTION record_commit() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+          AS $$ BEGIN INSERT INTO public.commits VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$
+        """,
+        // Only rows that the checkpoint contains can be trimmed.
+        "UPDATE cluster.checkpoint_state SET position = 1000",
+        .. ((string[])["log", "silo", "checkpoint_state", "orleans_membership"]).Select(static table =>
+            $"""
+            CREATE CONSTRAINT TRIGGER recording AFTER INSERT OR UPDATE OR DELETE ON cluster.{table}
+            INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION record_commit()
+            """)]);
+
+    private async Task WriteEverythingAsync()
+    {
+        foreach (var (takesLock, count) in ((bool, int)[])[(false, 1), (false, 3), (true, 1), (true, 3)])
+        {
+            var rows = LogRows.Chain(_tail, [.. Enumerable.Repeat("row", count)]);
+            if (takesLock)
+                await Database.Log.AppendLock.TakeAsync(_tail);
+            Assert.True(await Database.Log.AppendAsync(rows, _tail));
+            _tail = rows[^1].AsTail();
+        }
+        await Database.Checkpoint.FlushAsync(default);
+        await Database.Log.TrimAllAsync(_tail.Position);
+        await Database.TakeSiloGenerationAsync("cluster", 1, default);
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
+        await Database.Silos.RegisterAsync(silo, default);
+        Assert.True(await Database.Silos.SendHeartbeatAsync(silo.Identity, default));
+        await Database.Silos.LeaveAsync(silo.Identity, default);
+        await Database.Silos.RegisterAsync(silo, default);
+        Assert.True(await Database.Silos.RemoveAsync(Assert.Single(await Database.Silos.ReadAsync(default)), default));
+    }
+
+    private async Task<object?> QueryAsOrleansAsync(string text)
+    {
+        await using var connection = await Database.OrleansSource.OpenConnectionAsync();
+        await using var command = connection.CreateCommand();
+        command.CommandText = text;
+        return await command.ExecuteScalarAsync();
+    }
+}
