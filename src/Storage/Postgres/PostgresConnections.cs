@@ -41,7 +41,7 @@ internal sealed class PostgresConnections : IAsyncDisposable
         Tail = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server => server.MaxAutoPrepare = MaxPrepared);
         // Orleans' tables contain nothing that was acknowledged to a client. If they waited for a standby that is away, each write
         // would occupy a connection.
-        var orleansSettings = new SessionSettings(cluster, options, _maxLockWait, waitsForStandby: false);
+        var orleansSettings = new SessionSettings(cluster, options, _maxLockWait, waitsForStandby: false) { MustBeWritable = true };
         Orleans = servers.CreatePool(PoolSize, _maxPoolWait, orleansSettings, static server => server.MaxAutoPrepare = MaxPrepared);
         Silos = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server =>
         {

@@ -27,7 +27,8 @@ internal static class SchemaName
     public static async Task ClaimAsync(NpgsqlConnection connection, string cluster, CancellationToken cancellationToken)
     {
         string schema = Of(cluster);
-        if (schema == cluster)
+        // A backup can read a database that is read-only.
+        if (schema == cluster || await ReadOwnerAsync(connection, cluster, cancellationToken) == cluster)
             return;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         await DurableCommit.RequireAsync(connection, cancellationToken);
@@ -44,17 +45,21 @@ internal static class SchemaName
             claim.Parameters.Add(new NpgsqlParameter<string> { TypedValue = cluster });
             await claim.ExecuteNonQueryAsync(cancellationToken);
         }
-        await using (var query = new NpgsqlCommand(
-            "SELECT deployment FROM orleans_membership ORDER BY deployment = $1 DESC LIMIT 1", connection))
+        if (await ReadOwnerAsync(connection, cluster, cancellationToken) is { } owner && owner != cluster)
         {
-            query.Parameters.Add(new NpgsqlParameter<string> { TypedValue = cluster });
-            if (await query.ExecuteScalarAsync(cancellationToken) is string owner && owner != cluster)
-            {
-                throw new DatabaseException(
-                    $"the cluster {cluster} would share the schema {schema} with the cluster {owner}: "
-                    + $"PostgreSQL uses only the first {MaxBytes} bytes of a name");
-            }
+            throw new DatabaseException(
+                $"the cluster {cluster} would share the schema {schema} with the cluster {owner}: "
+                + $"PostgreSQL uses only the first {MaxBytes} bytes of a name");
         }
         await transaction.CommitAsync(cancellationToken);
+    }
+
+    private static async Task<string?> ReadOwnerAsync(
+        NpgsqlConnection connection, string cluster, CancellationToken cancellationToken)
+    {
+        await using var query = new NpgsqlCommand(
+            "SELECT deployment FROM orleans_membership ORDER BY deployment = $1 DESC LIMIT 1", connection);
+        query.Parameters.Add(new NpgsqlParameter<string> { TypedValue = cluster });
+        return await query.ExecuteScalarAsync(cancellationToken) as string;
     }
 }

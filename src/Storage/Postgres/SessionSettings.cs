@@ -18,18 +18,39 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
     private const int IdleSessionTimeout = 14;
     private const int TransactionTimeout = 17;
 
+    private const string ReadOnlyQuery = "SHOW transaction_read_only";
+
     private readonly string _options = options ?? "";
+
+    /// <summary>Whether a session that begins read-only fails to open.</summary>
+    /// <remarks>Such a session stays read-only when the default of its database or role is reset. The silo replaces a connection
+    /// whose write was rejected, but it does not see the errors of Orleans' statements.</remarks>
+    public bool MustBeWritable { get; init; }
 
     public void Apply(NpgsqlConnection connection)
     {
         using var batch = CreateBatch(connection);
         batch.ExecuteNonQuery();
+        if (!MustBeWritable)
+            return;
+        using var query = new NpgsqlCommand(ReadOnlyQuery, connection);
+        ThrowIfReadOnly(query.ExecuteScalar());
     }
 
     public async Task ApplyAsync(NpgsqlConnection connection)
     {
         await using var batch = CreateBatch(connection);
         await batch.ExecuteNonQueryAsync();
+        if (!MustBeWritable)
+            return;
+        await using var query = new NpgsqlCommand(ReadOnlyQuery, connection);
+        ThrowIfReadOnly(await query.ExecuteScalarAsync());
+    }
+
+    private static void ThrowIfReadOnly(object? setting)
+    {
+        if (setting is "on")
+            throw new NpgsqlException("the database is read-only");
     }
 
     private NpgsqlBatch CreateBatch(NpgsqlConnection connection)
@@ -41,7 +62,6 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         // CommitWarnings needs the warnings.
         Add("SET client_min_messages = warning");
         Add("SET default_transaction_isolation = 'read committed'");
-        Add("SET default_transaction_read_only = off");
         Add("SET default_transaction_deferrable = off");
         if (!waitsForStandby)
             Add("SET synchronous_commit = local");

@@ -23,7 +23,7 @@ public sealed class PostgresSessionTests(PostgresFixture fixture)
             await ExecuteAsync(administrator, $"GRANT CREATE ON DATABASE postgres TO {role}");
             foreach (string setting in (string[])[
                 "client_min_messages = error", "statement_timeout = 100", "lock_timeout = 1", "idle_session_timeout = 2000",
-                "idle_in_transaction_session_timeout = 1", "default_transaction_read_only = on",
+                "idle_in_transaction_session_timeout = 1",
                 "default_transaction_isolation = serializable", "default_transaction_deferrable = on",
                 "synchronous_commit = off", "search_path = pg_catalog"])
             {

@@ -1,6 +1,7 @@
 using System.Net;
 using Coordination.Engine.Log;
 using Coordination.Storage.Postgres;
+using Npgsql;
 
 namespace Coordination.Storage.Tests.Postgres;
 
@@ -82,6 +83,47 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
             Assert.Equal((name, before), (name, await QueryAsOrleansAsync($"SHOW {name}")));
         }
         await WriteEverythingAsync();
+    }
+
+    [Theory]
+    [InlineData("SYSTEM")]
+    [InlineData("DATABASE postgres")]
+    [InlineData("ROLE tenant")]
+    public async Task Read_only_database_takes_no_write_until_it_is_writable_again(string scope)
+    {
+        const string orleansWrite = "DELETE FROM orleans_reminder";
+        await WriteEverythingAsync();
+        await SetReadOnlyAsync("on");
+        if (scope != "SYSTEM")
+            await EndSessionsAsync();
+
+        Assert.True((await Database.Log.AppendLock.ReadNextAsync(_tail)).ReachesTail);
+        var rejected = await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Log.AppendAsync(_tail, "rejected"));
+        Assert.Contains("read-only", rejected.Message);
+        await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Silos.SendHeartbeatAsync(Guid.Empty, default));
+        await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Checkpoint.FlushAsync(default).AsTask());
+        Assert.Equal(_tail, await Database.Log.ReadTailAsync(default));
+        // Last, so that no other failure closes its connection.
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => QueryAsOrleansAsync(orleansWrite));
+
+        await SetReadOnlyAsync("off");
+        await QueryAsOrleansAsync(orleansWrite);
+        await WriteEverythingAsync();
+
+        Task SetReadOnlyAsync(string value) => scope == "SYSTEM"
+            ? Server.SetAsync("default_transaction_read_only", value)
+            : Server.QueryAsync("BEGIN READ WRITE", $"ALTER {scope} SET default_transaction_read_only = {value}", "COMMIT");
+    }
+
+    [Fact]
+    public async Task Cluster_with_a_long_name_can_be_read_in_a_read_only_database()
+    {
+        string name = new('n', 70);
+        await using var writer = await OpenAsync(name);
+        await writer.Log.AppendAsync(default, "one");
+        await Server.SetAsync("default_transaction_read_only", "on");
+        await using var reader = await OpenAsync(name);
+        Assert.Equal(["one"], (await reader.Log.ReadAllAsync()).Texts());
     }
 
     // A deferred trigger runs during the commit.
