@@ -126,6 +126,34 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         Assert.Equal(["one"], (await reader.Log.ReadAllAsync()).Texts());
     }
 
+    [Fact]
+    public async Task Warning_of_a_wraparound_fails_no_write()
+    {
+        await Server.SetAsync("autovacuum", "off");
+        // Transaction ids wrap, so this one is 2.12 billion before the current one.
+        await Server.QueryAsync("UPDATE pg_database SET datfrozenxid = '2174967296' WHERE datname = 'template1'");
+        // Its lock keeps the emergency vacuum out of that database.
+        await using var renaming = await HoldAsync("BEGIN; ALTER DATABASE template1 RENAME TO overdue");
+        // This computes the server's limits again.
+        await Server.QueryAsync("VACUUM FREEZE");
+
+        await WriteEverythingAsync();
+
+        Assert.Contains("must be vacuumed within", await Server.QueryAsync("SELECT txid_current()"));
+    }
+
+    [Fact]
+    public async Task Unknown_warning_is_an_unknown_outcome()
+    {
+        await Server.QueryAsync(
+            """
+            CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE WARNING 'unheard of'; RETURN NULL; END $$;
+            CREATE TRIGGER warning AFTER INSERT ON cluster.log FOR EACH ROW EXECUTE FUNCTION warn()
+            """);
+        var unknown = await Assert.ThrowsAsync<LogOutcomeUnknownException>(() => Database.Log.AppendAsync(_tail, "one"));
+        Assert.Contains("unheard of", unknown.Message);
+    }
+
     // A deferred trigger runs during the commit.
     private Task RecordCommitsAsync() => Server.QueryAsync([
         "CREATE TABLE commits (setting text)",
