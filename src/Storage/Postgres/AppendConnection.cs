@@ -59,11 +59,14 @@ internal sealed class AppendConnection : IDisposable
 
     public bool HoldsLock { get; private set; }
 
-    // Includes the last row of the prefix, to compare its checksum.
+    // Includes the last row of the prefix, to compare its checksum. The server sends the whole result even if the client stops
+    // reading, so it leaves out the bodies after MaxBytes. It knows their lengths without reading them.
     private static string ReadText { get; } = string.Create(CultureInfo.InvariantCulture,
         $"""
-        SELECT position, first_zxid, last_zxid, checksum, CASE WHEN position > $1 THEN body END
-        FROM log WHERE position >= $1 ORDER BY position LIMIT {MaxRows + 2}
+        SELECT position, first_zxid, last_zxid, checksum,
+          CASE WHEN sum(octet_length(body)) FILTER (WHERE position > $1) OVER so_far - octet_length(body) < {MaxBytes} THEN body END
+        FROM log WHERE position >= $1 WINDOW so_far AS (ORDER BY position ROWS UNBOUNDED PRECEDING)
+        ORDER BY position LIMIT {MaxRows + 2}
         """);
 
     /// <param name="source">Opens the connection, without a pool.</param>

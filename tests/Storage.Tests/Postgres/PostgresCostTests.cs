@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace Coordination.Storage.Tests.Postgres;
+
+/// <summary>The work of the database, by its own statistics.</summary>
+[Trait("Length", "long")]
+public sealed class PostgresCostTests : AdministeredDatabaseTest
+{
+    [Theory]
+    [InlineData(false, 300_000)]
+    [InlineData(true, 1 << 19)]
+    [InlineData(false, (1 << 20) + 1)]
+    public async Task Silo_that_catches_up_reads_each_body_once(bool takesLock, int length)
+    {
+        const int rows = 12;
+        var tail = await Database.Log.AppendRowsAsync(default, rows, length);
+        var turns = Database.Log.AppendLock;
+
+        for (LogTail applied = default; applied != tail;)
+        {
+            var range = takesLock ? (await turns.TakeAsync(applied)).Missed : await turns.ReadNextAsync(applied);
+            await turns.ReleaseAsync();
+            applied = range.Rows[^1].AsTail();
+            Assert.Equal(applied == tail, range.ReachesTail);
+        }
+
+        // A large value is stored in chunks.
+        Assert.Equal(0, await CountAsync(
+            """
+            SELECT idx_tup_fetch - n_tup_ins FROM pg_stat_all_tables JOIN pg_class ON reltoastrelid = relid
+            WHERE oid = 'cluster.log'::regclass AND n_tup_ins > 0
+            """));
+    }
+
+    // Sessions report their statistics when they end.
+    private async Task<long> CountAsync(string query)
+    {
+        await EndSessionsAsync();
+        return long.Parse(await Server.QueryAsync(query), CultureInfo.InvariantCulture);
+    }
+}
