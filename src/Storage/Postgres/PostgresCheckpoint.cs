@@ -29,7 +29,7 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
             await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
             await using var transaction = await connection.BeginTransactionAsync(
                 IsolationLevel.RepeatableRead, cancellationToken);
-            await DisableTimeoutsAsync(connection, cancellationToken);
+            await PrepareLoadAsync(connection, cancellationToken);
             var state = await ReadStateAsync(connection, cancellationToken);
             receiver.Begin(state);
             await LoadSessionsAsync(connection, receiver, cancellationToken);
@@ -86,13 +86,14 @@ internal sealed class PostgresCheckpoint(PostgresConnections connections) : IChe
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    // The receiver can be slow: that of a backup waits for its client.
-    private static async Task DisableTimeoutsAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    // A load reads whole tables, and its receiver can be slow: that of a backup waits for its client.
+    private static async Task PrepareLoadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         await using var batch = new NpgsqlBatch(connection)
         {
             BatchCommands =
             {
+                new NpgsqlBatchCommand("SET LOCAL enable_seqscan = on"),
                 new NpgsqlBatchCommand("SET LOCAL tcp_user_timeout = 0"),
                 new NpgsqlBatchCommand("SET LOCAL idle_in_transaction_session_timeout = 0"),
             },

@@ -66,6 +66,11 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         if (!waitsForStandby)
             Add("SET synchronous_commit = local");
         AddLimit("lock_timeout", string.Create(CultureInfo.InvariantCulture, $"{(int)maxLockWait.TotalMilliseconds}"));
+        // A prepared statement keeps its plan until the next ANALYZE, and the best plan for a table of one page is to scan it.
+        AddLimit("enable_seqscan", "off");
+        AddLimit("enable_indexscan", "on");
+        // Before PostgreSQL 18, a scan that cannot be avoided then seems so costly that each execution would be compiled.
+        AddLimit("jit", "off");
         // A silo that is disconnected or paused must not block the others for long.
         AddLimit("idle_in_transaction_session_timeout", "10s");
         AddLimit("tcp_keepalives_idle", "5");

@@ -32,6 +32,26 @@ public sealed class PostgresCostTests : AdministeredDatabaseTest
             """));
     }
 
+    [Fact]
+    public async Task Plans_for_a_short_log_do_not_scan_a_longer_one()
+    {
+        const int rows = 100;
+        var tail = await Database.Log.AppendRowsAsync(default, 2);
+        await Server.QueryAsync("ALTER TABLE cluster.log SET (autovacuum_enabled = off)", "ANALYZE cluster.log");
+
+        for (int row = 0; row < rows; row++)
+        {
+            var before = tail;
+            tail = await Database.Log.AppendRowsAsync(tail, 1);
+            Assert.Single((await Database.Log.AppendLock.ReadNextAsync(before)).Rows);
+            Assert.Single(await Database.Log.ReadAllAsync(before));
+            Assert.Equal(tail, await Database.Log.ReadTailAsync(default));
+        }
+
+        long read = await CountAsync("SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'log'");
+        Assert.InRange(read, rows, 20 * rows);
+    }
+
     // Sessions report their statistics when they end.
     private async Task<long> CountAsync(string query)
     {

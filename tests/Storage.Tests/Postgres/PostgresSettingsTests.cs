@@ -71,7 +71,8 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
             ("default_transaction_isolation", "serializable"), ("default_transaction_deferrable", "on"),
             ("client_min_messages", "error"), ("search_path", "public"), ("statement_timeout", "1min"), ("lock_timeout", "1h"),
             ("idle_session_timeout", "1min"), ("idle_in_transaction_session_timeout", "1h"), ("tcp_user_timeout", "1h"),
-            ("tcp_keepalives_idle", "1h"), ("client_connection_check_interval", "1h"),
+            ("tcp_keepalives_idle", "1h"), ("client_connection_check_interval", "1h"), ("enable_indexscan", "off"),
+            ("enable_seqscan", "on"), ("jit", "on"),
         ];
         if (await Server.QueryAsync("SELECT current_setting('transaction_timeout', true)") != "")
             changes = [.. changes, ("transaction_timeout", "1min")];
