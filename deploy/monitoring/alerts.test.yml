@@ -249,6 +249,10 @@ tests:
         values: 0 1x14 0x3
       - series: diagnosis_finding{job="coordination", instance="a", cause="slow-link"}
         values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="unsafe-database"}
+        values: 0 1x14 0x3
+      - series: diagnosis_finding{job="coordination", instance="a", cause="blocked-vacuum"}
+        values: 0 1x14 0x3
       - series: diagnosis_finding{job="coordination", instance="a", cause="vanished-silo"}
         values: 0 1x14 0x3
       - series: diagnosis_finding{job="coordination", instance="a", cause="checkpoint-behind"}
@@ -275,6 +279,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoordinationSlowDisk", instance="a"}', value: 1}
           - {labels: '{alertname="CoordinationSlowLink", instance="a"}', value: 1}
+          - {labels: '{alertname="CoordinationDatabaseUnsafe"}', value: 1}
+          - {labels: '{alertname="CoordinationVacuumBlocked"}', value: 1}
           - {labels: '{alertname="CoordinationSiloVanished"}', value: 1}
           - {labels: '{alertname="CoordinationCheckpointBehind", instance="a"}', value: 1}
           - {labels: '{alertname="CoordinationMemoryHigh", instance="a"}', value: 1}

@@ -172,6 +172,26 @@ groups:
           summary: "{{ $labels.instance }} has a slow link to another server or to the database"
           description: "`coordination status` names the link. If the distance is intended, raise --slow-link-threshold."
 
+      - alert: CoordinationDatabaseUnsafe
+        expr: max by (job) (diagnosis_finding{job=~"coordination.*", cause="unsafe-database"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A setting of PostgreSQL breaks a guarantee of {{ $labels.job }}"
+          description: "`coordination status` names it. With fsync=off, a crash loses acknowledged writes, and no silo can start."
+
+      - alert: CoordinationVacuumBlocked
+        expr: max by (job) (diagnosis_finding{job=~"coordination.*", cause="blocked-vacuum"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Vacuum is held back in the database of {{ $labels.job }}"
+          description: >-
+            An open or prepared transaction, a standby's feedback, a replication slot or a setting keeps it from freeing rows.
+            `coordination status` names the process, the slot or the setting. End it before the database's disk is full.
+
       # Each remaining silo reports it.
       - alert: CoordinationSiloVanished
         expr: max by (job) (diagnosis_finding{job=~"coordination.*", cause="vanished-silo"}) == 1

@@ -59,6 +59,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void AddServices(IServiceCollection services)
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
+        services.AddSingleton(_database).AddChecks<DatabaseChecks>();
         if (UsesLogGrain)
             services.AddLogGrainWriting(_database.TicketKey);
     }
@@ -71,6 +72,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     {
         SharedLog.StartTasks(tasks);
         tasks.Run(_database.PausedSessions.RunAsync);
+        tasks.Run(tasks.Get<DatabaseChecks>().RunAsync);
         if (UsesLogGrain)
         {
             tasks.Run(tasks.Get<GrainCaller>().RunAsync);

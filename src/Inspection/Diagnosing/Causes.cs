@@ -6,6 +6,8 @@ internal static class Causes
     public const string SlowDisk = "slow-disk";
     public const string LowDiskSpace = "low-disk-space";
     public const string SlowLink = "slow-link";
+    public const string UnsafeDatabase = "unsafe-database";
+    public const string BlockedVacuum = "blocked-vacuum";
     public const string VanishedSilo = "vanished-silo";
     public const string FrequentElections = "frequent-elections";
     public const string CheckpointBehind = "checkpoint-behind";
@@ -43,6 +45,7 @@ internal static class Causes
     public static IReadOnlyList<string> OfSilo { get; } =
     [
         DeadLetters, HangingClaim, OverdueQueue, HighCounter,
+        UnsafeDatabase, BlockedVacuum,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, OtherEnsemble, LowDiskSpace, SlowedClient, TakingTurns, Jobs,

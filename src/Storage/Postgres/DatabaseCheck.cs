@@ -5,12 +5,14 @@ namespace Coordination.Storage.Postgres;
 /// <summary>Checks that a database keeps committed writes.</summary>
 internal static class DatabaseCheck
 {
-    private const string Settings =
+    /// <summary>An expression that lists the settings with which a crash can lose committed writes.</summary>
+    public const string LossySettings =
         """
-        SELECT concat_ws(', ', 'fsync=' || nullif(current_setting('fsync'), 'on'),
-            'full_page_writes=' || nullif(current_setting('full_page_writes'), 'on')),
-          current_setting('server_encoding')
+        concat_ws(', ', 'fsync=' || nullif(current_setting('fsync'), 'on'),
+          'full_page_writes=' || nullif(current_setting('full_page_writes'), 'on'))
         """;
+
+    private const string Settings = $"SELECT {LossySettings}, current_setting('server_encoding')";
 
     /// <param name="connection">A connection to the database.</param>
     /// <param name="isAssumedDurable">Whether to accept <c>fsync=off</c> and <c>full_page_writes=off</c>.</param>

@@ -154,6 +154,19 @@ internal sealed class PostgresDatabase : IDataStore
         },
         cancellationToken);
 
+    /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
+    public ValueTask<DatabaseState> ExamineAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
+        "cannot read the settings and the state of the database",
+        async connection =>
+        {
+            var state = await DatabaseState.ReadAsync(connection, cancellationToken);
+            // This session would stay read-only after the default of the database is reset.
+            if (state.IsReadOnly)
+                _connections.Pool.Renew();
+            return state;
+        },
+        cancellationToken);
+
     /// <summary>Allocates a generation for a silo: at least <paramref name="min"/>, and above all earlier ones.</summary>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public ValueTask<int> TakeSiloGenerationAsync(string cluster, int min, CancellationToken cancellationToken) =>

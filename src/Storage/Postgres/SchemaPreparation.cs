@@ -15,8 +15,8 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
     // No other statement queues behind a wait for a shared lock, or for the advisory lock.
     private static readonly TimeSpan _sharedLockTimeout = TimeSpan.FromSeconds(5);
 
-    // A schema with only some of these tables belongs to another program.
-    private static readonly string[] _tables =
+    /// <summary>A schema with only some of these tables belongs to another program.</summary>
+    public static readonly IReadOnlyList<string> FirstTables =
         ["log", "log_state", "checkpoint_state", "znode", "session", "counter", "silo_batch", "silo"];
 
     private static readonly SchemaPart[] _additions = [.. PostgresSchemaSteps.Additions, .. OrleansSchema.Tables];
@@ -119,9 +119,9 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
 
     private bool IsCluster(SchemaContent content)
     {
-        if (_tables.FirstOrDefault(content.Has) is not { } found)
+        if (FirstTables.FirstOrDefault(content.Has) is not { } found)
             return false;
-        return _tables.FirstOrDefault(table => !content.Has(table)) is { } missing
+        return FirstTables.FirstOrDefault(table => !content.Has(table)) is { } missing
             ? throw new DatabaseException(
                 $"the schema {cluster} is not one of a coordination service: it has a table {found}, but no table {missing}")
             : true;

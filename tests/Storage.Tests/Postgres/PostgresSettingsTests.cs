@@ -141,6 +141,7 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         await WriteEverythingAsync();
 
         Assert.Contains("must be vacuumed within", await Server.QueryAsync("SELECT txid_current()"));
+        Assert.True((await Database.ExamineAsync(default)).Holders.OldestDatabase is { Name: "template1", Age: > 2_120_000_000 });
     }
 
     [Fact]
