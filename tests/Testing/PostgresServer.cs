@@ -210,6 +210,8 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static string FindBinaries()
     {
+        if (Environment.GetEnvironmentVariable("COORDINATION_POSTGRES_PROGRAMS") is { Length: > 0 } folder)
+            return folder;
         const string debian = "/usr/lib/postgresql";
         string? version = Directory.Exists(debian)
             ? Directory.GetDirectories(debian)
