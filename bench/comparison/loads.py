@@ -13,8 +13,8 @@ from .warming import ROUND_SECONDS, warm_until_steady
 CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.dll"
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
 DEFAULT_LOADS = """idle 20, get 1x1, get 50x1, get 50x16, set 1x1, set 1x1 leader, set 3x1, set 50x1, set 50x16, mix 50x1,
-    mix 50x16, locks 1x50, handoff 50x1, queue 10x1, register 50x1, multi 50x1, missing 50x1, duplicate 50x1, fanout 1000,
-    set 50x4 10kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
+    mix 50x16, locks 1x50, handoff 50x1, queue 10x1, register 8x1, register 50x1, multi 50x1, missing 50x1, duplicate 50x1,
+    fanout 1000, set 50x4 10kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
     orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000"""
 NUMBER = "[1-9][0-9]*"
 FORMS = (

@@ -27,6 +27,9 @@ internal sealed partial class SessionGrain(
     // The id of an Orleans client is random, and known to silos only.
     private (GrainId? Client, long AttachZxid) _owner;
     private IGrainTimer? _backstopTimer;
+    // False from the opening of the session by this activation until its first attempt to register the reminder. Asking the table
+    // costs more than the rest of a close. A reminder of a duplicate activation is missed, and removes itself when it is due.
+    private bool _mayHaveReminder = true;
 
     private long Id => this.GetPrimaryKeyLong();
 
@@ -45,6 +48,7 @@ internal sealed partial class SessionGrain(
         var ticket = await (ClientCallFilter.IsClient(_caller.Value)
             ? admission.OpenAsync(principal, () => writer.OpenAsync(Id, opening), _admissionTimeout, CancellationToken.None)
             : writer.OpenAsync(Id, opening));
+        _mayHaveReminder = _backstopTimer is not null;
         _owner = (_caller.Value, ticket.AttachZxid);
         RegisterBackstopLater();
         return ticket;
@@ -91,6 +95,7 @@ internal sealed partial class SessionGrain(
     /// <summary>Takes over the session if no silo owns it.</summary>
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
+        _mayHaveReminder = true;
         if (!await backstop.AdoptIfAbandonedAsync(Id))
             await EndAsync();
     }
@@ -114,6 +119,7 @@ internal sealed partial class SessionGrain(
     private void RegisterBackstopLater() => _backstopTimer ??= this.RegisterGrainTimer(
         async _ =>
         {
+            _mayHaveReminder = true;
             await this.RegisterOrUpdateReminder(Backstop, options.SessionReminderPeriod, options.SessionReminderPeriod);
             _backstopTimer?.Dispose();
         },
@@ -124,7 +130,7 @@ internal sealed partial class SessionGrain(
         _backstopTimer?.Dispose();
         try
         {
-            if (await this.GetReminder(Backstop) is { } reminder)
+            if (_mayHaveReminder && await this.GetReminder(Backstop) is { } reminder)
                 await this.UnregisterReminder(reminder);
         }
         catch (Exception e)

@@ -14,7 +14,7 @@ namespace Coordination.Server.Sessions;
 /// attachment, that of the caller is valid, because the grain's fails if it comes later.</remarks>
 internal sealed partial class SessionCalls(
     SessionWriter writer, ILog log, LogTailReader tail, Replica replica, TimeProvider time, GrainReadiness readiness,
-    ILogger<SessionCalls>? logger = null)
+    ILogger<SessionCalls>? logger = null, SessionTracker? tracker = null)
 {
     private const int BypassSlots = 1024;
     // A grain, its directory entry and its reminder cost several times as much as the entry of a session. So a crowd of clients,
@@ -48,7 +48,7 @@ internal sealed partial class SessionCalls(
     {
         long id = nextId();
         var ticket = readiness.Grains is null || IsCrowded || time.GetTimestamp() < Volatile.Read(ref _opensBypassedUntil)
-            ? await writer.OpenAsync(id, opening)
+            ? await OpenWithoutGrainAsync(id, opening)
             : await CallAsync(id, grain => grain.OpenAsync(opening), () => OpenInsteadOfGrainAsync(id, nextId, opening));
         await CatchUpAsync(ticket);
         return ticket;
@@ -72,24 +72,28 @@ internal sealed partial class SessionCalls(
     /// <summary>Closes a session for its client.</summary>
     /// <exception cref="ZnodeException">The session was attached again, or the write failed.</exception>
     /// <exception cref="TimeoutException">The log did not respond.</exception>
-    public Task CloseAsync(long id, long attachZxid) => CallAsync(
-        id,
-        async grain =>
+    public async Task CloseAsync(long id, long attachZxid)
+    {
+        bool isClosed = HasNoGrain(id, attachZxid)
+            ? await writer.CloseAsync(id, attachZxid)
+            : await CallAsync(id, CloseByGrainAsync, () => writer.CloseAsync(id, attachZxid));
+        if (!isClosed)
+            throw new ZnodeException(ErrorCode.SessionMoved, $"session 0x{id:x}");
+
+        async Task<bool> CloseByGrainAsync(ISessionGrain grain)
         {
             SendProof(id);
             await grain.CloseAsync(attachZxid);
             return true;
-        },
-        async () => await writer.CloseAsync(id, attachZxid)
-            ? true
-            : throw new ZnodeException(ErrorCode.SessionMoved, $"session 0x{id:x}"));
+        }
+    }
 
     /// <summary>Closes a session whose client has been silent, unless it was attached again since.</summary>
     /// <param name="usesGrain">False to leave the grain to its reminder.</param>
     /// <returns>False if the session was attached again.</returns>
     /// <exception cref="ZnodeException">The write failed.</exception>
     /// <exception cref="TimeoutException">The log did not respond.</exception>
-    public Task<bool> ExpireAsync(long id, long attachZxid, bool usesGrain = true) => !usesGrain
+    public Task<bool> ExpireAsync(long id, long attachZxid, bool usesGrain = true) => !usesGrain || HasNoGrain(id, attachZxid)
         ? writer.CloseAsync(id, attachZxid)
         : CallAsync(
             id,
@@ -99,6 +103,15 @@ internal sealed partial class SessionCalls(
                 return await grain.ExpireAsync(attachZxid);
             },
             () => writer.CloseAsync(id, attachZxid));
+
+    private bool HasNoGrain(long id, long attachZxid) => tracker?.Find(id)?.DirectOpenZxid == attachZxid;
+
+    private async Task<SessionTicket> OpenWithoutGrainAsync(long id, SessionOpening opening)
+    {
+        var ticket = await writer.OpenAsync(id, opening);
+        tracker?.Find(id)?.DirectOpenZxid = ticket.AttachZxid;
+        return ticket;
+    }
 
     // The grain cannot verify that a silo calls it, because clients can forge the sender. But only silos and the client know the
     // password.
@@ -118,11 +131,11 @@ internal sealed partial class SessionCalls(
         Volatile.Write(ref _opensBypassedUntil, EndOfBypass);
         try
         {
-            return await writer.OpenAsync(log.IsShared ? nextId() : id, opening);
+            return await OpenWithoutGrainAsync(log.IsShared ? nextId() : id, opening);
         }
         catch (ZnodeException) when (!log.IsShared && IsOpen(id))
         {
-            return await writer.OpenAsync(nextId(), opening);
+            return await OpenWithoutGrainAsync(nextId(), opening);
         }
     }
 
@@ -254,6 +267,8 @@ internal sealed partial class SessionCalls(
     // The grain may have written on another silo, whose rows this one has not applied yet.
     private async ValueTask CatchUpAsync(SessionTicket ticket)
     {
+        if (replica.LastZxid >= ticket.AttachZxid)
+            return;
         using var timeout = new CancellationTokenSource(_catchUpTimeout, time);
         try
         {

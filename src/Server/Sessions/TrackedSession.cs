@@ -25,6 +25,10 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
     /// <summary>Until when the silo that owned the session before may have received requests of its client.</summary>
     internal long HandoverEnd { get; init; } = long.MinValue;
 
+    /// <summary>The zxid at which this silo opened the session without its grain; otherwise 0. Until the session is attached
+    /// again, it has no grain to deactivate and no reminder to remove.</summary>
+    internal long DirectOpenZxid { get; set; }
+
     internal ISessionConnection? Connection { get; set; }
 
     internal bool IsRemoved { get; set; }

@@ -10,6 +10,13 @@ internal sealed class ReminderTable : IReminderTable
     private static readonly ConcurrentDictionary<string, ReminderTable> Stores = new();
 
     private readonly ConcurrentDictionary<(GrainId Grain, string Name), ReminderEntry> _rows = new();
+    private int _lookups;
+
+    /// <summary>How often a single reminder was asked for.</summary>
+    public int Lookups => Volatile.Read(ref _lookups);
+
+    /// <summary>Whether a registration fails after it was stored.</summary>
+    public bool LosesResponses { get; set; }
 
     public static ReminderTable At(string? store) =>
         store is null ? new ReminderTable() : Stores.GetOrAdd(store, static _ => new ReminderTable());
@@ -22,8 +29,11 @@ internal sealed class ReminderTable : IReminderTable
     public Task<ReminderTableData> ReadRows(uint begin, uint end) =>
         Task.FromResult(new ReminderTableData(_rows.Values));
 
-    public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName) =>
-        Task.FromResult(_rows.GetValueOrDefault((grainId, reminderName)));
+    public Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName)
+    {
+        Interlocked.Increment(ref _lookups);
+        return Task.FromResult(_rows.GetValueOrDefault((grainId, reminderName)));
+    }
 
     public Task<string?> UpsertRow(ReminderEntry entry)
     {
@@ -36,7 +46,7 @@ internal sealed class ReminderTable : IReminderTable
             Period = entry.Period,
             ETag = version,
         };
-        return Task.FromResult<string?>(version);
+        return LosesResponses ? throw new IOException("the connection broke") : Task.FromResult<string?>(version);
     }
 
     public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) => Task.FromResult(

@@ -46,6 +46,10 @@ internal sealed class SiloInProcess : IAsyncDisposable
 
     public SessionCalls Sessions => Get<SessionCalls>();
 
+    public GrainReadiness Readiness => Get<GrainReadiness>();
+
+    public ReminderTable Reminders => ReminderTable.At(RemindersPath(_folder));
+
     public SessionTracker Tracker => Get<SessionTracker>();
 
     public ServingPermission Permission => Get<ServingPermission>();

@@ -17,6 +17,18 @@ public sealed class SessionBackstopTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private SiloInProcess _silo = null!;
 
+    public enum Stage
+    {
+        OpenedWithoutGrain,
+        Opened,
+        RegisteringReminder,
+        WithReminder,
+        Attached,
+        RemovingReminder,
+    }
+
+    public static TheoryData<Stage> Stages => [.. Enum.GetValues<Stage>()];
+
     public Task InitializeAsync() => StartAsync(adopts: true);
 
     public async Task DisposeAsync()
@@ -35,6 +47,64 @@ public sealed class SessionBackstopTests : IAsyncLifetime
         _time.Advance(_period * 2);
         await Task.Delay(Wait.Short);
         Assert.Equal(0, _silo.CountReminders());
+        Assert.Equal(0, _silo.Reminders.Lookups);
+    }
+
+    [Fact]
+    public async Task Session_without_a_grain_gets_none_for_its_end()
+    {
+        var (closed, silent) = (await OpenWithoutGrainAsync(1), await OpenWithoutGrainAsync(2));
+        int calls = 0;
+        _silo.Readiness.Grains = FactoryProxy.Of<Orleans.IGrainFactory>(id =>
+        {
+            calls++;
+            return _silo.Session(id);
+        });
+
+        await _silo.Sessions.CloseAsync(1, closed.AttachZxid);
+        Assert.True(await _silo.Sessions.ExpireAsync(2, silent.AttachZxid));
+
+        Assert.Empty(_silo.Replica.State.Sessions);
+        Assert.Equal(0, calls);
+    }
+
+    [Fact]
+    public async Task Session_gets_its_grain_and_reminder_when_it_is_attached()
+    {
+        var opened = await OpenWithoutGrainAsync(1);
+        var attached = await _silo.Sessions.AttachAsync(1, opened.Password, new SessionOpening(10_000));
+        await PassUntilAsync(reminders: 1);
+        await ZnodeAssert.FailsAsync(ErrorCode.SessionMoved, () => _silo.Sessions.CloseAsync(1, opened.AttachZxid));
+        await _silo.Sessions.CloseAsync(1, attached!.AttachZxid);
+        Assert.Equal(0, _silo.CountReminders());
+    }
+
+    [Fact]
+    public async Task Close_removes_a_reminder_whose_registration_seemed_to_fail()
+    {
+        var ticket = await LiveUntilAsync(Stage.RegisteringReminder);
+        await _silo.Sessions.CloseAsync(1, ticket.AttachZxid);
+        Assert.Equal(0, _silo.CountReminders());
+    }
+
+    /// <remarks>A session's grain does nothing when it is deactivated, so a stop leaves the same as a kill.</remarks>
+    [Theory]
+    [MemberData(nameof(Stages))]
+    public async Task Session_expires_and_leaves_no_reminder_whenever_its_silo_ends(Stage stage)
+    {
+        await LiveUntilAsync(stage);
+
+        await RestartAsync(adopts: true);
+        for (int tick = 0; tick < 6; tick++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(2));
+            foreach (var silent in _silo.Tracker.Advance())
+                Assert.True(await _silo.Sessions.ExpireAsync(silent.Id, silent.AttachZxid));
+        }
+
+        Assert.Empty(_silo.Replica.State.Sessions);
+        Assert.Null(await _silo.Znode("/e").ExistsAsync());
+        await PassPeriodsUntilAsync(() => _silo.CountReminders() == 0, "the reminder remains");
     }
 
     [Fact]
@@ -101,6 +171,29 @@ public sealed class SessionBackstopTests : IAsyncLifetime
         }
         Assert.Equal((0, 0), (connection.Moved, connection.Closed));
         Assert.Equal(1, _silo.CountReminders());
+    }
+
+    // As in a crowd, or before Orleans has started.
+    private async Task<SessionTicket> OpenWithoutGrainAsync(long id)
+    {
+        _silo.Readiness.Grains = null;
+        var ticket = await _silo.Sessions.OpenAsync(() => id, new SessionOpening(10_000));
+        _silo.Readiness.Grains = _silo.Grains;
+        return ticket;
+    }
+
+    private async Task<SessionTicket> LiveUntilAsync(Stage stage)
+    {
+        var ticket = await (stage == Stage.OpenedWithoutGrain ? OpenWithoutGrainAsync(1) : _silo.OpenSessionAsync(1));
+        await _silo.Znode("/e").CreateAsync(new ZnodeCreation([], CreateMode.Ephemeral), ticket);
+        _silo.Reminders.LosesResponses = stage == Stage.RegisteringReminder;
+        if (stage >= Stage.RegisteringReminder)
+            await PassUntilAsync(reminders: 1);
+        if (stage >= Stage.Attached)
+            ticket = (await _silo.Sessions.AttachAsync(1, ticket.Password, new SessionOpening(10_000)))!;
+        if (stage == Stage.RemovingReminder)
+            await _silo.Writer.WriteAsync(Caller.Service, new CloseSessionOperation(1, null));
+        return ticket;
     }
 
     private async Task PassUntilAsync(int reminders)
