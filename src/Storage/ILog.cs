@@ -82,6 +82,11 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <exception cref="ArgumentException">A row cannot follow its predecessor.</exception>
     ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected);
 
+    /// <summary>Commits a transaction that changes nothing, so that the caller can measure a shared database. It waits for no other
+    /// silo. Only the thread that appends may call it, without the append lock.</summary>
+    /// <exception cref="LogUnavailableException">The commit has failed.</exception>
+    ValueTask ProbeCommitAsync() => ValueTask.CompletedTask;
+
     /// <summary>Finds the first position from which the bodies of all rows together have at most a number of bytes.</summary>
     /// <returns>The position of the last row if that row alone is larger; 1 for an empty log.</returns>
     ValueTask<long> FindFirstOfLastAsync(long bytes, CancellationToken cancellationToken);

@@ -28,6 +28,7 @@ internal sealed partial class GrainCaller(
     // The incarnation of the silo that has last answered a poll; empty if a poll of it has failed since.
     private Guid _host;
     private Guid _refusedTerm;
+    private long _acceptedAt;
     private volatile string _lastFailure = "no call has been answered yet";
     // When the first poll after the last answered one has failed, and whether that was logged.
     private long? _failingSince;
@@ -44,6 +45,9 @@ internal sealed partial class GrainCaller(
                 return _host != Guid.Empty;
         }
     }
+
+    /// <summary>The time since a writer last accepted requests or a probe.</summary>
+    public TimeSpan WriterSilence => time.GetElapsedTime(Volatile.Read(ref _acceptedAt));
 
     /// <summary>Why the last failed call has failed.</summary>
     public string LastFailure => _lastFailure;
@@ -87,7 +91,10 @@ internal sealed partial class GrainCaller(
         // The timeout ends the wait.
         var (reply, _) = await CallAsync(MessageKind.Requests, [.. term.ToByteArray(), .. requests], CancellationToken.None);
         if (reply is { IsAccepted: true })
+        {
+            Volatile.Write(ref _acceptedAt, time.GetTimestamp());
             return;
+        }
         lock (_lock)
             _refusedTerm = term;
         Changed?.Invoke(0);

@@ -30,6 +30,7 @@ internal sealed partial class TermDriver
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly TermTimes _times;
+    private readonly DecisionWait _decisionWait;
     private readonly LoneWriter _loneWriter;
     private readonly long _maxInboxBytes;
     // The term of the last applied row; empty if it has none, or was applied before the start.
@@ -46,6 +47,7 @@ internal sealed partial class TermDriver
         (_replica, _pipeline, _endpoint, _caller, _cluster) = (replica, pipeline, endpoint, caller, cluster);
         (_notices, _metrics, _rules, _time, _logger) = (notices, metrics, rules, time, logger);
         _times = new TermTimes(time);
+        _decisionWait = new DecisionWait(_times, time);
         _maxInboxBytes = limits.Log / 2;
         replica.RowApplied += row => _term = Decision.TermOf(row.Body);
         _loneWriter = new LoneWriter(replica.State);
@@ -141,6 +143,7 @@ internal sealed partial class TermDriver
         var link = new TermLink(term, inbox, _caller);
         using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, _rules, _time, _logger);
         _times.Began();
+        _decisionWait.Observe(TimeSpan.Zero);
         committer.ReleaseLock();
         committer.ApplyDeciding = forwarder.Apply;
         _pipeline.Batches.CatchUpRequested = wake;
@@ -181,7 +184,7 @@ internal sealed partial class TermDriver
     {
         if (_pipeline.IsStopped && forwarder.IsIdle)
             return "this silo stops";
-        if (forwarder.Stall > _times.Timeout)
+        if (_decisionWait.IsOver)
         {
             _times.TimedOut();
             return $"the log grain has decided no write for {forwarder.Stall.TotalMilliseconds:0} ms";
@@ -202,12 +205,19 @@ internal sealed partial class TermDriver
             forwarder.Apply(row);
         if (known > _replica.LastZxid)
             committer.ApplyMissedRows(willAppend: false);
+        _decisionWait.Observe(forwarder.Stall);
         if (forwarder.Stall < waited)
             _times.Decided(waited);
-        else if (_times.TryProbe(waited))
-            link.Probe();
+        else if (!link.IsWriter && _times.TryProbe(waited))
+            Probe(committer, link);
         if (_replica.Tail == applied)
             wait(longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
+    }
+
+    private void Probe(RowCommitter committer, TermLink link)
+    {
+        link.Probe();
+        _decisionWait.CheckDatabase(_caller.WriterSilence, committer.ProbeCommit);
     }
 
     // If the append loses, the rows are dropped, and another row has ended the term.

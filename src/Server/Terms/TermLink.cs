@@ -16,6 +16,8 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
     /// <remarks>The driver ends the term instead, which decides all requests.</remarks>
     public TimeSpan RequestTimeout => TimeSpan.MaxValue;
 
+    public bool IsWriter => inbox is not null;
+
     public Guid? RowMark => id;
 
     public void Attach(Action wake)
@@ -39,11 +41,7 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
     }
 
     /// <summary>Asks another silo whether it still writes the term.</summary>
-    public void Probe()
-    {
-        if (inbox is null)
-            caller.Send(id, []);
-    }
+    public void Probe() => caller.Send(id, []);
 
     public Dictionary<Guid, long> ReadNextNumbers() => [];
 

@@ -71,6 +71,9 @@ internal sealed partial class RowCommitter(
         }
     }
 
+    /// <inheritdoc cref="ILog.ProbeCommitAsync"/>
+    public void ProbeCommit() => log.ProbeCommitAsync().AsTask().GetAwaiter().GetResult();
+
     /// <summary>Releases the append lock, if this silo has it.</summary>
     public void ReleaseLock()
     {

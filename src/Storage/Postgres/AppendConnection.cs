@@ -142,6 +142,18 @@ internal sealed class AppendConnection : IDisposable
         return ReadRows(reader, after);
     }
 
+    /// <summary>Waits for the disk, the standbys and the table of the log, as an append does.</summary>
+    /// <remarks>A row lock is a write. Silos share this one, and never change its row.</remarks>
+    public void ProbeCommit()
+    {
+        Execute(
+            $"""
+            SELECT FROM ticket_key
+            WHERE NOT EXISTS (SELECT FROM log WHERE position = 0) AND {DurableCommit.Condition} FOR KEY SHARE
+            """);
+        _warnings.ThrowIfAny();
+    }
+
     /// <summary>Releases the append lock without an append.</summary>
     public void ReleaseLock()
     {

@@ -61,6 +61,23 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public LogRange? Read(in LogTail after) => RunWithRetry(after, static (connection, after) => connection.Read(after));
 
+    /// <inheritdoc cref="ILog.ProbeCommitAsync"/>
+    public void ProbeCommit()
+    {
+        lock (_gate)
+        {
+            try
+            {
+                Open().ProbeCommit();
+            }
+            catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
+            {
+                Close(failure);
+                throw PostgresFailures.Of(failure, "cannot commit");
+            }
+        }
+    }
+
     /// <inheritdoc cref="AppendConnection.ReleaseLock"/>
     public void ReleaseLock()
     {

@@ -68,6 +68,12 @@ internal sealed class PostgresLog : ILog
         }
     }
 
+    public ValueTask ProbeCommitAsync()
+    {
+        _appender.ProbeCommit();
+        return ValueTask.CompletedTask;
+    }
+
     public async IAsyncEnumerable<LogRow> ReadAsync(
         LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -161,6 +161,8 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
             await WaitUntilLockedAsync();
 
         var other = Appender(new AppendLockLimits(Short, Long));
+        // It would time out if it waited for the paused silo.
+        other.ProbeCommit();
         Assert.False(other.TryTakeLock(_tail, out _) && (takesLock || hasInserted));
         if (hasInserted)
             await Task.Delay(TimeSpan.FromSeconds(1));

@@ -97,6 +97,23 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
         await probe.WaitAsync(s_timeout);
     }
 
+    [Fact]
+    public async Task Empty_commit_waits_for_the_standby()
+    {
+        await using var connection = await ConnectAsync();
+        await _server.WaitForStandbyAsync("missing");
+        var probe = await WaitUntilInForceAsync(connection);
+
+        var committing = Task.Run(() => _database.Log.ProbeCommitAsync().AsTask());
+        int waiting = await WaitingAsync(connection, "^SELECT FROM ticket_key");
+        Assert.True(await QueryAsync<bool>(connection, $"SELECT pg_cancel_backend({waiting})"));
+        await Assert.ThrowsAsync<LogUnavailableException>(() => committing.WaitAsync(s_timeout));
+
+        await _server.WaitForStandbyAsync("");
+        await probe.WaitAsync(s_timeout);
+        await _database.Log.AppendAsync(default, "one");
+    }
+
     private async Task ExpectNotAcknowledgedAsync(LogRow row, LogTail tail, string interrupt)
     {
         await using var connection = await ConnectAsync();

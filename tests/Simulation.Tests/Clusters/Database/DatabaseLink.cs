@@ -49,7 +49,7 @@ internal sealed class DatabaseLink(SimulatedProcess process, DatabaseNetwork net
             Lose(call, what, isAppend);
             return;
         }
-        _simulator.Schedule(network.Latency(), null, () =>
+        _simulator.Schedule(network.Latency() + (isAppend ? network.CommitDelay : TimeSpan.Zero), null, () =>
         {
             if (IsLost())
             {

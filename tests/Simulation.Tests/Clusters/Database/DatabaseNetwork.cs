@@ -14,6 +14,7 @@ internal sealed class DatabaseNetwork(Simulator simulator, SimulationShape shape
     private readonly List<(TimeSpan Start, TimeSpan End)> _outages = [];
     private TimeSpan _downUntil;
     private TimeSpan _slowUntil;
+    private TimeSpan _stalledUntil;
 
     /// <summary>The proportion of calls that time out, instead of failing at once, while a silo is disconnected.</summary>
     public double SilentShare => 0.3;
@@ -61,6 +62,11 @@ internal sealed class DatabaseNetwork(Simulator simulator, SimulationShape shape
 
     public void Slow(TimeSpan length) => _slowUntil = simulator.Now + length;
 
+    /// <summary>Holds back the appends of all silos, as a busy disk does. Reads continue.</summary>
+    public void StallCommits(TimeSpan length) => _stalledUntil = simulator.Now + length;
+
+    public TimeSpan CommitDelay => _stalledUntil > simulator.Now ? _stalledUntil - simulator.Now : TimeSpan.Zero;
+
     /// <summary>Ends all faults.</summary>
     public void Clear()
     {
@@ -69,7 +75,7 @@ internal sealed class DatabaseNetwork(Simulator simulator, SimulationShape shape
         _faultyUntil.Clear();
         if (_downUntil > simulator.Now)
             _outages[^1] = (_outages[^1].Start, simulator.Now);
-        _downUntil = _slowUntil = TimeSpan.Zero;
+        _downUntil = _slowUntil = _stalledUntil = TimeSpan.Zero;
     }
 
     public bool IsCut(int silo) => _downUntil > simulator.Now || _cutUntil.GetValueOrDefault(silo) > simulator.Now;

@@ -49,6 +49,19 @@ internal class SimulatedLog(SimulatedDatabase database, DatabaseLink link) : ILo
     }
 
     /// <inheritdoc/>
+    public async ValueTask ProbeCommitAsync()
+    {
+        try
+        {
+            await link.CallAsync("empty commit", static () => true, isAppend: true);
+        }
+        catch (LogOutcomeUnknownException e)
+        {
+            throw new LogUnavailableException(e.Message, e);
+        }
+    }
+
+    /// <inheritdoc/>
     public async IAsyncEnumerable<LogRow> ReadAsync(
         LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
