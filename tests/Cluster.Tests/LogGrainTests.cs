@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Grains;
@@ -75,9 +76,14 @@ public sealed class LogGrainTests
             async () => await DiagnoseAsync(cluster) is var text && text.Contains("taking-turns")
                 && text.Contains($"the silo {added.HostAndPort} does not call the log grain"),
             () => cluster.Output);
+        Assert.Contains("Silos take turns: --forward-writes is false.", await ReadStatusAsync(added));
+        Assert.Contains($"Silos take turns: the silo {added.HostAndPort} does not call", await ReadStatusAsync([.. cluster.Silos]));
         await added.TerminateAsync(Wait.Timeout);
-        await FindWriterAsync(cluster);
+        int writer = await FindWriterAsync(cluster);
         Assert.DoesNotContain("taking-turns", await DiagnoseAsync(cluster));
+        var status = await ToolRun.RunAsync(cluster.Silos[(writer + 1) % 3].HostAndPort, "status", "-o", "json");
+        Assert.Equal(cluster.Silos[writer].HostAndPort, (string?)JsonNode.Parse(status.Text)!["logGrain"]!["silo"]);
+        Assert.Contains($"The log grain writes on {cluster.Silos[writer].HostAndPort}.", await ReadStatusAsync(cluster.Silos[0]));
     }
 
     [Fact]
@@ -97,6 +103,7 @@ public sealed class LogGrainTests
         for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted;)
             await SetAsync(lone);
         Assert.All(cluster.Silos, static silo => Assert.Equal(TakesTurns, StateOf(silo)));
+        Assert.Contains("only one silo has writes", await DiagnoseAsync(cluster));
 
         await Wait.UntilAsync(
             async () =>
@@ -153,6 +160,9 @@ public sealed class LogGrainTests
             ClusterOptions.LongTimeouts with { Arguments = static _ => ["--forward-writes", "true", "--peer-type", "observer"] });
         await Wait.UntilAsync(async () => (await DiagnoseAsync(cluster)).Contains("all silos are observers"), () => cluster.Output);
     }
+
+    private static async Task<string> ReadStatusAsync(params SiloProcess[] silos) =>
+        (await ToolRun.RunAsync(string.Join(',', silos.Select(static silo => silo.HostAndPort)), "status")).Error;
 
     private static async Task<string> DiagnoseAsync(PostgresCluster cluster) => string.Concat(await Task.WhenAll(
         cluster.EndPoints.Take(3).Select(static silo => FourLetterWord.AskAsync(silo, "diag", Wait.Timeout))));

@@ -7,7 +7,8 @@ namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>What is wrong, as far as this silo knows. The console, the API, the metrics and <c>coordination status</c> all show
 /// this.</summary>
-internal sealed class SiloDiagnosis(IEnumerable<IChecks> checks, SiloOptions options, ClusterView cluster) : IDiagnosisReport
+internal sealed class SiloDiagnosis(
+    IEnumerable<IChecks> checks, SiloOptions options, ClusterView cluster, LogGrainStatus? logGrain = null) : IDiagnosisReport
 {
     public List<Finding> Find()
     {
@@ -15,5 +16,6 @@ internal sealed class SiloDiagnosis(IEnumerable<IChecks> checks, SiloOptions opt
         return [.. checks.SelectMany(each => each.Find(address)).Select(finding => finding with { Server = address })];
     }
 
-    public string ToJson() => new SiloReport(Find(), ListedServers.Of(cluster.Members, cluster.ServerId)).ToJson();
+    public string ToJson() =>
+        new SiloReport(Find(), ListedServers.Of(cluster.Members, cluster.ServerId)) { LogGrain = logGrain?.Read() }.ToJson();
 }

@@ -59,7 +59,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void AddServices(IServiceCollection services)
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
-        services.AddSingleton(_database).AddChecks<DatabaseChecks>();
+        services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>();
         if (UsesLogGrain)
             services.AddLogGrainWriting(_database.TicketKey);
     }

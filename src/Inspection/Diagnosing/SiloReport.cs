@@ -8,6 +8,10 @@ namespace Coordination.Inspection.Diagnosing;
 /// <param name="Servers">All servers of its cluster; empty for a standalone silo.</param>
 internal sealed record SiloReport(IReadOnlyList<Finding> Findings, IReadOnlyList<ListedServer> Servers)
 {
+    /// <summary>Null unless the silo runs on PostgreSQL. Silos before 0.5.0 do not send it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LogGrainReport? LogGrain { get; init; }
+
     /// <summary>Returns null if the text is not a report.</summary>
     public static SiloReport? Parse(string? text)
     {

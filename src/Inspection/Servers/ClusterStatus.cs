@@ -36,6 +36,10 @@ internal sealed class ClusterStatus
     /// <summary>What could not be checked, and faults that are over.</summary>
     public IReadOnlyList<string> Hints => _hints;
 
+    /// <summary>Null unless the servers are silos on PostgreSQL.</summary>
+    public LogGrainReport? LogGrain =>
+        LogGrainReport.Combine(Servers.Select(static server => SiloReport.Parse(server.Diag?.Text)?.LogGrain));
+
     /// <summary>Asks all servers. A waiting one does not show whether it is a silo, so it is asked for its diagnosis only with
     /// <paramref name="asksWaiting"/>.</summary>
     public static async Task<ClusterStatus> ReadAsync(

@@ -55,6 +55,13 @@ internal sealed partial class GrainCaller(
     /// <summary>Whether the cluster has a silo on which the grain stays.</summary>
     public bool HasParticipant => cluster.Silos.Any(static silo => silo.Entry.Role == SiloRole.Participant);
 
+    /// <summary>Returns the silo of the grain; null while none answers.</summary>
+    public SiloRecord? FindHost()
+    {
+        lock (_lock)
+            return cluster.Silos.FirstOrDefault(silo => silo.Identity == _host);
+    }
+
     /// <summary>Whether a call with requests of a term has failed, or has reached an activation that does not write it.</summary>
     public bool IsRefused(Guid term)
     {

@@ -73,6 +73,18 @@ internal sealed partial class TermDriver
         : _endpoint.IsActive ? FindObstacle() ?? FindReasonForPause()
         : null;
 
+    /// <summary>Like <see cref="FindReasonForTurns"/>, but also with the reasons that are no fault.</summary>
+    public string? ExplainTurns()
+    {
+        if (_cluster.Silos.Count < 2)
+            return "the cluster has only one silo";
+        if (FindReasonForTurns() is { } fault)
+            return fault;
+        if (_loneWriter.Exists)
+            return OneSiloWrites;
+        return _endpoint.IsActive ? "forwarding begins with one of the next writes" : null;
+    }
+
     /// <summary>Forwards for as long as terms follow each other, if one has begun or this silo can begin one. No batch of the
     /// pipeline may be taken and undecided.</summary>
     /// <param name="wake">Ends the current or the next call of <paramref name="wait"/>. It must not block.</param>

@@ -85,7 +85,8 @@ internal sealed record SessionJson(
     string? ClientName) : JsonRecord;
 internal sealed record StatusJson(
     IEnumerable<ServerStatusJson> Servers, IEnumerable<string> Problems,
-    IEnumerable<Inspection.Diagnosing.Finding> Findings) : JsonRecord;
+    IEnumerable<Inspection.Diagnosing.Finding> Findings,
+    [property: JsonIgnore(Condition = WhenWritingNull)] Inspection.Diagnosing.LogGrainReport? LogGrain) : JsonRecord;
 internal sealed record ServerStatusJson(
     string Server, string? Role, string? Version, string? Zxid, double? Lag, double? Clients,
     double? MinLatency, double? AvgLatency, double? MaxLatency, double? Outstanding, double? Znodes,

@@ -43,10 +43,13 @@ internal static class StatusCommand
             server.Number("num_alive_connections"), server.Number("min_latency"), server.Number("avg_latency"),
             server.Number("max_latency"), server.Number("outstanding_requests"), server.Number("znode_count"),
             server.FlushMilliseconds, server.Elections, server.Number("draining") == 1, server.IsWaiting));
+        var problems = status.Problems.Select(static problem => problem.Text);
         if (scope.IsJson)
-            JsonOutput.Write(new StatusJson(servers, status.Problems.Select(static problem => problem.Text), status.Findings));
+            JsonOutput.Write(new StatusJson(servers, problems, status.Findings, status.LogGrain));
         else
             WriteTable(servers);
+        if (!scope.IsJson && status.LogGrain is { } logGrain)
+            Messages.Hint(logGrain.Describe());
         foreach (string hint in status.Hints)
             Messages.Hint(hint);
         foreach (var finding in status.Findings)
