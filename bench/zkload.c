@@ -8,6 +8,7 @@
 //             register | fanout | hold. README.md describes them
 //   -c N      sessions (default 10)            -d N   operations in flight per session (default 16)
 //   -k N      keys per session (default 100)   -s N   value size in bytes (default 128)
+//   -j        values are pieces of JSON, which can be compressed, instead of random bytes
 //   -t SEC    measured seconds (default 10)    -w SEC warm-up seconds (default 3)
 //   -p PID[,PID...]  server processes: their CPU time per operation and RSS are printed
 //   -n N      operations in all, instead of -t and -w;  fanout: rounds;  hold: seconds to hold
@@ -184,12 +185,13 @@ static void parse_servers(char *list) {
 // Returns the name of the load.
 static const char *parse_options(int count, char **arguments) {
   const char *name = "get", *hosts = "127.0.0.1:2181";
-  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:")) > 0;) switch (option) {
+  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:j")) > 0;) switch (option) {
     case 'h': hosts = optarg; break;
     case 'o': name = optarg; break;
     case 'c': session_count = atoi(optarg); break;
     case 'd': depth = atoi(optarg); break;
     case 'k': key_count = atoi(optarg); break;
+    case 'j': uses_json = 1; break;
     case 's': value_size = atoi(optarg); break;
     case 't': seconds = atof(optarg); break;
     case 'w': warm_up_seconds = atof(optarg); break;

@@ -19,7 +19,7 @@ DEFAULT_LOADS = """idle 20, get 1x1, get 50x1, get 50x16, set 1x1, set 1x1 leade
 NUMBER = "[1-9][0-9]*"
 FORMS = (
     rf"(get|exists|children|set|mix|create|delete|missing|duplicate|multi|locks|queue) ({NUMBER})x({NUMBER})( leader)?",
-    rf"(get|set|create) ({NUMBER})x({NUMBER})() ({NUMBER})kB",
+    rf"(get|set|create) ({NUMBER})x({NUMBER})() ({NUMBER})kB(?: json)?",
     rf"(handoff|register) ({NUMBER})x(1)( leader)?",
     rf"(orleans-get|orleans-set|orleans-lock) ({NUMBER})x({NUMBER})()",
     rf"(fanout|idle|restart|crash) ({NUMBER})()()",
@@ -146,7 +146,7 @@ class Series:
         is_create = load.kind == "create"
         extent = ("-n", max(1, CREATED_BYTES // load.value_bytes)) if is_create else ("-w", 0, "-t", self.options.seconds)
         command = self.zkload(load.kind, load.size, load.depth, load.name.replace(" ", "-"), "-s", load.value_bytes, "-k", keys,
-                              *extent)
+                              *extent, *(["-j"] if load.name.endswith(" json") else []))
         before = self.servers.usages()
         result, cpu = self.run(command)
         figures = self.figures_of(result, cpu, waits=True)

@@ -24,6 +24,7 @@ typedef struct {
 static uint8_t *random_bytes;
 static uint32_t offset_count, next_offset;
 static int value_size = 128;
+static int uses_json;
 
 __attribute__((noreturn, format(printf, 1, 2))) static void fail(const char *format, ...) {
   va_list arguments;
@@ -44,10 +45,25 @@ static uint8_t *put_bytes(uint8_t *p, const void *bytes, int length) {
   return (uint8_t *)memcpy(put_int(p, length), bytes, length) + length;
 }
 
+// Records of a service registry: the same keys, with random numbers.
+static void fill_with_json(uint8_t *p, size_t left) {
+  while (left) {
+    char record[256];
+    size_t length = snprintf(record, sizeof record,
+                             "{\"id\":\"%08lx\",\"address\":\"10.0.%ld.%ld\",\"port\":8080,\"state\":\"%s\",\"shard\":%ld},",
+                             random(), random() % 16, random() % 256, random() % 4 ? "active" : "recovering", random() % 1000);
+    if (length > left) length = left;
+    memcpy(p, record, length);
+    p += length;
+    left -= length;
+  }
+}
+
 static void create_values(void) {
   offset_count = 65537 + 16 * value_size;
   random_bytes = malloc(offset_count + value_size);
   for (uint32_t i = 0; i < offset_count + value_size; i++) random_bytes[i] = (uint8_t)random();
+  if (uses_json) fill_with_json(random_bytes, offset_count + value_size);
 }
 
 static uint8_t *put_value(uint8_t *p) {
