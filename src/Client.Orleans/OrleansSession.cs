@@ -77,7 +77,7 @@ public sealed class OrleansSession : IAsyncDisposable
     {
         ZnodeOperation[] all = [.. operations];
         var request = new Requests.MultiRequest(
-            _client.Chroot, [.. all.Aggregate(_client.BeginTransaction(), TypedCalls.Add).Operations], null);
+            _client.Chroot, _client.DefaultAcl.OperationsOf(all.Aggregate(_client.BeginTransaction(), TypedCalls.Add)), null);
         return _client.SendAsync(request, cancellationToken).MapAsync(results => new CommittedMulti(
             [
                 .. results.Select((result, i) =>

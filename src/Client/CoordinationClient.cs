@@ -2,7 +2,6 @@ using Coordination.Client.Connecting;
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Following;
 using Coordination.Client.Reading;
-using Coordination.Client.Recipes;
 using Coordination.Client.Requests;
 using Coordination.Client.Watching;
 using Coordination.Protocol;
@@ -47,6 +46,7 @@ public sealed class CoordinationClient : ICoordinationClient
         options.Validate();
         var target = ConnectionTarget.Of(options);
         _chroot = target.Chroot;
+        DefaultAcl = new AclDefaults(options.DefaultAcl);
         _log = new ClientLog((options.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<CoordinationClient>());
         _watches = new WatchTable(_chroot, _log.WatcherFailed);
         _states = new StateStream(Raise);
@@ -86,6 +86,11 @@ public sealed class CoordinationClient : ICoordinationClient
     internal string Chroot => _chroot;
 
     internal ChangeWatcher Changes => _changes;
+
+    internal AclDefaults DefaultAcl { get; }
+
+    /// <summary>True from the beginning of the disposal. <see cref="State"/> changes only at its end.</summary>
+    internal bool IsDisposed { get; private set; }
 
     /// <summary>Creates a client, and waits until it has a session.</summary>
     /// <param name="connectionString">The servers: <c>host:port,host:port/chroot</c>.</param>
@@ -128,8 +133,7 @@ public sealed class CoordinationClient : ICoordinationClient
     /// <inheritdoc/>
     public ValueTask<CreatedZnode> CreateAsync(
         string path, ReadOnlyMemory<byte> data, CreateOptions? options = null, CancellationToken cancellationToken = default) =>
-        _requests.SendAsync(
-            CreateRequest.Take(_chroot, path, data, options ?? CreateOptions.Persistent), cancellationToken);
+        _requests.SendAsync(CreateRequest.Take(_chroot, path, data, DefaultAcl.Apply(options)), cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask DeleteAsync(
@@ -201,7 +205,7 @@ public sealed class CoordinationClient : ICoordinationClient
     {
         ArgumentNullException.ThrowIfNull(transaction);
         return _requests.SendAsync(
-            new MultiRequest(_chroot, [.. transaction.Operations], transaction.RequiredSession), cancellationToken);
+            new MultiRequest(_chroot, DefaultAcl.OperationsOf(transaction), transaction.RequiredSession), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -350,33 +354,13 @@ public sealed class CoordinationClient : ICoordinationClient
     internal async ValueTask<bool> HasAsync(Extension extension, CancellationToken cancellationToken) =>
         await _sessions.HasAsync(extension, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Creates the root of the connection string and its parents, if they do not exist.</summary>
-    internal async ValueTask EnsureRootAsync(CreateOptions? options, CancellationToken cancellationToken)
-    {
-        if (_chroot.Length == 0 || await ExistsAsync("/", cancellationToken).ConfigureAwait(false) is not null)
-            return;
-        for (int slash = _chroot.IndexOf('/', 1); slash > 0; slash = _chroot.IndexOf('/', slash + 1))
-            await EnsureServerPathAsync(_chroot[..slash], options, cancellationToken).ConfigureAwait(false);
-        await EnsureServerPathAsync(_chroot, options, cancellationToken).ConfigureAwait(false);
-    }
-
-    // Takes a path without the chroot. Checks first whether the znode exists, since the ACL of its parent may not allow creating
-    // it.
-    private async ValueTask EnsureServerPathAsync(string path, CreateOptions? options, CancellationToken cancellationToken)
-    {
-        var existing = _requests.SendAsync(ExistsRequest.Take(string.Empty, path, _watches, null), cancellationToken);
-        if (await existing.ConfigureAwait(false) is not null)
-            return;
-        await IdempotentWrite.RepeatAsync(
-            this,
-            async () => await _requests.SendAsync(
-                CreateRequest.Take(string.Empty, path, ReadOnlyMemory<byte>.Empty, options ?? CreateOptions.Persistent),
-                cancellationToken).ConfigureAwait(false),
-            cancellationToken).ConfigureAwait(false);
-    }
+    /// <inheritdoc cref="RootCreation.EnsureAsync"/>
+    internal ValueTask EnsureRootAsync(CreateOptions? options, CancellationToken cancellationToken) =>
+        new RootCreation(this, _watches).EnsureAsync(options ?? CreateOptions.Persistent, cancellationToken);
 
     private async Task CloseAsync()
     {
+        IsDisposed = true;
         await _sessions.CloseAsync().ConfigureAwait(false);
         await _connections.StopAsync().ConfigureAwait(false);
         await _sessions.DisposeAsync().ConfigureAwait(false);

@@ -26,7 +26,7 @@ public static class CoordinationClientExtensions
     /// <param name="path">The path. A counter is appended to it in sequential modes.</param>
     /// <param name="value">The value.</param>
     /// <param name="type">The type's metadata from source generation.</param>
-    /// <param name="options">The mode and the ACL; a persistent znode that everyone may access by default.</param>
+    /// <param name="options">The mode and the ACL; null for a persistent znode with the client's default ACL.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static ValueTask<CreatedZnode> CreateJsonAsync<T>(
         this ICoordinationClient client, string path, T value, JsonTypeInfo<T> type, CreateOptions? options = null,
@@ -87,7 +87,7 @@ public static class CoordinationClientExtensions
     /// <summary>Creates a znode and its missing parents, including the root of the connection string.</summary>
     /// <param name="client">The client.</param>
     /// <param name="path">The znode; <c>/</c> creates only the root.</param>
-    /// <param name="options">The mode and the ACL of the created znodes; persistent ones that everyone may access by default. The
+    /// <param name="options">The mode and the ACL of the created znodes; null for persistent ones with the default ACL. The
     /// root is always persistent.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async ValueTask EnsurePathAsync(

@@ -70,6 +70,12 @@ public sealed record CoordinationClientOptions
     /// cannot be reached. It retries later logins like connection attempts.</remarks>
     public KerberosCredential? Kerberos { get; init; }
 
+    /// <summary>The ACL of each znode that the client creates without an ACL of its own, at or below its root. That includes the
+    /// znodes of recipes, and parents. With the default of null, everyone has all permissions.</summary>
+    /// <remarks>It needs at least one entry. Existing znodes keep their ACLs. Recipes need the permissions to read, write, create
+    /// and delete.</remarks>
+    public IReadOnlyList<Acl>? DefaultAcl { get; init; }
+
     /// <summary>The TLS settings; null for a connection without TLS. By default,
     /// <see cref="SslClientAuthenticationOptions.TargetHost"/> is the host in the connection string.</summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
@@ -112,6 +118,7 @@ public sealed record CoordinationClientOptions
     {
         ConnectionTarget.Of(this);
         Kerberos?.Validate(this);
+        AclDefaults.Validate(DefaultAcl, nameof(DefaultAcl));
         ClientNames.Validate(ClientName, nameof(ClientName));
         CheckPositive(SessionTimeout, nameof(SessionTimeout));
         CheckPositive(ConnectTimeout, nameof(ConnectTimeout));

@@ -5,8 +5,6 @@ namespace Coordination.Client;
 /// <summary>The mode and the ACL of a new znode.</summary>
 public sealed record CreateOptions
 {
-    private static readonly IReadOnlyList<Acl> _open = [Protocol.Acl.Open];
-
     /// <summary>A znode that exists until it is deleted.</summary>
     public static CreateOptions Persistent { get; } = new();
 
@@ -27,8 +25,9 @@ public sealed record CreateOptions
     /// <summary>The mode.</summary>
     public CreateMode Mode { get; init; } = CreateMode.Persistent;
 
-    /// <summary>The ACL. By default, everyone has all permissions.</summary>
-    public IReadOnlyList<Acl> Acl { get; init; } = _open;
+    /// <summary>The ACL. Unless you set it, the znode gets the client's <see cref="CoordinationClientOptions.DefaultAcl"/>, or else
+    /// everyone has all permissions.</summary>
+    public IReadOnlyList<Acl> Acl { get; init; } = AclDefaults.Unset;
 
     /// <summary>The time to live, from 1 millisecond to 34 years, for the modes that have one; otherwise null. The server deletes
     /// the znode when it has not been modified for that long and has no children.</summary>

@@ -48,7 +48,7 @@ public interface ICoordinationClient : IAsyncDisposable
     /// <summary>Creates a znode.</summary>
     /// <param name="path">The path. A counter is appended to it in sequential modes.</param>
     /// <param name="data">The data.</param>
-    /// <param name="options">The mode and the ACL; a persistent znode that everyone may access by default.</param>
+    /// <param name="options">The mode and the ACL; null for a persistent znode with the client's default ACL.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="NodeExistsException">The znode already exists.</exception>
     /// <exception cref="NoNodeException">The parent does not exist.</exception>

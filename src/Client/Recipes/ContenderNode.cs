@@ -58,7 +58,9 @@ internal sealed class ContenderNode
             await Retry.DelayAsync(client, missing, cancellationToken).ConfigureAwait(false);
             try
             {
-                return await Attempts.RunAsync(client, () => AttemptAsync(missing > 0), cancellationToken).ConfigureAwait(false);
+                var own = await Attempts.RunAsync(client, () => AttemptAsync(missing > 0), cancellationToken).ConfigureAwait(false);
+                OpenZnodeWarning.Check(client, parent);
+                return own;
             }
             catch (NoNodeException) when (missing < Retry.MaxMissing)
             {

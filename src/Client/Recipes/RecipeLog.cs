@@ -30,4 +30,10 @@ internal sealed partial class RecipeLog(ILoggerFactory? factory)
 
     [LoggerMessage(5, LogLevel.Warning, "Cannot watch {Path}; its holder will not notice if another client deletes it. {Reason}")]
     internal partial void NotWatched(string path, string reason);
+
+    [LoggerMessage(
+        50, LogLevel.Warning,
+        "Every client may use the znodes that a recipe creates below {Path}, although {Parent} is protected. "
+        + "ACLs are not inherited: set the client's option DefaultAcl")]
+    internal partial void CreatesOpenZnodes(string path, string parent);
 }

@@ -62,7 +62,7 @@ public sealed class Transaction
     /// <summary>Adds the creation of a znode. Its result is a <see cref="CreateResult"/>.</summary>
     /// <param name="path">The path. A counter is appended to it in sequential modes.</param>
     /// <param name="data">The data. Do not change it before the transaction is committed.</param>
-    /// <param name="options">The mode and the ACL; a persistent znode that everyone may access by default.</param>
+    /// <param name="options">The mode and the ACL; null for a persistent znode with the client's default ACL.</param>
     public Transaction Create(string path, ReadOnlyMemory<byte> data = default, CreateOptions? options = null)
     {
         options ??= CreateOptions.Persistent;

@@ -21,7 +21,7 @@ public abstract class CoordinationProviderOptions
     /// <summary>The znode below which the provider stores its data; <c>/orleans</c> by default. It need not exist.</summary>
     public string Root { get; set; } = "/orleans";
 
-    /// <summary>The ACL of the znodes that the provider creates. If it is null, everyone has all permissions.</summary>
+    /// <summary>The ACL of the znodes that the provider creates; null for the default ACL of its client.</summary>
     public IReadOnlyList<Acl>? Acl { get; set; }
 
     /// <summary>How long an operation is retried while the servers are unavailable, before it fails with a

@@ -20,8 +20,11 @@ public sealed class DistributedBarrier
     }
 
     /// <summary>Sets the barrier, if it is not set.</summary>
-    public ValueTask SetAsync(CancellationToken cancellationToken = default) =>
-        _client.EnsurePathAsync(_path, null, cancellationToken);
+    public async ValueTask SetAsync(CancellationToken cancellationToken = default)
+    {
+        await _client.EnsurePathAsync(_path, null, cancellationToken).ConfigureAwait(false);
+        OpenZnodeWarning.CheckParentOf(_client, _path);
+    }
 
     /// <summary>Removes the barrier, if it is set. A barrier that is set again after that stays, even if a response is
     /// lost.</summary>

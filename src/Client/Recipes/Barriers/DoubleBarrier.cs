@@ -103,6 +103,7 @@ public sealed class DoubleBarrier
     private async Task<bool> TryPassAsync(ClientSession session, OneShotWatch ready, CancellationToken cancellationToken)
     {
         await _client.EnsurePathAsync(_path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+        OpenZnodeWarning.Check(_client, _path);
         bool isReady = await _client.ExistsAsync(ReadyPath, ready.Notify, cancellationToken).ConfigureAwait(false) is not null;
         await IdempotentWrite.CreateAsync(_client, OwnPath, session, cancellationToken).ConfigureAwait(false);
         if (isReady)

@@ -190,6 +190,8 @@ public sealed class PersistentNode : IAsyncDisposable
         try
         {
             await _client.CreateAsync(Path, data, _options, _closing.Token).ConfigureAwait(false);
+            if (ReferenceEquals(_options.Acl, AclDefaults.Unset))
+                OpenZnodeWarning.CheckParentOf(_client, Path);
         }
         catch (CoordinationException exception)
         {

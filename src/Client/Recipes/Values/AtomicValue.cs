@@ -93,9 +93,10 @@ public sealed class AtomicValue
         }
     }
 
-    private ValueTask EnsureParentAsync(CancellationToken cancellationToken)
+    private async ValueTask EnsureParentAsync(CancellationToken cancellationToken)
     {
         int slash = Path.LastIndexOf('/');
-        return _client.EnsurePathAsync(slash == 0 ? "/" : Path[..slash], null, cancellationToken);
+        await _client.EnsurePathAsync(slash == 0 ? "/" : Path[..slash], null, cancellationToken).ConfigureAwait(false);
+        OpenZnodeWarning.CheckParentOf(_client, Path);
     }
 }
