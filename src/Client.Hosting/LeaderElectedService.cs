@@ -11,6 +11,7 @@ namespace Coordination.Client.Hosting;
 /// default.</param>
 public abstract class LeaderElectedService(ICoordinationClient client, string path, string? id = null) : BackgroundService
 {
+    private readonly ICoordinationClient _client = client;
     private readonly LeaderSelector _selector = new(client, path, id ?? ClientNames.Instance);
 
     /// <summary>Runs while this instance is the leader. When it returns, the next candidate leads.</summary>
@@ -30,7 +31,8 @@ public abstract class LeaderElectedService(ICoordinationClient client, string pa
         {
             // The application stops.
         }
-        catch (ObjectDisposedException disposed) when (disposed.ObjectName == nameof(CoordinationClient))
+        catch (ObjectDisposedException disposed) when (
+            disposed.ObjectName == nameof(CoordinationClient) && _client is not CoordinationClient { IsDisposed: false })
         {
             // The application stops, and has stopped its Orleans client before this service.
         }

@@ -8,8 +8,8 @@ namespace Coordination.Client.Hosting;
 /// <param name="client">The client.</param>
 /// <param name="path">The znode of the group.</param>
 /// <param name="count">The number of partitions, from 1 to 10,000.</param>
-/// <param name="options">The options of this member; null for the defaults. Exceptions of partitions are reported only to its
-/// <see cref="PartitionGroupOptions.Logger"/>.</param>
+/// <param name="options">The options of this member; null for the defaults. Exceptions of partitions are reported to its
+/// <see cref="PartitionGroupOptions.Logger"/>, or else to the client's log.</param>
 public abstract class PartitionedService(ICoordinationClient client, string path, int count, PartitionGroupOptions? options = null)
     : BackgroundService
 {

@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using Orleans;
 
 namespace Coordination.Grains;
@@ -5,7 +6,7 @@ namespace Coordination.Grains;
 /// <summary>An operation failed with one of ZooKeeper's error codes.</summary>
 [GenerateSerializer]
 [Alias("Coordination.ZnodeException")]
-public sealed class ZnodeException : Exception
+public sealed class ZnodeException : Exception, ICoordinationError
 {
     /// <summary>Creates the exception.</summary>
     /// <param name="code">ZooKeeper's error code.</param>

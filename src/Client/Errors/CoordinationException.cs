@@ -4,7 +4,7 @@ namespace Coordination.Client;
 
 /// <summary>A request failed, or its outcome is unknown.</summary>
 /// <remarks>Frequent errors have subclasses. All others are distinguished by their <see cref="Code"/>.</remarks>
-public class CoordinationException : Exception
+public class CoordinationException : Exception, ICoordinationError
 {
     /// <summary>Creates an exception with the expected and the actual state.</summary>
     /// <param name="code">The error code of the ZooKeeper protocol.</param>

@@ -36,4 +36,10 @@ internal sealed partial class RecipeLog(ILoggerFactory? factory)
         "Every client may use the znodes that a recipe creates below {Path}, although {Parent} is protected. "
         + "ACLs are not inherited: set the client's option DefaultAcl")]
     internal partial void CreatesOpenZnodes(string path, string parent);
+
+    [LoggerMessage(51, LogLevel.Warning, "The work of the leader '{Id}' of {Path} has failed; it is a candidate again")]
+    internal partial void LeaderFailed(string id, string path, Exception exception);
+
+    [LoggerMessage(52, LogLevel.Error, "A handler for the change of {Path} threw an exception; the cache continues")]
+    internal partial void CacheHandlerFailed(string path, Exception exception);
 }

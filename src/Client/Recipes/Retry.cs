@@ -1,3 +1,4 @@
+using Coordination.Protocol;
 using ErrorCode = Coordination.Protocol.ErrorCode;
 
 namespace Coordination.Client.Recipes;
@@ -37,7 +38,7 @@ internal static class Retry
     private const int MaxDelayMilliseconds = 2000;
 
     // A silo answers SystemError while its disk is full, its database is unavailable, or its tree is above the memory limit.
-    internal static ErrorClass Classify(CoordinationException exception) => exception switch
+    internal static ErrorClass Classify(ICoordinationError exception) => exception switch
     {
         TransactionFailedException failure => Classify(failure.Reason),
         ConnectionLossException { Outcome: not RequestOutcome.Unknown } => ErrorClass.NotApplied,
@@ -48,7 +49,7 @@ internal static class Retry
     };
 
     /// <summary>Whether the same request may succeed later, possibly in another session.</summary>
-    internal static bool IsTransient(CoordinationException exception) => Classify(exception) != ErrorClass.Permanent;
+    internal static bool IsTransient(ICoordinationError exception) => Classify(exception) != ErrorClass.Permanent;
 
     /// <summary>Whether the request may have been applied in a session that continues.</summary>
     internal static bool IsUnknown(CoordinationException exception) => Classify(exception) == ErrorClass.OutcomeUnknown;

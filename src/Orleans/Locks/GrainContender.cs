@@ -65,6 +65,8 @@ internal sealed partial class GrainContender
     public void LogElectionFailed(TimeSpan delay, Exception exception) =>
         LogElectionFailed(_logger, _grain, _path, delay, exception);
 
+    public void LogFailedWhileLeaving(Exception exception) => LogFailedWhileLeaving(_logger, _grain, _path, exception);
+
     [LoggerMessage(1, LogLevel.Error, "The OnLost callback of {Grain} for {Path} failed")]
     private static partial void LogCallbackFailed(ILogger logger, GrainId grain, string path, Exception exception);
 
@@ -73,4 +75,7 @@ internal sealed partial class GrainContender
 
     [LoggerMessage(3, LogLevel.Error, "{Grain} cannot lead {Path}; it is a candidate again after {Delay}")]
     private static partial void LogElectionFailed(ILogger logger, GrainId grain, string path, TimeSpan delay, Exception exception);
+
+    [LoggerMessage(4, LogLevel.Warning, "{Grain} has failed while it left the election {Path}")]
+    private static partial void LogFailedWhileLeaving(ILogger logger, GrainId grain, string path, Exception exception);
 }

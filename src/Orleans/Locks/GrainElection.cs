@@ -51,8 +51,10 @@ public sealed class GrainElection : IAsyncDisposable
                 await LeadOnceAsync(stop.Token).ConfigureAwait(false);
                 delay = _minRetryDelay;
             }
-            catch (Exception) when (stop.IsCancellationRequested || _contender.Client.State == SessionState.Closed)
+            catch (Exception exception) when (stop.IsCancellationRequested || _contender.Client.State == SessionState.Closed)
             {
+                if (exception is not (OperationCanceledException or ObjectDisposedException))
+                    _contender.LogFailedWhileLeaving(exception);
                 return;
             }
             catch (Exception exception)

@@ -35,7 +35,7 @@ public sealed class ZnodeCache : IAsyncDisposable
     }
 
     /// <summary>Raised for each change, in the order in which the cache notices them. Handlers must return quickly, since they
-    /// delay the cache; their exceptions are ignored.</summary>
+    /// delay the cache; their exceptions are only logged.</summary>
     public event Action<CacheChange>? Changed;
 
     /// <summary>The root of the cached znodes.</summary>
@@ -275,13 +275,16 @@ public sealed class ZnodeCache : IAsyncDisposable
             _known.TryRemove(path, out _);
         if (before?.Stat.Mzxid == now?.Stat.Mzxid && before?.Stat.Czxid == now?.Stat.Czxid)
             return;
-        try
+        foreach (var handler in Delegate.EnumerateInvocationList(Changed))
         {
-            Changed?.Invoke(new CacheChange(path, before, now));
-        }
-        catch (Exception)
-        {
-            // An exception in user code must not stop the cache.
+            try
+            {
+                handler(new CacheChange(path, before, now));
+            }
+            catch (Exception exception)
+            {
+                RecipeLog.Of(_client).CacheHandlerFailed(path, exception);
+            }
         }
     }
 }

@@ -1,3 +1,5 @@
+using Coordination.Protocol;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>Leads while a task runs, and then passes the leadership to the next candidate.</summary>
@@ -49,26 +51,34 @@ public sealed class LeaderSelector
     /// <summary>Runs a task each time that this candidate leads, until it is cancelled.</summary>
     /// <param name="work">The task, for one period of leadership.</param>
     /// <param name="cancellationToken">Cancels the wait and the task.</param>
+    /// <remarks>If the task throws after it has lost the leadership, is cancelled, or fails with a transient error of a request,
+    /// the candidate logs that and continues. Any other exception ends the call.</remarks>
     public async Task LeadRepeatedlyAsync(
         Func<Leadership, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
+        ArgumentNullException.ThrowIfNull(work);
         int failures = 0;
         while (true)
         {
+            await Retry.DelayAsync(_client, failures, cancellationToken).ConfigureAwait(false);
+            await LeadAsync(WorkAsync, cancellationToken).ConfigureAwait(false);
+        }
+
+        // This runs before the release, after which a loss could no longer be recognized.
+        async Task WorkAsync(Leadership lead, CancellationToken token)
+        {
             try
             {
-                await Retry.DelayAsync(_client, failures, cancellationToken).ConfigureAwait(false);
-                await LeadAsync(work, cancellationToken).ConfigureAwait(false);
+                await work(lead, token).ConfigureAwait(false);
                 failures = 0;
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested || !lead.IsHeld)
             {
-                // The leadership was lost.
                 failures++;
             }
-            catch (CoordinationException exception) when (Retry.IsTransient(exception))
+            catch (Exception failure) when (MayLeadAgain(lead, failure))
             {
-                // A request of the task has failed, for example because the session ended before its token was cancelled.
+                RecipeLog.Of(_client).LeaderFailed(_id, _path, failure);
                 failures++;
             }
         }
@@ -77,4 +87,13 @@ public sealed class LeaderSelector
     /// <summary>Lists the ids of the candidates, starting with the leader.</summary>
     public ValueTask<IReadOnlyList<string>> GetCandidatesAsync(CancellationToken cancellationToken = default) =>
         Lock.GetContendersAsync(cancellationToken);
+
+    // Work that has lost its leadership throws exceptions of many types. A request can also show the loss before the client knows
+    // of it. The path of a direct call of a grain includes the client's root.
+    private static bool MayLeadAgain(Leadership lead, Exception failure) => !lead.IsHeld || failure switch
+    {
+        ICoordinationError { Code: ErrorCode.NoNode, Path: { } path } => path.EndsWith(lead.Path, StringComparison.Ordinal),
+        ICoordinationError error => Retry.IsTransient(error),
+        _ => failure is OperationCanceledException,
+    };
 }

@@ -27,7 +27,7 @@ public sealed class PartitionGroup
         Path = SchedulingRules.CheckPath(path);
         Count = SchedulingRules.CheckRange(count, 1, MaxCount, nameof(count));
         Options = options ?? new PartitionGroupOptions();
-        Log = new SchedulingLog(Options.Logger);
+        Log = new SchedulingLog(Options.Logger ?? RecipeLog.Of(client).Logger);
     }
 
     /// <summary>The znode of the group.</summary>

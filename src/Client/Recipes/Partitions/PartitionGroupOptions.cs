@@ -24,6 +24,6 @@ public sealed record PartitionGroupOptions
     /// <see cref="DistributedLock.LockDelay"/>. Zero by default; an hour at most.</summary>
     public TimeSpan TakeoverDelay { get; init => field = LockDelayMarker.Check(value); }
 
-    /// <summary>Receives failed and lost partitions; null for no log.</summary>
+    /// <summary>Receives failed and lost partitions; null for the client's log.</summary>
     public ILogger? Logger { get; init; }
 }

@@ -105,9 +105,11 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
                 await WaitForCallbackAsync(own).ConfigureAwait(false);
                 await WhenCancelledAsync(either.Token).ConfigureAwait(false);
             }
-            catch (Exception) when (!handle.IsHeld)
+            catch (Exception exception) when (!handle.IsHeld)
             {
                 // Work that has lost its partition throws exceptions of many types.
+                if (exception is not OperationCanceledException)
+                    group.Log.PartitionFailed(group.Path, index, exception);
             }
             finally
             {
