@@ -3,6 +3,10 @@ namespace Coordination.Client.Hosting;
 /// <summary>Configures all recurring jobs and queue workers of an application. Set it with <c>services.Configure</c>.</summary>
 public sealed class CoordinationHostOptions
 {
+    /// <summary>Whether jobs and queue workers take work only after all hosted services have started. True by default. Set it to
+    /// false if the start of a service waits for their work.</summary>
+    public bool WaitForApplicationStarted { get; set; } = true;
+
     /// <summary>How long running work may continue after the application has begun to stop, up to 30 days. Its token is then
     /// cancelled. With the default of null, that happens shortly before the host's <c>ShutdownTimeout</c>.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The time is negative or too long.</exception>

@@ -1,9 +1,10 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Coordination.Client.Hosting;
 
-/// <summary>Runs recipes until the application stops, or one of them fails.</summary>
+/// <summary>Runs recipes from the start of the application until it stops, or one of them fails.</summary>
 internal abstract class LoopService(IServiceProvider services) : BackgroundService, IHostedLifecycleService
 {
     private readonly ApplicationStop _stop = services.GetRequiredService<ApplicationStop>();
@@ -31,6 +32,9 @@ internal abstract class LoopService(IServiceProvider services) : BackgroundServi
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        await WaitForStartAsync(stoppingToken).ConfigureAwait(false);
+        if (stoppingToken.IsCancellationRequested || _stop.Stopping.IsCancellationRequested)
+            return;
         using var cancelled = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _stop.Cancelled);
         await Task.WhenAll(Loops.Select(loop => RunAsync(loop, cancelled))).ConfigureAwait(false);
     }
@@ -40,6 +44,16 @@ internal abstract class LoopService(IServiceProvider services) : BackgroundServi
         var scope = services.CreateAsyncScope();
         await using var disposal = scope.ConfigureAwait(false);
         await work(scope.ServiceProvider).ConfigureAwait(false);
+    }
+
+    // A later service can still fail the start, such as a migration. Work that runs without it would use up its attempts.
+    private async Task WaitForStartAsync(CancellationToken stoppingToken)
+    {
+        bool waits = services.GetService<IOptions<CoordinationHostOptions>>()?.Value.WaitForApplicationStarted ?? true;
+        if (!waits || services.GetService<IHostApplicationLifetime>() is not { } lifetime)
+            return;
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStarted, _stop.Stopping, stoppingToken);
+        await Task.Delay(Timeout.Infinite, any.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task RunAsync(Func<CancellationToken, CancellationToken, Task> loop, CancellationTokenSource cancelled)
