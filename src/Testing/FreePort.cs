@@ -13,12 +13,12 @@ internal static class FreePort
     private const int MaxAttempts = 1000;
 
     /// <summary>Returns a free port of 127.0.0.1. Another program may take it before the caller does.</summary>
-    public static int Find()
+    public static int Find(int except = 0)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             int port = Random.Shared.Next(Min, Max);
-            if (IsFree(port))
+            if (port != except && IsFree(port))
                 return port;
         }
         throw new InvalidOperationException($"found no free port of 127.0.0.1 between {Min} and {Max}");

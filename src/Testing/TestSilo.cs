@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Testing;
 
-/// <summary>A ZooKeeper-compatible server in this process, for tests. It listens on a free port of 127.0.0.1.</summary>
+/// <summary>A ZooKeeper-compatible server in this process, for tests. It listens on two free ports of 127.0.0.1.</summary>
 /// <remarks>Any number of them can run at the same time.</remarks>
 public sealed class TestSilo : IAsyncDisposable
 {
@@ -15,19 +15,28 @@ public sealed class TestSilo : IAsyncDisposable
 
     private readonly TestSiloOptions _options;
     private readonly int _port;
+    private readonly int _gatewayPort;
     private readonly bool _ownsFolder;
     private RunningSilo? _running;
+    private string? _gateway;
 
     private TestSilo(TestSiloOptions options, int port)
     {
         _options = options;
         _port = port;
+        _gatewayPort = FreePort.Find(except: port);
         _ownsFolder = options.DataFolder is null;
         DataFolder = options.DataFolder ?? Directory.CreateTempSubdirectory("coordination-").FullName;
     }
 
     /// <summary>The connection string for clients, such as <c>127.0.0.1:21810</c>. It stays the same after a restart.</summary>
     public string ConnectionString => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port}");
+
+    /// <summary>The connection string for <c>AddCoordinationOrleansClient</c>, such as <c>127.0.0.1:21811</c>. It stays the same
+    /// after a restart.</summary>
+    /// <exception cref="InvalidOperationException">The arguments have closed the gateway.</exception>
+    public string GatewayConnectionString =>
+        _gateway ?? throw new InvalidOperationException("the silo has no gateway, because its arguments set --gateway-port to 0");
 
     /// <summary>The folder with the data.</summary>
     public string DataFolder { get; }
@@ -46,7 +55,7 @@ public sealed class TestSilo : IAsyncDisposable
                 await silo.RestartAsync(cancellationToken).ConfigureAwait(false);
                 return silo;
             }
-            catch (Exception) when (start < MaxStarts && !FreePort.IsFree(silo._port))
+            catch (Exception) when (start < MaxStarts && !(FreePort.IsFree(silo._port) && FreePort.IsFree(silo._gatewayPort)))
             {
                 // Another program has taken the port in the meantime.
                 await silo.DisposeAsync().ConfigureAwait(false);
@@ -59,7 +68,7 @@ public sealed class TestSilo : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the silo if it runs, and starts it with the same port and data.</summary>
+    /// <summary>Stops the silo if it runs, and starts it with the same ports and data.</summary>
     /// <remarks>Clients reconnect, and continue their sessions.</remarks>
     /// <param name="cancellationToken">Cancels the start.</param>
     public async Task RestartAsync(CancellationToken cancellationToken = default)
@@ -68,12 +77,15 @@ public sealed class TestSilo : IAsyncDisposable
         string[] arguments =
         [
             "--client-port", _port.ToString(CultureInfo.InvariantCulture), "--data-dir", DataFolder, "--http-port", "0",
-            "--gateway-port", "0", .. _options.Arguments,
+            "--gateway-port", _gatewayPort.ToString(CultureInfo.InvariantCulture), .. _options.Arguments,
         ];
         try
         {
-            _running = await RunningSilo.StartAsync(
-                SetupOf(arguments), static setup => new StandaloneMode(setup), cancellationToken).ConfigureAwait(false);
+            var setup = SetupOf(arguments);
+            int gateway = setup.Options.GatewayPort;
+            _gateway = gateway == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{gateway}");
+            _running = await RunningSilo.StartAsync(setup, static setup => new StandaloneMode(setup), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (OptionException exception)
         {
