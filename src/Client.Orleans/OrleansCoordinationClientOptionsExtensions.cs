@@ -1,5 +1,6 @@
 using Coordination.Grains;
 using Orleans;
+using Orleans.Runtime;
 
 namespace Coordination.Client;
 
@@ -16,9 +17,11 @@ public static class OrleansCoordinationClientOptionsExtensions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(grains);
-        return options with { Transport = new GrainTransport(GetGrain) { Factory = grains } };
-
-        // Not earlier: a silo that joins Coordination's cluster knows only its own grains until it has started.
-        IConnectionGrain GetGrain(Guid id) => ForeignCluster.Explain(grains, () => grains.GetGrain<IConnectionGrain>(id));
+        return options with { Transport = new GrainTransport(id => GetGrain(grains, id)) { Factory = grains } };
     }
+
+    // Not earlier: a silo that joins Coordination's cluster knows only its own grains until it has started.
+    private static IConnectionGrain GetGrain(IGrainFactory grains, Guid id) => ForeignCluster.IsKnown<IManagementGrain>(grains)
+        ? ForeignCluster.Explain(grains, () => grains.GetGrain<IConnectionGrain>(id))
+        : throw new TransportNotStartedException("the Orleans client has not connected yet; it does so when its host starts");
 }

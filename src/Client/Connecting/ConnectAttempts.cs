@@ -112,7 +112,7 @@ internal sealed class ConnectAttempts(ClientContext context, RequestQueue reques
     {
         // Outer exceptions often only refer to the inner one.
         string reason = exception.GetBaseException().Message;
-        context.Failures.Add(server, reason);
+        context.Failures.Add(server, reason, isExpected: exception is TransportNotStartedException);
         requests.FailOverdue(exception);
         context.Log.ConnectFailed(server, reason);
     }

@@ -24,14 +24,15 @@ internal sealed class ConnectFailures(IReadOnlyList<ServerAddress> entries)
         }
     }
 
-    internal void Add(ServerAddress server, string cause)
+    internal void Add(ServerAddress server, string cause, bool isExpected = false)
     {
         lock (_gate)
         {
             // Replaces the key, too, whose text can have changed.
             _causes.Remove(server);
             _causes.Add(server, cause);
-            _hasNew |= _reported.Count < MaxReported && _reported.Add((server, cause));
+            if (!isExpected)
+                _hasNew |= _reported.Count < MaxReported && _reported.Add((server, cause));
         }
     }
 
