@@ -5,13 +5,12 @@ namespace Coordination.Client.Hosting;
 /// <summary>Adds configuration that is stored in Coordination or ZooKeeper.</summary>
 public static class CoordinationConfigurationExtensions
 {
-    private const string ConnectionName = "Coordination";
-
     private static readonly TimeSpan _loadTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Adds the znodes below a path as configuration: with the path <c>/app/conf</c>, the data of
     /// <c>/app/conf/jobs/timeout</c> is the value of <c>jobs:timeout</c>. Changes are applied immediately, also to
-    /// <c>IOptionsMonitor</c>. While the connection is lost, the last known values remain.</summary>
+    /// <c>IOptionsMonitor</c>. While the connection is lost, the last known values remain. On silos, a transaction is one
+    /// reload. A znode that the client may not read is logged, and keeps its last value.</summary>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="client">The client. The caller disposes it.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
@@ -26,8 +25,10 @@ public static class CoordinationConfigurationExtensions
         return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Client = client });
     }
 
-    /// <summary>Adds the znodes below a path as configuration, with a client of its own. It connects to the servers in the
-    /// connection string <c>Coordination</c> of the configuration that was added before.</summary>
+    /// <summary>Adds the znodes below a path as configuration, with a connection of its own. That has the transport, the root and
+    /// the login of <c>AddCoordinationClient</c> or <c>AddCoordinationOrleansClient</c>, so call one of them first.</summary>
+    /// <remarks>If the configuration has a connection string <c>Coordination</c> that neither call names, it connects to those
+    /// servers instead, over TCP and without a login.</remarks>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
     /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>
@@ -38,10 +39,9 @@ public static class CoordinationConfigurationExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         var configured = builder as IConfiguration ?? builder.Build();
-        string servers = configured.GetConnectionString(ConnectionName)
-            ?? throw new InvalidOperationException(
-                $"the connection string {ConnectionName} is missing; the configuration at {path} needs it");
-        var options = new CoordinationClientOptions { ConnectionString = servers };
-        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Options = options });
+        var target = ClientRegistration.FindTarget(configured) ?? throw new InvalidOperationException(
+            $"the connection string {ClientRegistration.DefaultName} is missing; the configuration at {path} needs it, "
+            + "or an earlier call of AddCoordinationClient or AddCoordinationOrleansClient");
+        return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Target = target });
     }
 }

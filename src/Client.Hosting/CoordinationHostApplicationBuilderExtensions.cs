@@ -1,7 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Net.Security;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Client.Hosting;
@@ -9,10 +5,6 @@ namespace Coordination.Client.Hosting;
 /// <summary>Adds clients that are described by the configuration, by the conventions of .NET Aspire.</summary>
 public static class CoordinationHostApplicationBuilderExtensions
 {
-    private const string Settings = "Coordination:Client";
-    private const DynamicallyAccessedMemberTypes Bound =
-        DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.PublicProperties;
-
     /// <summary>Adds a shared <see cref="ICoordinationClient"/>, a <see cref="DistributedLockFactory"/> and a health
     /// check.</summary>
     /// <param name="builder">The application.</param>
@@ -27,11 +19,19 @@ public static class CoordinationHostApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
-        var sections = SectionsOf(builder, connectionName);
-        builder.Services.AddCoordination(
-            NamedConnectionString.Of(connectionName), (_, options) => Apply(sections, options, configure));
-        if (HasHealthCheck(sections))
-            builder.Services.AddHealthChecks().AddCoordination("Coordination.Client");
+        var sections = ClientSections.Of(builder.Configuration, connectionName);
+        string reference = NamedConnectionString.Of(connectionName);
+        builder.Services.AddCoordination(reference, (_, options) => sections.Apply(options, configure));
+        new ClientRegistration(connectionName, ReadTarget).AddTo(builder);
+
+        ClientTarget ReadTarget()
+        {
+            string servers = NamedConnectionString.Resolve(reference, builder.Configuration);
+            var options = sections.Apply(new CoordinationClientOptions { ConnectionString = servers }, configure);
+            // The paths of live configuration are relative to the root in this string, also if the callback sets another.
+            bool keepsString = ClientRegistration.IsDefaultName(connectionName);
+            return new ClientTarget(servers, keepsString ? options with { ConnectionString = servers } : options);
+        }
     }
 
     /// <summary>Adds an <see cref="ICoordinationClient"/>, a <see cref="DistributedLockFactory"/> and a health check with a key,
@@ -46,38 +46,9 @@ public static class CoordinationHostApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var sections = SectionsOf(builder, name);
+        var sections = ClientSections.Of(builder.Configuration, name);
         builder.Services.AddKeyedCoordination(
-            name, NamedConnectionString.Of(name), (_, options) => Apply(sections, options, configure));
-        if (HasHealthCheck(sections))
-            builder.Services.AddHealthChecks().AddKeyedCoordination(name, $"Coordination.Client_{name}");
-    }
-
-    // Later sections override earlier ones.
-    private static IConfigurationSection[] SectionsOf(IHostApplicationBuilder builder, string name)
-    {
-        var common = builder.Configuration.GetSection(Settings);
-        return [common, common.GetSection(name)];
-    }
-
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A flag needs no members that could be trimmed.")]
-    private static bool HasHealthCheck(IConfigurationSection[] sections) =>
-        !(sections[1].GetValue<bool?>("DisableHealthChecks") ?? sections[0].GetValue<bool>("DisableHealthChecks"));
-
-    // The source generator for binding cannot set the init-only properties of an existing object.
-    [DynamicDependency(Bound, typeof(CoordinationClientOptions)), DynamicDependency(Bound, typeof(SaslCredential))]
-    [DynamicDependency(Bound, typeof(KerberosCredential)), DynamicDependency(Bound, typeof(SslClientAuthenticationOptions))]
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The bound types are kept.")]
-    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Simple values and these types need no new generic types.")]
-    private static CoordinationClientOptions Apply(
-        IConfigurationSection[] sections, CoordinationClientOptions options,
-        Func<CoordinationClientOptions, CoordinationClientOptions>? configure)
-    {
-        string connectionString = options.ConnectionString;
-        foreach (var section in sections)
-            section.Bind(options);
-        // The servers have a section of their own, ConnectionStrings.
-        options = options with { ConnectionString = connectionString };
-        return configure?.Invoke(options) ?? options;
+            name, NamedConnectionString.Of(name), (_, options) => sections.Apply(options, configure));
+        sections.AddHealthCheck(builder.Services, name);
     }
 }

@@ -30,7 +30,12 @@ public static class GatewayDiscoveryExtensions
         EndPoint[] seeds = [.. gateways];
         if (seeds.Length == 0 || !seeds.All(static seed => seed is IPEndPoint or DnsEndPoint))
             throw new ArgumentException("At least one gateway is needed, each an IPEndPoint or a DnsEndPoint.", nameof(gateways));
-        builder.Services.AddSingleton(provider => new GatewayDiscovery(seeds, configure ?? (static same => same), provider))
+        return builder.UseDiscovery(provider => new GatewayDiscovery(seeds, configure ?? (static same => same), provider));
+    }
+
+    internal static IClientBuilder UseDiscovery(this IClientBuilder builder, Func<IServiceProvider, GatewayDiscovery> create)
+    {
+        builder.Services.AddSingleton(create)
             .AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GatewayDiscovery>())
             .AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(
                 static provider => provider.GetRequiredService<GatewayDiscovery>());

@@ -12,7 +12,7 @@ internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleP
     private readonly List<ICoordinationClient> _clients = [];
 
     /// <summary>Adds an action that receives each client that the application creates.</summary>
-    /// <remarks>Coordination.Client.Hosting calls this method by its name, because neither package references the other.</remarks>
+    /// <remarks>Coordination.Client.Hosting calls this method by its name, because it must not depend on Orleans.</remarks>
     public static void Register(IServiceCollection services)
     {
         services.TryAddSingleton<OrleansClientStop>();

@@ -18,6 +18,12 @@ public static class OrleansSessionExtensions
         this IServiceCollection services, Func<CoordinationClientOptions, CoordinationClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
+        return services.AddSession((_, options) => configure?.Invoke(options) ?? options);
+    }
+
+    internal static IServiceCollection AddSession(
+        this IServiceCollection services, Func<IServiceProvider, CoordinationClientOptions, CoordinationClientOptions> configure)
+    {
         OrleansClientStop.Register(services);
         services.TryAddSingleton(provider =>
         {
@@ -27,7 +33,7 @@ public static class OrleansSessionExtensions
                 ConnectionString = "/",
                 LoggerFactory = provider.GetService<ILoggerFactory>(),
             };
-            options = (configure?.Invoke(options) ?? options).UseOrleans(grains);
+            options = configure(provider, options).UseOrleans(grains);
             var client = new CoordinationClient(options);
             provider.GetRequiredService<Action<CoordinationClientOptions, ICoordinationClient>>()(options, client);
             return new OrleansSession(grains, client, options.ClientName);

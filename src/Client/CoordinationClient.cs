@@ -350,6 +350,14 @@ public sealed class CoordinationClient : ICoordinationClient
     internal ValueTask<TResult> SendAsync<TResult>(PendingRequest<TResult> request, CancellationToken cancellationToken) =>
         _requests.SendAsync(request, cancellationToken);
 
+    /// <summary>Waits for any server, and returns whether it is read-only.</summary>
+    internal async Task<bool> IsServerReadOnlyAsync(CancellationToken cancellationToken)
+    {
+        await _sessions.WaitForServerAsync(cancellationToken).ConfigureAwait(false);
+        lock (_context.Gate)
+            return _requests.Connection is { IsReadOnly: true };
+    }
+
     /// <summary>Whether the servers have an extension, which Apache ZooKeeper never does.</summary>
     internal async ValueTask<bool> HasAsync(Extension extension, CancellationToken cancellationToken) =>
         await _sessions.HasAsync(extension, cancellationToken).ConfigureAwait(false);

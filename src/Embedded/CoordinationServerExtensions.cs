@@ -37,7 +37,7 @@ public static class CoordinationServerExtensions
                 + "Add other clusters with AddKeyedCoordination");
         }
         options ??= configuration.GetSection(Section);
-        var client = options.GetSection(ServerOptions.ClientSection);
+        var client = new ClientSections(options.GetSection(ServerOptions.ClientSection));
         services.AddSingleton(provider => new EmbeddedServer(
             ServerOptions.Read(options), provider.GetRequiredService<ILoggerFactory>(),
             provider.GetRequiredService<IHostApplicationLifetime>()));
@@ -47,13 +47,9 @@ public static class CoordinationServerExtensions
             defaults = defaults with { CloseTimeout = TimeSpan.FromSeconds(1) };
             var connecting = FindServer(provider)?.Connect(defaults)
                 ?? defaults with { ConnectionString = configuration.GetConnectionString(Section)! };
-            string servers = connecting.ConnectionString;
-            client.Bind(connecting);
-            connecting = connecting with { ConnectionString = servers };
-            return configureClient?.Invoke(connecting) ?? connecting;
+            return client.Apply(connecting, configureClient);
         });
-        if (!client.GetValue<bool>("DisableHealthChecks"))
-            services.AddHealthChecks().AddCoordination("Coordination.Client");
+        client.AddHealthCheck(services);
         // The host starts its services in their order, and stops them in reverse.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new ApplicationLifecycle(
             FindServer(provider), provider.GetRequiredService<ICoordinationClient>(),

@@ -14,6 +14,9 @@ internal sealed partial class GatewayWait(GatewayRoutes routes, string cluster, 
     private long? _began;
     private string? _reported;
 
+    /// <summary>Why the last attempt has failed; null before the first failure.</summary>
+    public string? Problems => _reported;
+
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
     {
         _began ??= Stopwatch.GetTimestamp();

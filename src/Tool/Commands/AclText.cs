@@ -1,4 +1,5 @@
 using System.CommandLine.Parsing;
+using Coordination.Client;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
 
@@ -7,19 +8,9 @@ namespace Coordination.Tool.Commands;
 /// <summary>The text form of an ACL entry, as in zkCli: <c>world:anyone:cdrwa</c>, <c>digest:USER:HASH:rw</c>.</summary>
 internal static class AclText
 {
-    private static readonly (char Letter, Permissions Permission)[] s_letters =
-    [
-        ('c', Permissions.Create),
-        ('d', Permissions.Delete),
-        ('r', Permissions.Read),
-        ('w', Permissions.Write),
-        ('a', Permissions.Admin),
-    ];
-
     public static string Format(Acl entry) => $"{entry.Identity}:{Format(entry.Permissions)}";
 
-    public static string Format(Permissions permissions) =>
-        string.Concat(s_letters.Where(letter => permissions.HasFlag(letter.Permission)).Select(static letter => letter.Letter));
+    public static string Format(Permissions permissions) => AclEntryText.Format(permissions);
 
     /// <summary>Parses the entries of an argument or an option, which may also be separated by commas.</summary>
     public static Acl[] Parse(ArgumentResult result)
@@ -28,7 +19,7 @@ internal static class AclText
         foreach (string text in result.Tokens.SelectMany(static token => Split(token.Value)))
         {
             string shown = Secrets.HideInAcl(text);
-            if (TryParse(text, out var entry) && HasPassword(entry.Identity))
+            if (TryParse(text, out var entry) && AclEntryText.HasPassword(entry.Identity))
                 result.AddError($"'{shown}' needs the hash of the password. For your own identity, use --digest and auth::{Format(entry.Permissions)}.");
             else if (entry.Permissions != Permissions.None)
                 entries.Add(entry);
@@ -57,29 +48,5 @@ internal static class AclText
         && !TryParse(entry, out _)
         && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
 
-    // No client could have this identity. SHA-1 has 20 bytes, and MD5 as the shortest hash 16.
-    private static bool HasPassword(Identity identity) =>
-        identity.Scheme == "digest"
-        && !(Convert.TryFromBase64String(identity.Id[(identity.Id.IndexOf(':', StringComparison.Ordinal) + 1)..], new byte[64], out int length)
-            && length >= 16);
-
-    /// <summary>Parses one entry.</summary>
-    public static bool TryParse(string text, out Acl entry)
-    {
-        entry = default;
-        int first = text.IndexOf(':', StringComparison.Ordinal);
-        int last = text.LastIndexOf(':');
-        if (first <= 0 || last == first)
-            return false;
-        var permissions = Permissions.None;
-        foreach (char letter in text[(last + 1)..])
-        {
-            var known = Array.Find(s_letters, known => known.Letter == letter);
-            if (known == default)
-                return false;
-            permissions |= known.Permission;
-        }
-        entry = new Acl(permissions, new Identity(text[..first], text[(first + 1)..last]));
-        return permissions != Permissions.None;
-    }
+    public static bool TryParse(string text, out Acl entry) => AclEntryText.TryParse(text, out entry);
 }

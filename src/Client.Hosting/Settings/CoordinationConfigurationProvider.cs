@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Client.Hosting;
+
+/// <summary>Provides the znodes below a path as configuration.</summary>
+internal sealed class CoordinationConfigurationProvider : ConfigurationProvider, IDisposable
+{
+    private static readonly TimeSpan _unreportedWait = TimeSpan.FromSeconds(1);
+
+    private readonly CoordinationConfigurationSource _source;
+    private volatile SettingsLoop _loop;
+
+    internal CoordinationConfigurationProvider(CoordinationConfigurationSource source)
+    {
+        _source = source;
+        var loggers = source.Target?.Options.LoggerFactory ?? (source.Client as CoordinationClient)?.LoggerFactory;
+        Log = new ConfigurationLog(source.Path, loggers);
+        _loop = Start();
+    }
+
+    internal ConfigurationLog Log { get; }
+
+    internal bool HasOwnClient => _source.Target is not null;
+
+    public override bool TryGet(string key, out string? value) => _loop.Keys.TryGet(key, out value);
+
+    public override void Set(string key, string? value) => _loop.Keys.Set(key, value);
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath) =>
+        [.. _loop.Keys.ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
+
+    public override void Load()
+    {
+        try
+        {
+            // Loading configuration is synchronous. The wait is limited, and blocks no thread of the client.
+            Wait(_loop);
+        }
+        catch (AggregateException exception) when (exception.InnerException is { } inner)
+        {
+            throw new InvalidOperationException($"cannot read the configuration at {_source.Path}: {inner.Message}", inner);
+        }
+    }
+
+    public void Dispose() => _loop.Dispose();
+
+    /// <summary>Loads the settings again if the application has other servers, another root or another login by now.</summary>
+    internal void MoveTo(ClientTarget target)
+    {
+        if (target.IsSameAs(_source.Target!))
+            return;
+        _loop.Dispose();
+        _source.Target = target;
+        _loop = Start();
+        Load();
+        Reload();
+    }
+
+    private SettingsLoop Start() =>
+        new(_source.Target?.Open() ?? new SettingsConnection(_source.Client!, ownsClient: false), _source.Path, Log, Reload);
+
+    private void Wait(SettingsLoop loop)
+    {
+        var limit = _source.LoadTimeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : _source.LoadTimeout;
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, "loadTimeout");
+        var waited = Stopwatch.StartNew();
+        bool isReported = false;
+        for (var rest = limit; rest > TimeSpan.Zero; rest = limit - waited.Elapsed)
+        {
+            bool isLoaded = loop.Loaded.Wait(rest < _unreportedWait ? rest : _unreportedWait);
+            if (isLoaded)
+                return;
+            if (isReported || rest <= _unreportedWait || loop.Problem is not { } cause)
+                continue;
+            Log.Waiting(_source.LoadTimeout, cause);
+            isReported = true;
+        }
+        if (limit > TimeSpan.Zero)
+            Log.StartedWithout(loop.Problem ?? "It has not arrived within loadTimeout");
+        // The application has started without the configuration, so a later failure is only logged.
+        _ = loop.Loaded.ContinueWith(
+            failed => Log.LoadFailed(failed.Exception!.InnerException!.Message), CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+    }
+
+    // This runs the application's callbacks, and binds its options.
+    private void Reload()
+    {
+        try
+        {
+            OnReload();
+        }
+        catch (Exception failure)
+        {
+            Log.ReloadFailed(failure);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Coordination.Client.Hosting;
+
+/// <summary>A configuration source with either an existing client or one of its own.</summary>
+internal sealed class CoordinationConfigurationSource(string path, TimeSpan loadTimeout) : IConfigurationSource
+{
+    internal string Path => path;
+
+    internal TimeSpan LoadTimeout => loadTimeout;
+
+    /// <summary>The existing client; null if the source has one of its own.</summary>
+    internal ICoordinationClient? Client { get; init; }
+
+    /// <summary>Where the source's own client connects; null if it uses an existing one.</summary>
+    internal ClientTarget? Target { get; set; }
+
+    public IConfigurationProvider Build(IConfigurationBuilder builder) => new CoordinationConfigurationProvider(this);
+}

@@ -1,0 +1,56 @@
+using Coordination.Client.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Orleans;
+using Orleans.Configuration;
+
+namespace Coordination.Client.Gateways;
+
+/// <summary>The gateways of an application, and the options of its session.</summary>
+internal sealed class GatewayTarget(string text, GatewayConnectionString parsed, CoordinationClientOptions options)
+    : ClientTarget(text, options)
+{
+    private GatewayConnectionString Parsed => parsed;
+
+    /// <summary>Adds an Orleans client, which reads its target when the services first need it.</summary>
+    internal static void AddOrleansClient(IServiceCollection services, Func<GatewayTarget> read)
+    {
+        services.AddSingleton(_ => read());
+        services.AddOrleansClient(static orleans => orleans.UseDiscovery(static provider =>
+        {
+            var target = provider.GetRequiredService<GatewayTarget>();
+            return new GatewayDiscovery(target.Parsed.Gateways, _ => target.Options, provider);
+        }));
+        services.AddOptions<ClusterOptions>().Configure<GatewayTarget>(
+            static (cluster, target) => cluster.ClusterId = cluster.ServiceId = target.Parsed.Cluster);
+        services.AddOptions<ClientConnectionOptions>().Configure<GatewayTarget>(static (connections, target) =>
+        {
+            if (target.Parsed.Tls is { } tls)
+                connections.ConfigureConnection(tls.Install);
+        });
+        services.AddSingleton<IClientConnectionRetryFilter>(static provider =>
+        {
+            var target = provider.GetRequiredService<GatewayTarget>();
+            return target.CreateWait(provider, target.Options.InitialConnectTimeout);
+        });
+        // Orleans warns at each call during an outage, which the discovery reports once. Later rules override this one.
+        services.Configure<LoggerFilterOptions>(static logging =>
+            logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans.Messaging.GatewayManager", LogLevel.Error, null)));
+    }
+
+    internal override ISettingsConnection Open()
+    {
+        var services = new ServiceCollection().AddLogging();
+        AddOrleansClient(services, () => this);
+        // The application can start without its settings, and must still receive them after a long outage.
+        services.AddSingleton(provider => CreateWait(provider, Timeout.InfiniteTimeSpan));
+        services.AddSingleton<IClientConnectionRetryFilter>(static provider => provider.GetRequiredService<GatewayWait>());
+        services.AddSession((_, _) => Options);
+        return new GatewaySettingsConnection(services.BuildServiceProvider());
+    }
+
+    private GatewayWait CreateWait(IServiceProvider services, TimeSpan timeout) => new(
+        services.GetRequiredService<GatewayDiscovery>().Routes, parsed.Cluster, timeout,
+        services.GetRequiredService<ILogger<GatewayDiscovery>>());
+}
