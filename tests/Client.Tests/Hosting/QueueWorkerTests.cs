@@ -110,12 +110,12 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
-    public async Task Unreadable_element_is_a_dead_letter_at_once()
+    public async Task Unreadable_element_is_retried_like_any_failure()
     {
-        using var host = await StartAsync(static _ => { });
+        using var host = await StartAsync(services => services.AddQueue(_path, new() { MaxAttempts = 3, RetryDelay = default }));
         await host.Services.GetRequiredKeyedService<DistributedQueue>(_path).PutAsync("""{"value":{"Cpu":"x"}}"""u8.ToArray());
         var letter = await DeadLetterAsync(host);
-        Assert.Equal((1, 0), (letter.Attempts, _calls.Reader.Count));
+        Assert.Equal((3, 0), (letter.Attempts, _calls.Reader.Count));
         Assert.Matches(@"^the element cannot be read as Quota ---> .*\$\.Cpu", letter.Reason);
         await host.StopAsync();
     }

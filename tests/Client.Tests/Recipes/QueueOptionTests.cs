@@ -43,6 +43,21 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
+    public async Task Retries_and_new_elements_take_turns(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        var failing = Queue(client, _twice);
+        await failing.PutAllAsync([.. "abcd".Select(static name => new[] { (byte)name })], client.BeginTransaction());
+        foreach (var item in new[] { await TakeAsync(failing, "a", 1), await TakeAsync(failing, "b", 1) })
+            await item.FailAsync("down");
+        var queue = Queue(client, _twice);
+        foreach (int attempt in (int[])[2, 1, 2, 1])
+            Assert.Equal(attempt, (await queue.TakeAsync().WaitAsync(Soon)).Attempt);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
     public async Task Crashes_count_as_attempts_and_releases_do_not(ServerKind kind)
     {
         await using var client = await ConnectAsync(kind);

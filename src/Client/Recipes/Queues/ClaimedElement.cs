@@ -32,10 +32,8 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
     {
         var options = queue.Options;
         var delay = SchedulingRules.Backoff(options.RetryDelay, options.MaxRetryDelay, attempt);
-        return attempt >= options.MaxAttempts ? RejectAsync(reason) : ReturnAsync(() => RetryAsync("retried", delay, attempt));
+        return ReturnAsync(() => attempt >= options.MaxAttempts ? BuryAsync(reason) : RetryAsync("retried", delay, attempt));
     }
-
-    internal Task RejectAsync(string reason) => ReturnAsync(() => BuryAsync(reason));
 
     internal Task ReleaseAsync() => ReturnAsync(() => RetryAsync("released", TimeSpan.Zero, attempt - 1));
 

@@ -4,7 +4,7 @@ using Coordination.Client.Diagnostics;
 namespace Coordination.Client.Recipes;
 
 /// <summary>A queue whose elements are objects, stored as JSON. The trace of a put continues in the work on its element.</summary>
-/// <remarks>An element that cannot be read as <typeparamref name="T"/> becomes a dead letter at once. Elements cannot be
+/// <remarks>An element that cannot be read as <typeparamref name="T"/> is retried like any failure. Elements cannot be
 /// null.</remarks>
 /// <typeparam name="T">The type of the elements.</typeparam>
 public sealed class DistributedQueue<T>

@@ -19,6 +19,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
     private volatile bool _isListing;
     // A silo chooses by the order of the names, which is wrong while some have negative counters.
     private volatile bool _hasOverflowed;
+    private bool _isRetryNext = true;
 
     private long Now => queue.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -28,6 +29,17 @@ internal sealed class ElementFinder(DistributedQueue queue)
     /// <exception cref="NoNodeException">The queue or the parent of its claims does not exist.</exception>
     internal async Task<QueueClaim?> ClaimAsync(QueueWait? wait, CancellationToken cancellationToken)
     {
+        // Retries and new elements take turns, so that neither kind starves the other.
+        bool isRetryNext = Interlocked.Exchange(ref _isRetryNext, false);
+        bool retriesFirst = isRetryNext && queue.Options.MaxAttempts is not null;
+        var claim = await FindAsync(retriesFirst, wait, cancellationToken).ConfigureAwait(false);
+        if (claim is null || ElementName.TimeOf(claim.Name) == 0)
+            Volatile.Write(ref _isRetryNext, true);
+        return claim;
+    }
+
+    private async Task<QueueClaim?> FindAsync(bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
+    {
         var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
         if (session.Extensions.Has(Extension.ChildrenPages) && !_hasOverflowed)
         {
@@ -35,7 +47,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
             {
                 if (wait is not null)
                     await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
-                var claim = await ClaimOnSiloAsync(wait, cancellationToken).ConfigureAwait(false);
+                var claim = await ClaimOnSiloAsync(retriesFirst, wait, cancellationToken).ConfigureAwait(false);
                 _isListing = false;
                 if (claim is null || !ElementName.HasOverflowed(claim.Name))
                     return claim;
@@ -51,25 +63,28 @@ internal sealed class ElementFinder(DistributedQueue queue)
         var taken = await ListAsync(queue.ClaimPath, wait, cancellationToken).ConfigureAwait(false);
         var elements = await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false);
         _hasOverflowed = elements.Any(static name => ElementName.HasOverflowed(name));
-        return await ClaimDueAsync(elements.Except(taken, StringComparer.Ordinal), wait, cancellationToken).ConfigureAwait(false);
+        var free = elements.Except(taken, StringComparer.Ordinal);
+        return await ClaimDueAsync(free, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
     }
 
     private static Task<QueueClaim?> WaitOrReleaseAsync(Task<QueueClaim?> claiming, CancellationToken cancellationToken) =>
         EphemeralNode.WaitOrReleaseAsync(claiming, static claim => claim?.ReleaseAsync() ?? Task.CompletedTask, cancellationToken);
 
-    private async Task<QueueClaim?> ClaimOnSiloAsync(QueueWait? wait, CancellationToken cancellationToken)
+    private async Task<QueueClaim?> ClaimOnSiloAsync(bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
     {
         var time = _client.TimeProvider;
         string due = ElementName.Delayed(queue.Time.GetUtcNow()) + '~';
-        if (queue.Options.MaxAttempts is not null && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
+        if (retriesFirst && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
         {
             if (await ClaimBetweenAsync(ElementName.FirstDelayed, due, cancellationToken).ConfigureAwait(false) is { } retry)
                 return retry;
             Volatile.Write(ref _lastWithoutRetry, time.GetTimestamp());
         }
         var claim = await ClaimBetweenAsync(ElementName.Prefix, due, cancellationToken).ConfigureAwait(false);
-        return claim is not null || wait is null ? claim : await ClaimDueAsync(
-            await ListAfterAsync(due, cancellationToken).ConfigureAwait(false), wait, cancellationToken).ConfigureAwait(false);
+        if (claim is not null || wait is null)
+            return claim;
+        var delayed = await ListAfterAsync(due, cancellationToken).ConfigureAwait(false);
+        return await ClaimDueAsync(delayed, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<QueueClaim?> ClaimBetweenAsync(string after, string before, CancellationToken cancellationToken)
@@ -96,9 +111,9 @@ internal sealed class ElementFinder(DistributedQueue queue)
         }
     }
 
-    private async Task<QueueClaim?> ClaimDueAsync(IEnumerable<string> names, QueueWait? wait, CancellationToken cancellationToken)
+    private async Task<QueueClaim?> ClaimDueAsync(
+        IEnumerable<string> names, bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
     {
-        bool retriesFirst = queue.Options.MaxAttempts is not null;
         long now = Now;
         var elements = names.Where(static name => name.StartsWith(ElementName.Prefix, StringComparison.Ordinal))
             .Select(static name => (Name: name, Time: ElementName.TimeOf(name))).ToList();

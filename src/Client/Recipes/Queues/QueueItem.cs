@@ -101,9 +101,6 @@ public sealed class QueueItem : IAsyncDisposable
     /// <summary>Returns the element to the queue as <see cref="FailAsync"/> does, unless it was completed.</summary>
     public ValueTask DisposeAsync() => FailAsync("its consumer has not completed it");
 
-    /// <summary>Makes the element a dead letter, whatever its attempt.</summary>
-    internal ValueTask RejectAsync(string reason) => ReturnAsync(element => element.RejectAsync(reason));
-
     private async ValueTask ReturnAsync(Func<ClaimedElement, Task> move)
     {
         await _turn.WaitAsync().ConfigureAwait(false);

@@ -8,7 +8,7 @@ internal readonly record struct ElementWork(Func<CancellationToken, Task> Run, A
 
 /// <summary>Takes and processes one element after the other.</summary>
 /// <param name="queue">The queue.</param>
-/// <param name="read">Reads an element. If it throws, no retry would help.</param>
+/// <param name="read">Reads an element. If it throws, the attempt has failed: a worker of another version may succeed.</param>
 /// <param name="stopping">Ends the taking of elements.</param>
 /// <param name="cancelled">Also cancels the running work.</param>
 internal sealed class QueueWorker(
@@ -69,7 +69,7 @@ internal sealed class QueueWorker(
         }
         catch (Exception exception)
         {
-            return item.RejectAsync(FailureText.Of(exception)).AsTask();
+            return FailAsync(item, exception);
         }
         using var activity = QueueDiagnostics.StartWork(queue.Path, item, work.Parent);
         try
