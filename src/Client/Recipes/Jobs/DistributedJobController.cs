@@ -80,7 +80,8 @@ public sealed class DistributedJobController
     public async Task<IReadOnlyList<(string Path, DateTimeOffset First, DateTimeOffset Last)>> RunAgainWithDependentsAsync(
         DateTimeOffset tick, string searchRoot = "/", CancellationToken cancellationToken = default)
     {
-        var paths = await DependentSearch.FindAsync(_client, _path, searchRoot, cancellationToken).ConfigureAwait(false);
+        var (paths, dependents) =
+            await DependentSearch.FindAsync(_client, _path, searchRoot, cancellationToken).ConfigureAwait(false);
         Dictionary<string, List<RunRequest>> requests = [];
         await ChangeWithResultsAsync("rerun-dependents", Invariant($"{_path} {tick:O}"), paths, Plan, cancellationToken)
             .ConfigureAwait(false);
@@ -89,7 +90,7 @@ public sealed class DistributedJobController
         // A job without a request changes, too. That rejects a claim for which an instance has already seen the earlier success.
         IEnumerable<JobChange> Plan(IReadOnlyList<OperatorCommands> jobs)
         {
-            requests = new DependentRuns(jobs, ReadSchedule).Plan(jobs[0].RerunOf(tick));
+            requests = new DependentRuns(jobs, dependents, ReadSchedule).Plan(jobs[0].RerunOf(tick));
             return jobs.Select(job => job.Request(requests[job.Path]));
         }
     }

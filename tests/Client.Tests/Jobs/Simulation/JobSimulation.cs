@@ -326,6 +326,8 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             case "dependents":
                 var runs = new DependentRuns(
                     [commands, .. _jobs.Where(other => other != job).Select(static other => other.Commands)],
+                    _jobs.SelectMany(static one => one.Options.DependsOn, static (one, path) => (path, one.Path))
+                        .ToLookup(static edge => edge.path, static edge => edge.Path),
                     static text => new MinuteSchedule(int.Parse(text, CultureInfo.InvariantCulture))).Plan(commands.RerunOf(time));
                 _jobs.ForEach(one => Request(one, [.. runs[one.Path]]));
                 break;

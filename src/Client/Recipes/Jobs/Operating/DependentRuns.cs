@@ -4,8 +4,10 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>Finds the ticks that rest on a requested run, directly or through other jobs. It sends no requests.</summary>
 /// <param name="jobs">The job of the run, and all jobs that depend on it.</param>
+/// <param name="dependents">The paths of the direct dependents of each job.</param>
 /// <param name="readSchedule">Reads the description of a schedule; returns null if it cannot.</param>
-internal sealed class DependentRuns(IReadOnlyList<OperatorCommands> jobs, Func<string, JobSchedule?> readSchedule)
+internal sealed class DependentRuns(
+    IReadOnlyList<OperatorCommands> jobs, ILookup<string, string> dependents, Func<string, JobSchedule?> readSchedule)
 {
     private const int MaxSteps = 100_000;
 
@@ -22,7 +24,7 @@ internal sealed class DependentRuns(IReadOnlyList<OperatorCommands> jobs, Func<s
             if (steps == MaxSteps)
                 throw new InvalidOperationException("too many runs depend on this tick; fill each job");
             // A job may depend on the previous tick of its own successor. The rerun does not continue into its later ticks.
-            foreach (var dependent in jobs.Skip(1).Where(job => job.Job.Record.Policy?.DependsOn.Contains(next.Job.Path) == true))
+            foreach (var dependent in jobs.Skip(1).IntersectBy(dependents[next.Job.Path], static job => job.Path))
             {
                 foreach (var request in Affected(dependent, next.Job, next.Request))
                 {

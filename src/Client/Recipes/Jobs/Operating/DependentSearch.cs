@@ -8,13 +8,14 @@ internal static class DependentSearch
     private const int MaxInFlight = 128;
     private const int MaxZnodes = 1_000_000;
 
-    /// <returns>The path of the job, and those of its direct and indirect dependents that the client may read.</returns>
-    internal static async Task<List<string>> FindAsync(
+    /// <returns>The path of the job, and those of its direct and indirect dependents that the client may read. Also the
+    /// direct dependents of each.</returns>
+    internal static async Task<(List<string> Paths, ILookup<string, string> Dependents)> FindAsync(
         ICoordinationClient client, string job, string root, CancellationToken cancellationToken)
     {
         // A wrong root must not look like one without dependents.
         await client.GetDataAsync(root, cancellationToken).ConfigureAwait(false);
-        var edges = new List<(string Dependency, string Dependent)>();
+        var jobs = new List<(string Path, JobPolicy Policy)>();
         List<string> paths = [root];
         for (int done = 0; done < paths.Count;)
         {
@@ -25,15 +26,19 @@ internal static class DependentSearch
             foreach (var (path, (children, policy)) in batch.Zip(read))
             {
                 paths.AddRange(children.Where(static name => ResultName.TryParse(name) is null).Select(name => Child(path, name)));
-                edges.AddRange((policy?.DependsOn ?? []).Select(dependency => (dependency, path)));
+                if (policy is not null)
+                    jobs.Add((path, policy));
             }
             done += batch.Count;
         }
-        var dependents = edges.ToLookup(static edge => edge.Dependency, static edge => edge.Dependent);
+        HashSet<string> existing = [job, .. paths];
+        var dependents = jobs
+            .SelectMany(one => one.Policy.DependenciesOf(one.Path, existing.Contains).Select(dependency => (dependency, one.Path)))
+            .ToLookup(static edge => edge.dependency, static edge => edge.Path);
         List<string> found = [job];
         for (int index = 0; index < found.Count; index++)
             found.AddRange([.. dependents[found[index]].Except(found).Order(StringComparer.Ordinal)]);
-        return found;
+        return (found, dependents);
     }
 
     private static string Child(string path, string name) => $"{path.TrimEnd('/')}/{name}";

@@ -101,21 +101,3 @@ internal sealed record WaitingRetry(OpenRun Run, DateTimeOffset Started, int Att
 {
     internal RunningTick ToEntry() => new(Run.Tick, null, "", Started, Attempt, Takeovers, TimeSpan.Zero);
 }
-
-/// <summary>The options that silos and tools need, from the instance that wrote last.</summary>
-internal sealed record JobPolicy(
-    IReadOnlyList<string> DependsOn, MissedTickPolicy MissedTicks, OverlapPolicy Overlap, string? TimeZone, TimeSpan? TimeLimit)
-{
-    private const int MaxPathBytes = 8000;
-
-    internal static JobPolicy Of(DistributedJob job)
-    {
-        var paths = job.DependencyPaths.ToList();
-        while (paths.Sum(static path => JsonEncodedText.Encode(path).EncodedUtf8Bytes.Length) > MaxPathBytes)
-            paths.RemoveAt(paths.Count - 1);
-        return new JobPolicy(paths, job.Options.MissedTicks, job.Options.Overlap, job.Unbounded.TimeZoneId, job.Options.TimeLimit);
-    }
-
-    internal bool Matches(JobPolicy? other) =>
-        other is not null && DependsOn.SequenceEqual(other.DependsOn) && this == other with { DependsOn = DependsOn };
-}
