@@ -12,6 +12,11 @@ internal sealed record Obstacle(string Reason, bool IsStuck = false)
 
     /// <summary>The later ticks before this time must wait, too, except perhaps the last one.</summary>
     internal DateTimeOffset Until { get; init; } = DateTimeOffset.MaxValue;
+
+    /// <summary>If the tick is earlier than the first one of a dependency, its <see cref="TickRange.PrematureJobs"/>.</summary>
+    internal string? PrematureJobs { get; init; }
+
+    internal int Severity => PrematureJobs is not null ? 2 : IsStuck ? 1 : 0;
 }
 
 /// <summary>The rule of <see cref="DistributedJobOptions.DependsOn"/>, applied to snapshots.</summary>
@@ -20,6 +25,7 @@ internal sealed record Obstacle(string Reason, bool IsStuck = false)
 internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
 {
     private const int MaxCycleLength = 100;
+    private const int MaxPrematureLength = 2000;
 
     /// <summary>The jobs that the inputs lack. The answers are valid only while this is empty.</summary>
     internal HashSet<string> Unread { get; } = [];
@@ -32,13 +38,13 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
         Obstacle? worst = null;
         foreach (string path in job.DependencyPaths)
         {
-            if (Check(path, tick) is { } obstacle && (worst is null || (obstacle.IsStuck && !worst.IsStuck)))
+            if (Check(path, tick) is { } obstacle && (worst is null || obstacle.Severity > worst.Severity))
                 worst = obstacle with { Dependency = path };
         }
         return worst;
     }
 
-    private static Obstacle? LookUp(string path, JobSnapshot other, DateTimeOffset time)
+    private Obstacle? LookUp(string path, JobSnapshot other, DateTimeOffset time)
     {
         string paused = other.Control.IsPaused ? ", which is paused" : "";
         if (other.State!.Next <= time)
@@ -57,7 +63,12 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
         if ((range?.Owner ?? other.UnboundedRunAt(time)) is { } run)
             return new Obstacle(Invariant($"tick {run.Tick:u} of {path}")) { Until = until };
         if (range is null)
-            return Stuck(Invariant($"{path}, which has no result for its last tick up to {time:u}"));
+        {
+            var unknown = Stuck(Invariant($"{path}, which has no result for its last tick up to {time:u}"));
+            return time < other.FirstTick ? unknown with { PrematureJobs = WithThisJob("") } : unknown;
+        }
+        if (range.RemovedTick > other.State.Cursor)
+            return new Obstacle(Invariant($"tick {range.RemovedTick:u} of {path}{paused}")) { Until = until };
         // A range can have several ticks, so only the last result shows which one covers the time.
         if (range.State == TickState.Failed && other.State.Last is { IsMark: false } last
             && range.From <= last.Tick && last.Tick <= time && time < (last.NextTick ?? range.Until))
@@ -70,10 +81,18 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
             TickState.Dropped => "a change of the schedule has dropped",
             _ => "was skipped",
         };
-        return range.State == TickState.Succeeded ? null : Stuck(Invariant($"the tick for {time:u} of {path}, which {outcome}"));
+        if (range.State == TickState.Succeeded)
+            return null;
+        var ended = Stuck(Invariant($"the tick for {time:u} of {path}, which {outcome}"));
+        // Jobs that need each other's previous ticks would skip all ticks without an alert. An operator must force the first one.
+        return range.PrematureJobs is { } jobs && !jobs.Split('\n').Contains(job.Path)
+            ? ended with { PrematureJobs = WithThisJob(jobs) }
+            : ended;
 
         Obstacle Stuck(string reason) => new(reason, IsStuck: true) { Until = until };
     }
+
+    private string WithThisJob(string jobs) => string.Concat($"{jobs}{job.Path}\n".TakeLast(MaxPrematureLength));
 
     private static bool WaitsToStart(JobSnapshot other, DateTimeOffset tick) => !other.Record.Forced.Contains(tick)
         && (other.State?.Next == tick || other.Control.Requests.Any(request => request.First == tick));
@@ -87,9 +106,12 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
         if (FindCycle(path, tick) is { } cycle)
             return obstacle with { Reason = $"itself, through a cycle of dependencies: {cycle}", IsStuck = true };
         // A replacement can itself have been replaced.
-        for (var time = tick; FindReplacement(other, time, tick) is { } replacement; time = replacement.Tick)
+        HashSet<DateTimeOffset> visited = [];
+        for (var time = tick; !visited.Contains(time) && FindReplacement(other, time, tick) is { } replacement;)
         {
-            if (LookUp(path, other, replacement.Tick) is not { } later)
+            visited.Add(time);
+            time = replacement.Tick;
+            if (LookUp(path, other, time) is not { } later)
                 return null;
             obstacle = later with { Until = obstacle.Until };
         }
@@ -98,7 +120,8 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
 
     // The extract of 02:01 can serve the daily report of 02:00, but tomorrow's daily extract cannot.
     private Replacement? FindReplacement(JobSnapshot other, DateTimeOffset time, DateTimeOffset tick) =>
-        other.Record.At(time)?.Replacement is { } replacement && replacement.Tick > time
+        other.Record.At(time) is { Replacement: { } replacement } range
+        && (replacement.Tick > time || range.RemovedTick <= other.State!.Cursor)
         && replacement.Next <= job.Unbounded.EndOf(tick)
         && !other.Control.Requests.Any(request => request.First <= time && time < other.EndOf(request))
             ? replacement

@@ -47,6 +47,8 @@ internal static class JobEvaluator
         var waits = new List<TickWait>();
         foreach (var (candidate, unmet) in choice.Candidates.Zip(obstacles))
         {
+            if (unmet is { PrematureJobs: { } jobs } && candidate.IsScheduled)
+                return candidate.Skip(snapshot.State!, $"{unmet.Dependency} had not begun") with { PrematureJobs = jobs };
             if (unmet is { IsStuck: true } && candidate.MaySkip)
                 return candidate.Skip(snapshot.State!, $"it waited for {unmet.Reason}");
             var tick = candidate.Entry.Tick;

@@ -14,7 +14,7 @@ internal sealed record JobInstance(DistributedJob Job, TickRequest? Request = nu
     internal string NextClaim { get; private init; } = "";
 
     /// <summary>Whether the job has had the schedule and the policy of this instance. Only a starting instance changes the
-    /// schedule. During an upgrade, old and new ones would otherwise take turns forever.</summary>
+    /// schedule between ticks. During an upgrade, old and new ones would otherwise take turns forever.</summary>
     internal bool HasStarted { get; private init; }
 
     /// <summary>Whether the instance has claimed the requested tick, so that only its retries remain.</summary>

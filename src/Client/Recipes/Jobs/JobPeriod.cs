@@ -18,7 +18,7 @@ public enum TickState
     /// <summary>The tick has failed, or was abandoned.</summary>
     Failed,
 
-    /// <summary>A policy or an operator has prevented the start.</summary>
+    /// <summary>A policy or an operator has prevented the start, or a new schedule has replaced the tick.</summary>
     Skipped,
 
     /// <summary>The tick never started: it was due when the schedule changed, or the change moved it into the past.</summary>

@@ -14,6 +14,12 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
     /// <summary>Whether the znode of the record exists.</summary>
     internal bool HasRecord { get; init; }
 
+    /// <summary>Whether no tick has started or was skipped.</summary>
+    internal bool IsNew => Record.Ranges.Count == 0 && State?.Last is null;
+
+    /// <summary>The tick with which the job began; null if that is unknown.</summary>
+    internal DateTimeOffset? FirstTick => IsNew ? State?.Next : Record.FirstTick;
+
     internal bool IsClaimed(RunningTick entry) => entry.Claim is not null && Children!.Contains(entry.Claim);
 
     internal bool AwaitsRetry(RunningTick entry, DateTimeOffset now) =>

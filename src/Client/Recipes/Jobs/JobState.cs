@@ -4,8 +4,8 @@ namespace Coordination.Client.Recipes;
 /// <remarks>Invariant: each tick up to the cursor is either in <paramref name="Running"/> or has had its one result recorded. Every
 /// change is a transaction that sets this data with its version, so two instances never decide on the same state.</remarks>
 /// <param name="Type">Always <c>job</c>.</param>
-/// <param name="Schedule">The description of the schedule of the instance that started last, or of the last requested tick. Other
-/// writes keep it: if an old instance set it back, the next new one would take its due ticks for those of a change.</param>
+/// <param name="Schedule">The description of the schedule of the instance that last started or claimed a tick; see
+/// <see cref="ScheduleChange"/>. The end of a run keeps it, since its instance may be the last of an old version.</param>
 /// <param name="Cursor">No tick up to this time is claimed for the first time again. It never decreases.</param>
 /// <param name="Next">The first tick after the cursor, for readers that cannot evaluate the schedule.</param>
 /// <param name="Running">The ticks that were claimed and have no result, in order. A requested run can be after the
@@ -18,6 +18,9 @@ internal sealed record JobState(
 
     /// <summary>The end of the time that the claimed and skipped ticks cover.</summary>
     internal DateTimeOffset Frontier => Next ?? DateTimeOffset.MaxValue;
+
+    /// <summary>The latest tick that has started; null if none has.</summary>
+    internal DateTimeOffset? LastStarted => Running.Select(static entry => (DateTimeOffset?)entry.Tick).Append(Last?.Tick).Max();
 
     internal static JobState StartingAfter(DateTimeOffset cursor) => new(TypeName, "", cursor, null, [], null);
 

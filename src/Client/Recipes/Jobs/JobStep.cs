@@ -19,6 +19,15 @@ internal abstract record JobStep
         /// <summary>What runs instead of the skipped ticks; null if nothing does.</summary>
         internal Replacement? Replacement { get; init; }
 
+        /// <summary>The <see cref="TickRange.PrematureJobs"/> of the skipped tick.</summary>
+        internal string? PrematureJobs { get; init; }
+
+        /// <summary>Whether a running instance stores its schedule again. That drops no tick of the other one.</summary>
+        internal bool RestoresSchedule { get; init; }
+
+        /// <summary>The range for a tick of this instance that the stored schedule lacks; null for none.</summary>
+        internal TickRange? Reserved { get; init; }
+
         /// <summary>When the attempt that has failed is repeated; null if the write records no such attempt.</summary>
         internal DateTimeOffset? RetryAt { get; init; }
 
@@ -45,6 +54,8 @@ internal abstract record JobStep
 internal sealed record Candidate(JobStep.Write Start, bool MaySkip = false)
 {
     internal RunningTick Entry => Start.Claim!;
+
+    internal bool IsScheduled => Start.Control.RunOf(Entry.Tick).Number == 0;
 
     /// <summary>The write that records the tick as skipped instead.</summary>
     internal JobStep.Write Skip(JobState state, string reason) => new(

@@ -14,8 +14,12 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         var control = snapshot.Control;
         if (snapshot.State is not { } state)
             return new JobStep.Write(WithOwnSchedule(JobState.StartingAfter(now)), control, []);
-        if ((PlanStart(snapshot, now) ?? PlanUpkeep(snapshot, now)) is { } upkeep)
+        var upkeep = PlanStart(snapshot, now) ?? ScheduleChange.PlanReservation(snapshot, Schedule) ?? PlanUpkeep(snapshot, now);
+        if (upkeep is not null)
             return upkeep;
+        var withdrawal = ScheduleChange.PlanWithdrawal(snapshot, Schedule);
+        if (withdrawal?.Due <= now)
+            return withdrawal.Value.Write;
         var step = PlanTakeovers(snapshot, state.Running, now);
         if (step is not JobStep.Choose takeovers || !HasRoom(state))
             return step;
@@ -32,7 +36,7 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         var rest = snapshot.Record.IsFillNext ? fills.Concat(due.Candidates) : due.Candidates.Concat(fills);
         return new JobStep.Choose(
             [.. takeovers.Candidates, .. singles, .. rest],
-            retries[true].Select(static retry => retry.Run.RetryAt).Append(takeovers.Until).Append(due.Until).Min());
+            retries[true].Select(static retry => retry.Run.RetryAt).Concat([takeovers.Until, due.Until, withdrawal?.Due]).Min());
     }
 
     private JobStep.Write? PlanStart(JobSnapshot snapshot, DateTimeOffset now)
@@ -44,8 +48,10 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         bool isOwn = state.Schedule == Schedule.ToString();
         if (isOwn && state.Next == Schedule.Next(state.Cursor) && Job.Policy.Matches(snapshot.Record.Policy))
             return null;
-        // The past ticks of a new schedule were never due, unless the old one had them, too.
-        bool isSame = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
+        // The past ticks of a new schedule were never due, unless the old one had them, too, or this is a rollback.
+        var first = Schedule.EndOf(state.Cursor);
+        bool isRollback = snapshot.Record.At(first)?.ForeignTick == first;
+        bool isSame = isOwn || isRollback || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
         var requests = control.Requests.Select(request => request.IsRange && !isOwn ? request with { Until = null } : request);
         control = control with { Requests = [.. requests] };
         return new JobStep.Write(WithOwnSchedule(isSame ? state : state.AdvancedTo(now)), control, []);
@@ -146,9 +152,10 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
                     return missed;
             }
         }
-        var start = Claim(state.AdvancedTo(tick), control, NewAttempt(tick, now), missed?.Results ?? []) with
+        var start = Claim(WithOwnSchedule(state).AdvancedTo(tick), control, NewAttempt(tick, now), missed?.Results ?? []) with
         {
             Replacement = missed?.Replacement,
+            RestoresSchedule = true,
         };
         return new JobStep.Choose(
             state.IsRunning(tick) ? [] : [new Candidate(start, MaySkip(tick, now))],

@@ -55,9 +55,14 @@ internal sealed class DependentRuns(
             + "here; use 'coordination job rerun --dependents', or fill each job");
         if (TicksIn(dependent, run.First, until) is { } direct)
             yield return direct;
-        foreach (var range in source.Job.Record.Ranges.Where(range => range.Replacement is { } by && run.Contains(by.Tick)))
+        var replaced = source.Job.Record.Ranges.Where(one => one.Replacement is { } by && run.First <= by.Tick && by.Tick < until);
+        foreach (var range in replaced)
         {
-            if (TicksIn(dependent, range.From, range.Until) is { } served && served.Until >= range.Replacement!.Next)
+            if (TicksIn(dependent, range.From, range.Until) is not { } served)
+                continue;
+            if (range.ForeignTick is not null)
+                yield return served;
+            else if (run.Contains(range.Replacement!.Tick) && served.Until >= range.Replacement.Next)
                 yield return served with { First = served.Last };
         }
     }

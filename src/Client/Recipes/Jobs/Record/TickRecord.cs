@@ -15,9 +15,11 @@ namespace Coordination.Client.Recipes;
 /// <param name="Forced">The ticks whose next start ignores the dependencies.</param>
 /// <param name="Forgotten">How many ranges without a success were deleted at the size limit.</param>
 /// <param name="IsFillNext">Whether the last start was a scheduled tick, while a fill or a retry was waiting.</param>
+/// <param name="FirstTick">The tick with which the job began; null if that is unknown. Version 0.4.0 removes it.</param>
 internal sealed record TickRecord(
     DateTimeOffset Cursor, DateTimeOffset? Next, long LastRun, JobPolicy? Policy, IReadOnlyList<TickRange> Ranges,
-    IReadOnlyList<WaitingRetry> Retries, IReadOnlyList<DateTimeOffset> Forced, long Forgotten, bool IsFillNext)
+    IReadOnlyList<WaitingRetry> Retries, IReadOnlyList<DateTimeOffset> Forced, long Forgotten, bool IsFillNext,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? FirstTick = null)
 {
     internal const int MaxBytes = 32_000;
 
@@ -82,18 +84,30 @@ internal sealed record TickRecord(
 /// <param name="Until">The end.</param>
 /// <param name="State">The state.</param>
 /// <param name="Owner">For a started range, the run whose result becomes its state.</param>
-/// <param name="Replacement">For a range that <see cref="MissedTickPolicy.RunLatest"/> has skipped, what ran instead.</param>
+/// <param name="Replacement">For a skipped range, what runs instead.</param>
+/// <param name="PrematureJobs">For a range that was skipped because a dependency had not begun, the jobs that have passed that on,
+/// one path in each line.</param>
 internal sealed record TickRange(
     DateTimeOffset From, DateTimeOffset Until, TickState State,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ResultName? Owner = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Replacement? Replacement = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Replacement? Replacement = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PrematureJobs = null)
 {
+    /// <summary>The tick of another schedule to which the range belongs; null for any other range. See
+    /// <see cref="ScheduleChange"/>.</summary>
+    internal DateTimeOffset? ForeignTick => Replacement?.Next <= From ? Replacement.Next : null;
+
+    /// <summary>The same tick, unless it has only moved to a later time.</summary>
+    internal DateTimeOffset? RemovedTick => Replacement?.Tick < From ? ForeignTick : null;
+
     /// <summary>Whether a released instance has started the run, so that its end is unknown. Such a range is shorter than any
     /// tick.</summary>
     internal bool IsUnbounded => Owner is not null && Until - From < JobSchedule.Precision;
 }
 
-/// <summary>A tick that runs instead of missed ones, and the tick after it.</summary>
+/// <summary>The time whose state a skipped range takes, for dependents whose next tick is not before <c>Next</c>. After missed
+/// ticks, these are the latest due tick and its successor. After a change of the schedule, <c>Next</c> is the skipped tick, so that
+/// the replacement serves all dependents.</summary>
 internal sealed record Replacement(DateTimeOffset Tick, DateTimeOffset Next);
 
 /// <summary>A requested run between a failed attempt and the next one.</summary>

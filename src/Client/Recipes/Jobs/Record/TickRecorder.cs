@@ -32,8 +32,10 @@ internal sealed class TickRecorder
         var control = _write.Control;
         ResultName? claimed = _write.Claim is { } claim ? new(claim.Tick, control.RunOf(claim.Tick).Number) : null;
         var started = _write.Claim is { Attempt: 1 } ? claimed : null;
+        if (_write.Reserved is { } reserved)
+            _ranges.Set(reserved);
         if (_before.State is { } old && !TryAddScheduled(old, state, started) && old.Next != state.Next)
-            control = MoveNextTick(old.Frontier, state.Frontier, control, now);
+            MoveNextTick(old.Frontier, state.Frontier, now);
         if (started is { Run: > 0 } requested)
         {
             var until = _write.Until ?? _job.Schedule.EndOf(requested.Tick);
@@ -47,6 +49,7 @@ internal sealed class TickRecorder
         record = record with
         {
             Policy = _job.Policy,
+            FirstTick = _before.FirstTick ?? (_before.IsNew ? started?.Tick : null),
             Ranges = _ranges.Merge(),
             Retries = retries,
             Forced = [.. record.Forced.Where(tick => tick != started?.Tick)],
@@ -70,14 +73,17 @@ internal sealed class TickRecorder
     {
         var end = state.Frontier > state.Cursor ? state.Frontier : _job.Schedule.EndOf(state.Cursor);
         var added = _write.Results.Where(result => result is { Outcome: JobOutcome.Skipped, Run: 0 } && result.Tick > old.Cursor)
-            .Select(result => new TickRange(result.FirstTick, end, TickState.Skipped, null, _write.Replacement)).ToList();
+            .Select(one => new TickRange(one.FirstTick, end, TickState.Skipped, null, _write.Replacement, _write.PrematureJobs))
+            .ToList();
         if (started is { Run: 0 } run)
             added.Add(new TickRange(run.Tick, end, TickState.Started, run));
         if (added.Count == 0)
             return false;
         // An instance with another schedule continues before or after the tick that was expected.
         _ranges.Clear(added[0].From, old.Frontier);
-        _ranges.SetWhereUnknown(new TickRange(old.Frontier, added[0].From, TickState.Dropped));
+        _ranges.SetWhereUnknown(_write.RestoresSchedule || _write.PrematureJobs is not null
+            ? ScheduleChange.Moved(old.Frontier, added[0].From)
+            : new TickRange(old.Frontier, added[0].From, TickState.Dropped));
         foreach (var range in added)
         {
             // A requested run can have covered a part of the skipped time.
@@ -93,7 +99,7 @@ internal sealed class TickRecorder
     private bool MovesIntoPast(DateTimeOffset expected, DateTimeOffset next, DateTimeOffset now)
     {
         var old = _before.State!;
-        var lastRun = old.Running.Select(static entry => (DateTimeOffset?)entry.Tick).Append(old.Last?.Tick).Max();
+        var lastRun = old.LastStarted;
         if (old.Schedule == _write.State.Schedule || lastRun is null)
             return false;
         var passed = _job.Schedule.Latest(lastRun.Value, now);
@@ -101,19 +107,14 @@ internal sealed class TickRecorder
     }
 
     // The schedule or its dates have changed.
-    private JobControl MoveNextTick(DateTimeOffset old, DateTimeOffset next, JobControl control, DateTimeOffset now)
+    private void MoveNextTick(DateTimeOffset old, DateTimeOffset next, DateTimeOffset now)
     {
         _ranges.Clear(next, DateTimeOffset.MaxValue);
-        if (old <= now || MovesIntoPast(old, next, now))
-        {
-            _ranges.SetWhereUnknown(new TickRange(old, next, TickState.Dropped));
-            return control;
-        }
-        if (_before.Record.At(old.AddTicks(-1)) is { } last)
-            _ranges.SetWhereUnknown(last with { From = old, Until = next });
-        return control with
-        {
-            Requests = [.. control.Requests.Select(one => one.Until == old && one.Last < next ? one with { Until = next } : one)],
-        };
+        if (next < old)
+            return;
+        bool isLost = !_write.RestoresSchedule && (old <= now || MovesIntoPast(old, next, now));
+        _ranges.SetWhereUnknown(isLost || _before.Record.At(old.AddTicks(-1))?.State == TickState.Dropped
+            ? new TickRange(old, next, TickState.Dropped)
+            : ScheduleChange.RangeOf(_before, _job.Schedule, old, next));
     }
 }
