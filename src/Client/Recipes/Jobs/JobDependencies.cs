@@ -22,9 +22,9 @@ internal sealed record Obstacle(string Reason, bool IsStuck = false)
 /// <summary>The rule of <see cref="DistributedJobOptions.DependsOn"/>, applied to snapshots.</summary>
 /// <param name="job">The job that waits.</param>
 /// <param name="inputs">The snapshots.</param>
-internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
+/// <param name="cycles">The search in the same inputs.</param>
+internal sealed class JobDependencies(DistributedJob job, JobInputs inputs, CycleSearch cycles)
 {
-    private const int MaxCycleLength = 100;
     private const int MaxPrematureLength = 2000;
 
     /// <summary>The jobs that the inputs lack. The answers are valid only while this is empty.</summary>
@@ -94,17 +94,14 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
 
     private string WithThisJob(string jobs) => string.Concat($"{jobs}{job.Path}\n".TakeLast(MaxPrematureLength));
 
-    private static bool WaitsToStart(JobSnapshot other, DateTimeOffset tick) => !other.Record.Forced.Contains(tick)
-        && (other.State?.Next == tick || other.Control.Requests.Any(request => request.First == tick));
-
     private Obstacle? Check(string path, DateTimeOffset tick)
     {
         if (Find(path) is not { } other)
             return new Obstacle(inputs.Others.GetValueOrDefault(path)?.Problem ?? path, IsStuck: true);
         if (LookUp(path, other, tick) is not { } obstacle)
             return null;
-        if (FindCycle(path, tick) is { } cycle)
-            return obstacle with { Reason = $"itself, through a cycle of dependencies: {cycle}", IsStuck = true };
+        if (cycles.Find(path, other, tick) is { } cycle)
+            return obstacle with { Reason = cycle, IsStuck = true };
         // A replacement can itself have been replaced.
         HashSet<DateTimeOffset> visited = [];
         for (var time = tick; !visited.Contains(time) && FindReplacement(other, time, tick) is { } replacement;)
@@ -126,22 +123,6 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs)
         && !other.Control.Requests.Any(request => request.First <= time && time < other.EndOf(request))
             ? replacement
             : null;
-
-    // Follows the waits at one time, not the options: a job may depend on the previous day's tick of its own successor.
-    private string? FindCycle(string path, DateTimeOffset tick)
-    {
-        List<string> chain = [job.Path];
-        for (string? next = path; next is ['/', ..] && chain.Count <= MaxCycleLength;)
-        {
-            if (next == job.Path)
-                return string.Join(" -> ", chain.Append(next));
-            if (chain.Contains(next) || Find(next) is not { } other || !WaitsToStart(other, tick))
-                break;
-            chain.Add(next);
-            next = other.Control.WaitOf(tick)?.Dependency;
-        }
-        return null;
-    }
 
     private JobSnapshot? Find(string path)
     {

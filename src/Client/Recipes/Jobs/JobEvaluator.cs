@@ -32,7 +32,8 @@ internal static class JobEvaluator
     {
         var job = instance.Job;
         var snapshot = inputs.Job;
-        var dependencies = new JobDependencies(job, inputs);
+        var cycles = new CycleSearch(instance, inputs);
+        var dependencies = new JobDependencies(job, inputs, cycles);
         JobPlanner planner = instance.Request is { } only ? new SingleTickPlanner(instance, only) : new SchedulePlanner(instance);
         var step = planner.Plan(snapshot, dependencies, now);
         if (step is not JobStep.Choose choice)
@@ -40,6 +41,9 @@ internal static class JobEvaluator
         var obstacles = choice.Candidates.Select(one => one.Entry.Attempt > 1 ? null : dependencies.Check(one.Entry.Tick)).ToList();
         if (dependencies.Unread.Count > 0)
             return new JobStep.ReadJobs(dependencies.Unread);
+        if (cycles.Unread.Count > 0)
+            return new JobStep.ReadControls(cycles.Unread);
+        choice = choice with { Until = JobPlanner.Earliest(choice.Until, now + cycles.Delay) };
         if (job.SlotsPath is not null && inputs.Slots is null && obstacles.Contains(null))
             return new JobStep.ReadSlots();
 

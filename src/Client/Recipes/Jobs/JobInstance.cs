@@ -31,6 +31,11 @@ internal sealed record JobInstance(DistributedJob Job, TickRequest? Request = nu
     internal IReadOnlyDictionary<RunningTick, TimeSpan> LostSince { get; private init; } =
         ImmutableDictionary<RunningTick, TimeSpan>.Empty;
 
+    /// <summary>The <see cref="Uptime"/> at which the job's present control was first seen.</summary>
+    internal TimeSpan ControlSeenAt { get; private init; }
+
+    private long ControlTime { get; init; }
+
     /// <summary>What this instance has last found for each waiting tick. It records only a change of its own view: instances with
     /// different options would otherwise wake and correct each other forever.</summary>
     private IReadOnlyList<TickWait> Waits { get; init; } = [];
@@ -44,7 +49,14 @@ internal sealed record JobInstance(DistributedJob Job, TickRequest? Request = nu
             if (!snapshot.IsClaimed(entry) && !snapshot.AwaitsRetry(entry, now))
                 lostSince[entry] = LostSince.GetValueOrDefault(entry, uptime);
         }
-        return this with { Uptime = uptime, NextClaim = $"claim-{nextClaim:n}", LostSince = lostSince };
+        return this with
+        {
+            Uptime = uptime,
+            NextClaim = $"claim-{nextClaim:n}",
+            LostSince = lostSince,
+            ControlTime = snapshot.ControlTime,
+            ControlSeenAt = snapshot.ControlTime == ControlTime ? ControlSeenAt : uptime,
+        };
     }
 
     /// <summary>Returns the instance after a write is committed, or a wait has begun.</summary>

@@ -78,6 +78,6 @@ internal abstract class JobPlanner(JobInstance instance)
             [Skipped(request.First, request.Last, now, reason) with { Run = control.LastRun + 1 }]);
     }
 
-    protected static DateTimeOffset? Earliest(DateTimeOffset? one, DateTimeOffset? other) =>
+    internal static DateTimeOffset? Earliest(DateTimeOffset? one, DateTimeOffset? other) =>
         one is null || other < one ? other : one;
 }

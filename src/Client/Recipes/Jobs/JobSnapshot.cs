@@ -9,6 +9,9 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
 {
     internal JobControl Control => StoredControl ?? JobControl.None;
 
+    /// <summary>When the control was written, in milliseconds of the servers' clock; 0 if there is none.</summary>
+    internal long ControlTime { get; init; }
+
     internal TickRecord Record { get; init; } = TickRecord.Empty;
 
     /// <summary>Whether the znode of the record exists.</summary>

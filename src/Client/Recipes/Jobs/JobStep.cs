@@ -38,6 +38,9 @@ internal abstract record JobStep
     /// <summary>Adds other jobs to the inputs, and evaluates again.</summary>
     internal sealed record ReadJobs(IReadOnlyCollection<string> Paths) : JobStep;
 
+    /// <summary>Adds the controls of other jobs to the inputs, and evaluates again.</summary>
+    internal sealed record ReadControls(IReadOnlyCollection<string> Paths) : JobStep;
+
     /// <summary>Adds the slots to the inputs, and evaluates again.</summary>
     internal sealed record ReadSlots : JobStep;
 

@@ -70,6 +70,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             // A record beyond the cursor is from before an operator has reset the state.
             Record = ParseRecord(record) is { } stored && stored.Cursor <= state?.Cursor ? stored : TickRecord.Empty,
             HasRecord = record is not null,
+            ControlTime = control?.Stat.Ctime ?? 0,
         };
         // A released instance or tool sets the state without the record.
         bool isCurrent = record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid);

@@ -19,6 +19,7 @@ internal sealed class TickClaimer : IDisposable
     private readonly ICoordinationClient _client;
     private readonly Action? _waiting;
     private readonly ChangeSignal _signal = new();
+    private readonly ChangeSignal _ownSignal;
     private readonly JobInputReader _inputs;
     private readonly long _createdAt;
     private JobInstance _instance;
@@ -30,6 +31,7 @@ internal sealed class TickClaimer : IDisposable
         (_job, _client, _waiting) = (job, job.Client, request?.Waiting);
         _createdAt = job.Time.GetTimestamp();
         _instance = new JobInstance(job, request);
+        _ownSignal = new ChangeSignal(_signal);
         _inputs = new JobInputReader(job, _signal);
     }
 
@@ -64,10 +66,13 @@ internal sealed class TickClaimer : IDisposable
         await ((Task)ClaimAsync(either.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _client.Forget(_job.Path, _signal.Notify);
+    public void Dispose() => _client.Forget(_job.Path, _ownSignal.Notify);
 
     private async Task<JobTick?> WaitAndClaimAsync(CancellationToken cancellationToken)
     {
+        // After an event, only the job that has changed is read again. After a timer or an error, all are.
+        JobSnapshot? kept = null;
+        bool mayUseKept = false;
         for (int failures = 0; ; failures++)
         {
             if (failures > MaxFailuresInLine)
@@ -77,16 +82,20 @@ internal sealed class TickClaimer : IDisposable
             {
                 var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
                 _signal.Reset();
-                if (await _job.Store.ReadAsync(_signal.Notify, cancellationToken).ConfigureAwait(false) is not { } snapshot)
+                var snapshot = await ReadAsync(mayUseKept ? kept : null, cancellationToken).ConfigureAwait(false);
+                kept = null;
+                if (snapshot is null)
                     continue;
                 var now = _job.Time.GetUtcNow();
                 _instance = _instance.Observing(snapshot, now, Uptime, nextClaim: Guid.NewGuid());
-                var step = await _inputs.EvaluateAsync(_instance, snapshot, now, cancellationToken).ConfigureAwait(false);
+                var step = await _inputs.EvaluateAsync(_instance, snapshot, now, mayUseKept, cancellationToken)
+                    .ConfigureAwait(false);
                 switch (step)
                 {
                     case JobStep.Write write:
                         if (await WriteAsync(snapshot, write, session, cancellationToken).ConfigureAwait(false) is { } tick)
                             return tick;
+                        mayUseKept = true;
                         break;
                     case JobStep.Choose wait:
                         Confirm(wait);
@@ -94,6 +103,8 @@ internal sealed class TickClaimer : IDisposable
                             _job.Log.ClocksDiffer(_job.Path, snapshot.State.Cursor, _job.Time.GetUtcNow());
                         _waiting?.Invoke();
                         await SleepAsync(wait.Until, cancellationToken).ConfigureAwait(false);
+                        kept = snapshot;
+                        mayUseKept = _signal.Changed.IsCompleted;
                         break;
                     default:
                         return null;
@@ -102,9 +113,19 @@ internal sealed class TickClaimer : IDisposable
             }
             catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
             {
+                mayUseKept = false;
                 _job.Log.Retrying(_job.Path, exception);
             }
         }
+    }
+
+    // An outdated snapshot is harmless, because each write checks its version.
+    private async Task<JobSnapshot?> ReadAsync(JobSnapshot? kept, CancellationToken cancellationToken)
+    {
+        if (kept is not null && !_ownSignal.Changed.IsCompleted)
+            return kept;
+        _ownSignal.Reset();
+        return await _job.Store.ReadAsync(_ownSignal.Notify, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<JobTick?> WriteAsync(
