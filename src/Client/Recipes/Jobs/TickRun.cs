@@ -34,7 +34,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
                 // A process that was suspended may have lost the claim already.
                 if (!tick.IsHeld)
                     throw new OperationCanceledException("the claim of the tick was lost");
-                await Task.Run(() => TraceAsync(work, either.Token), either.Token).ConfigureAwait(false);
+                await WorkThreads.RunAsync(() => TraceAsync(work, either.Token), either.Token).ConfigureAwait(false);
             }
             catch (Exception exception)
             {

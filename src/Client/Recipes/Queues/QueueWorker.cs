@@ -93,7 +93,7 @@ internal sealed class QueueWorker(
     private async Task RunWithinLimitAsync(QueueItem item, ElementWork work)
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancelled, item.LostToken);
-        var running = Task.Run(() => work.Run(interrupted.Token), item.LostToken);
+        var running = WorkThreads.RunAsync(() => work.Run(interrupted.Token), item.LostToken);
         var limit = queue.Options.TimeLimit;
         bool isLate = limit is not null && !await EndsWithinAsync(running, limit.Value, queue.Time).ConfigureAwait(false);
         var cancelling = isLate ? interrupted.CancelAsync() : Task.CompletedTask;
