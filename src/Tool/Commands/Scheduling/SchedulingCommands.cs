@@ -92,7 +92,9 @@ internal static class SchedulingCommands
                 ? (running.Tick, running.Owner, Describe(running))
                 : (job.Last?.Tick, job.Last?.Owner,
                     job.Last?.Message is { } message ? $"{job.Last.Outcome}: {message}" : job.Last?.Outcome);
-            var skipped = status.Periods.Reverse().TakeWhile(static period => period.State == TickState.Skipped).LastOrDefault();
+            // After a change of the schedule, a skipped period can lie ahead.
+            var skipped = status.Periods.Where(static period => period.From <= DateTimeOffset.UtcNow).Reverse()
+                .TakeWhile(static period => period.State == TickState.Skipped).LastOrDefault();
             // An earlier success must not hide what has happened since.
             bool isOutdated = status is { Running.Count: 0, Last.Outcome: JobOutcome.Succeeded }
                 && (job.IsOverdue || skipped is not null);
