@@ -11,7 +11,7 @@ fi
 cd "$(dirname "$0")"
 COORDINATION_TESTS=all COORDINATION_SCREENSHOTS=$all \
   dotnet test -c Release --no-build ../../tests/WebConsole.Tests --filter "FullyQualifiedName~AppearanceTests&DisplayName~Silo"
-for picture in tree-light history-light jobs-light cluster-dark; do
+for picture in tree-light history-light jobs-light workflow-light cluster-dark; do
   pngquant --force --strip --nofs --output "${picture%-*}.png" 48 "$all/silo-$picture-1200.png"
 done
 pngquant --force --strip --nofs --output top.png 48 "$all/silo-top-light-1200.png"

@@ -16,14 +16,18 @@ public sealed record JobGrid(string Step, int Back, IReadOnlyList<DateTimeOffset
 
     internal static string[] Steps { get; } = ["minute", "hour", "day"];
 
-    /// <summary>The states with their symbols. A cell shows the first one that occurs in its time.</summary>
+    /// <summary>The states with their symbols. A cell shows the first one of the ticks in its time.</summary>
     internal static (string Name, string Symbol)[] States { get; } =
     [
         ("failed", "✕"), ("dropped", "↓"), ("overdue", "!"), ("waiting", "…"), ("running", "▸"), ("requested", "+"), ("due", "○"),
         ("skipped", "–"), ("succeeded", "✓"), ("unknown", ""),
     ];
 
-    internal static JobGrid Of(ConsoleRequest request, IEnumerable<DistributedJobStatus> jobs)
+    internal JobNames Names { get; } = JobNames.Of(Rows.Select(static row => row.Path));
+
+    /// <param name="request">The request.</param>
+    /// <param name="jobs">The jobs with their kept results. The record merges equal ticks, so only these show each run.</param>
+    internal static JobGrid Of(ConsoleRequest request, IEnumerable<(DistributedJobStatus Status, List<ResultName> Results)> jobs)
     {
         string step = request.Query("step") is { Length: > 0 } given ? given : "hour";
         var length = step switch
@@ -37,28 +41,45 @@ public sealed record JobGrid(string Step, int Back, IReadOnlyList<DateTimeOffset
         var now = DateTimeOffset.UtcNow;
         var current = now.AddTicks(-(now.UtcTicks % length.Ticks));
         var columns = Enumerable.Range(1 - (Width * (back + 1)), Width).Select(i => current.AddTicks(length.Ticks * i)).ToList();
-        return new JobGrid(step, back, columns, [.. jobs.Select(RowOf)]);
+        return new JobGrid(step, back, columns, [.. jobs.Select(job => RowOf(job.Status, job.Results))]);
 
-        JobGridRow RowOf(DistributedJobStatus job)
+        JobGridRow RowOf(DistributedJobStatus job, List<ResultName> results)
         {
             var spans = JobSpan.Of(job, now).ToList();
-            return new JobGridRow(job.Path, [.. columns.Select(from => CellOf(job.Path, spans, from, from + length))]);
+            var keptSince = results.Find(static result => result.Run == 0).Tick;
+            return new JobGridRow(job.Path, [.. columns.Select(from => CellOf(from, from + length))]);
+
+            JobGridCell CellOf(DateTimeOffset from, DateTimeOffset until)
+            {
+                var ticks = results.FindAll(result => from <= result.Tick && result.Tick < until);
+                var covering = spans.FindAll(span => span.Overlaps(from, until));
+                // A tick without a result keeps a mark when it has left the grid.
+                var beginning = covering.FindAll(span => span.From >= from
+                    || (span.HasEnded ? ticks.Exists(result => result.Tick < span.Until) : from == columns[0]));
+                bool isMerged = from < keptSince && covering.Exists(static span => span.HasEnded);
+                return beginning.Count > 0
+                    ? Describe(job.Path, "mark", beginning, from, until)
+                    : Describe(job.Path, isMerged ? "band" : "line", covering, from, until);
+            }
         }
     }
 
     internal string Label(DateTimeOffset column) =>
         column.ToString(Step switch { "minute" => "mm", "hour" => "HH", _ => "dd" }, CultureInfo.InvariantCulture);
 
-    private static JobGridCell CellOf(string path, List<JobSpan> spans, DateTimeOffset from, DateTimeOffset until)
+    private static JobGridCell Describe(string path, string shape, List<JobSpan> spans, DateTimeOffset from, DateTimeOffset until)
     {
-        var inside = spans.Where(span => span.Overlaps(from, until)).ToLookup(static span => span.State);
+        var inside = spans.ToLookup(static span => span.State);
         var states = States.Where(state => inside.Contains(state.Name)).DefaultIfEmpty(States[^1]).ToList();
         string text = string.Join("; ", states.Select(state => inside[state.Name].FirstOrDefault()?.Detail ?? state.Name));
         string url = Urls.Of("job", path).With(("from", JobSpan.Exact(from)), ("until", JobSpan.Exact(until)));
-        return new JobGridCell(states[0].Name, states[0].Symbol, Printable.Line($"{Display.Utc(from)}: {text}"), url);
+        string symbol = shape == "mark" ? states[0].Symbol : "";
+        string origin = shape == "line" && spans.Count > 0 ? "an earlier tick: " : "";
+        return new JobGridCell(shape, states[0].Name, symbol, Printable.Line($"{Display.Utc(from)}: {origin}{text}"), url);
     }
 }
 
 public sealed record JobGridRow(string Path, IReadOnlyList<JobGridCell> Cells);
 
-public sealed record JobGridCell(string State, string Symbol, string Text, string Url);
+/// <summary>A cell is a mark if ticks begin in it, a line if an earlier tick covers it, and a band if that is unknown.</summary>
+public sealed record JobGridCell(string Shape, string State, string Symbol, string Text, string Url);

@@ -6,13 +6,15 @@ using Coordination.WebConsole.Reading;
 namespace Coordination.WebConsole.Pages;
 
 /// <summary>A job, with the cell of its grid that the user has chosen, if any.</summary>
-public sealed record JobModel(Job Job, IReadOnlyList<JobEnd> Results, JobGrid Grid, JobCell? Cell)
+public sealed record JobModel(Job Job, IReadOnlyList<JobEnd> Results, JobGrid Grid, JobCell? Cell, JobWorkflow Workflow)
 {
     internal static async Task<JobModel> ReadAsync(ConsoleRequest request)
     {
         var (status, results) = await JobOperations.ReadStatusAsync(request);
         var cell = request.Query("from") == "" ? null : JobCell.Of(status, results, TimeOf("from"), TimeOf("until"));
-        return new JobModel(Job.Of(status), [.. results.Select(JobEnd.Of)], JobGrid.Of(request, [status]), cell);
+        var grid = JobGrid.Of(request, [(status, results.Select(static one => new ResultName(one.Tick, one.Run)).ToList())]);
+        var workflow = await JobWorkflow.ReadAsync(request, status);
+        return new JobModel(Job.Of(status), [.. results.Select(JobEnd.Of)], grid, cell, workflow);
 
         DateTimeOffset TimeOf(string name)
         {

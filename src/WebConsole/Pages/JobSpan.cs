@@ -18,6 +18,7 @@ public sealed record JobSpan(DateTimeOffset From, DateTimeOffset Until, string S
 
     internal static IEnumerable<JobSpan> Of(DistributedJobStatus job, DateTimeOffset now)
     {
+        string waiting = job.IsOverdue ? "overdue" : "waiting";
         foreach (var period in job.Periods)
         {
             if (period.State != TickState.Started)
@@ -29,7 +30,7 @@ public sealed record JobSpan(DateTimeOffset From, DateTimeOffset Until, string S
                 : job.Waiting.FirstOrDefault(one => one.Tick == run.Tick).Reason
                     ?? (run.RetryAt is { } at ? $"a retry at {Display.Utc(at)}" : "a takeover");
             var until = job.Periods.FirstOrDefault(period => period.From == run.Tick)?.Until ?? run.Tick;
-            yield return new(run.Tick, until, wait is null ? "running" : "waiting", wait is null ? null : $"waits for {wait}")
+            yield return new(run.Tick, until, wait is null ? "running" : waiting, wait is null ? null : $"waits for {wait}")
             {
                 IsOneTick = true,
                 Commands = [("cancel", "Cancel the run")],
@@ -37,7 +38,7 @@ public sealed record JobSpan(DateTimeOffset From, DateTimeOffset Until, string S
         }
         foreach (var (tick, reason) in job.Waiting.Where(wait => job.Running.All(run => run.Tick != wait.Tick)))
         {
-            yield return new(tick, tick == job.Next ? now : tick, "waiting", $"waits for {reason}")
+            yield return new(tick, tick == job.Next ? now : tick, waiting, $"waits for {reason}")
             {
                 IsOneTick = true,
                 Commands = [("force", "Run without dependencies"), ("mark", "Mark as succeeded"), ("cancel", "Skip")],
@@ -48,7 +49,7 @@ public sealed record JobSpan(DateTimeOffset From, DateTimeOffset Until, string S
         if (job.Next is { } next && next <= now && job.Waiting.All(wait => wait.Tick != next))
         {
             string cause = job.IsPaused ? "the end of the pause" : job.Running.Count > 0 ? "an earlier run" : "an instance";
-            yield return new(next, now, job.IsOverdue || job.IsHanging ? "overdue" : "due", $"waits for {cause}");
+            yield return new(next, now, job.IsOverdue || job.IsHanging ? waiting : "due", $"waits for {cause}");
         }
     }
 

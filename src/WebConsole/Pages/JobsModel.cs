@@ -16,22 +16,17 @@ public sealed record JobsModel(JobReport Report, string Search, JobGrid Grid, in
         var client = await request.GetClientAsync();
         var jobs = await Task.WhenAll(all.Skip((page - 1) * PageSize).Take(PageSize).Select(CompleteAsync));
         return new JobsModel(
-            report with { Jobs = [.. jobs.Select(Job.Of)] }, request.Query("search"), JobGrid.Of(request, jobs), page, pages);
+            report with { Jobs = [.. jobs.Select(static job => Job.Of(job.Status))] }, request.Query("search"),
+            JobGrid.Of(request, jobs), page, pages);
 
         // The search does not add the results of released instances to the periods.
-        async Task<DistributedJobStatus> CompleteAsync(DistributedJobStatus job)
+        async Task<(DistributedJobStatus Status, List<ResultName> Results)> CompleteAsync(DistributedJobStatus job)
         {
-            try
-            {
-                return await new JobZnodes(client, job.Path).ReadAsync(null, request.Token) is { State: not null } snapshot
-                    ? JobEvaluator.StatusOf(job.Path, snapshot, DateTimeOffset.UtcNow)
-                    : job;
-            }
-            catch (Exception exception) when (
-                exception is NoNodeException or AccessDeniedException or InvalidDataException or ArgumentException)
-            {
-                return job;
-            }
+            if (await JobWorkflow.TryReadAsync(request, job.Path) is not { } status)
+                return (job, []);
+            var children = await PermittedReads.OrAsync<IReadOnlyList<string>>(
+                [], () => OptionalRead.ChildrenAsync(client, job.Path, request.Token).AsTask());
+            return (status, ResultName.Sort(children));
         }
     }
 }

@@ -48,6 +48,8 @@ public sealed class AppearanceTests(SharedServers servers)
             await VisitAsync("jobs", "/jobs");
             await VisitAsync("job", "/job/jobs/invoices?from=1h&until=now");
         }
+        await using (await SampleSchedulers.StartFailedNightAsync(console, "/billing"))
+            await VisitAsync("workflow", "/job/billing/night/report");
         await tab.GoAsync("/cluster");
         await ShowLoadAsync(tab, console.Client, TimeSpan.FromSeconds(s_pictures is null ? 0 : kind == ServerKind.Silo ? 60 : 5));
         await CheckAsync("cluster");

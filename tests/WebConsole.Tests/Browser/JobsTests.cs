@@ -20,17 +20,16 @@ public sealed class JobsTests(SharedServers servers)
         await using var tab = await servers.OpenAsync(console);
 
         await tab.GoAsync($"/jobs{root}");
-        await Expect(tab["td[data-label=Job] a"]).ToHaveTextAsync(
-            ((string[])["archive", "invoices", "reindex", "backup", "export"]).Select(job => $"{root}/jobs/{job}"));
+        await Expect(tab["td[data-label=Job] a"]).ToHaveTextAsync(["archive", "invoices", "reindex", "backup", "export"]);
         await Expect(Cell("backup", "Job")).ToContainTextAsync("every 1.00:00:00");
         await Expect(Cell("backup", "Last tick")).ToContainTextAsync(Midnight(0));
         await Expect(Cell("backup", "Result")).ToHaveTextAsync(new Regex(@"succeeded\s+after [\d.]+ s\s+batch-1:2291"));
         await Expect(Cell("backup", "Next tick")).ToContainTextAsync(Midnight(1));
-        await Expect(Cell("invoices", "Result").Locator(".bad, bdi"))
+        await Expect(Cell("invoices", "Result").Locator("[data-state=failed], bdi"))
             .ToHaveTextAsync(["failed", "batch-3:2293", SampleSchedulers.Failure]);
         await Expect(Cell("export", "Running")).ToContainTextAsync($"batch-2:2292 tick {Midnight(0)}");
         await Expect(Cell("reindex", "Running")).ToContainTextAsync("waits for a takeover");
-        await Expect(Cell("archive", "Next tick").Locator(".bad")).ToHaveTextAsync("overdue");
+        await Expect(Cell("archive", "Next tick").Locator("[data-state=overdue]")).ToHaveTextAsync("overdue");
 
         await tab.Field("Search paths").FillAsync("ORDERS");
         await Expect(tab["section h2"]).ToHaveTextAsync([$"{root}/shards/orders partitions"]);
@@ -98,7 +97,8 @@ public sealed class JobsTests(SharedServers servers)
         await Wait.UntilAsync(async () => await console.Client.ExistsAsync(path) is { DataLength: > 0 });
         await using var tab = await servers.OpenAsync(console);
         await tab.GoAsync($"/jobs{root}");
-        await tab.FollowAsync(path);
+        await tab["td[data-label=Job] a"].ClickAsync();
+        await Expect(tab["h1"]).ToContainTextAsync("nightly & <b>");
         await Expect(tab.Button("Pause")).ToHaveCountAsync(0);
         await tab.LogInAsync("editor");
         await tab.Page.ReloadAsync();
@@ -153,9 +153,9 @@ public sealed class JobsTests(SharedServers servers)
 
         await tab.GoAsync($"/jobs{root}");
         await tab.FollowAsync("By day");
-        await Expect(tab["#grid [data-state=waiting]"].First).ToHaveAttributeAsync("title", new Regex("extract, which has failed"));
+        await Expect(tab["#grid [data-state=overdue]"].First).ToHaveAttributeAsync("title", new Regex("extract, which has failed"));
         Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-jobs-waiting"));
-        await tab["#grid [data-state=waiting]"].First.ClickAsync();
+        await tab["#grid [data-state=overdue]"].First.ClickAsync();
         await Expect(tab["#cell button"]).ToHaveTextAsync(["Run without dependencies", "Mark as succeeded", "Skip"]);
         await tab.GoAsync($"/jobs{root}?step=day");
         await tab["#grid [data-state=failed]"].ClickAsync();
@@ -167,11 +167,37 @@ public sealed class JobsTests(SharedServers servers)
         await console.Server.ExpectOutputAsync($"operation=markJob\tznode={root}/extract\tresult=success");
 
         await tab.GoAsync($"/jobs{root}?step=day");
-        await tab["#grid tr:has-text('/extract') [data-state=succeeded]"].ClickAsync();
+        await tab["#grid tr:has-text('extract') [data-state=succeeded]"].ClickAsync();
         await tab.PressAsync("Rerun with dependents");
         await tab.GoAsync($"/jobs{root}?step=day");
         await Expect(tab["#grid [data-state=requested]"]).ToHaveCountAsync(2);
         await console.Client.DeleteRecursiveAsync(root);
+    }
+
+    [Fact]
+    public async Task Pages_lead_from_the_finding_to_the_first_cause_below_a_root()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        await using var night = await SampleSchedulers.StartFailedNightAsync(console, root);
+        await using var tab = await servers.OpenAsync(console);
+
+        await tab.GoAsync($"/jobs{root}");
+        await Expect(tab["#grid tbody th"]).ToHaveTextAsync(["extract", "load", "mail", "publish", "rates", "report"]);
+        await Expect(tab["#grid .mark"]).ToHaveTextAsync(["✕", "!", "…", "…", "✓", "…"]);
+        await tab.GoAsync($"/jobs{root}?step=day");
+        await Expect(tab["#grid tr:has-text('rates') .mark"]).ToHaveTextAsync(["✓", "✓", "✓"]);
+        await tab["#grid th a:has-text('report')"].ClickAsync();
+        await Expect(tab["[aria-label=Dependencies] a"]).ToHaveTextAsync(["load overdue", "rates succeeded"]);
+        await Expect(tab["[aria-label=Dependents] a"]).ToHaveTextAsync(["mail waiting", "publish waiting"]);
+        await Expect(tab["#cause"]).ToContainTextAsync($"{root}/night/extract. It has failed: {SampleSchedulers.NightFailure}");
+        await tab["#cause a"].ClickAsync();
+        await Expect(tab["#cell"]).ToContainTextAsync(SampleSchedulers.NightFailure);
+
+        await console.Server.ExpectOutputAsync($"Job {root}/night/extract has failed");
+        await tab.GoAsync("/cluster");
+        await Expect(tab["[data-cause=jobs] a"]).ToHaveAttributeAsync("href", "/jobs");
+        await Expect(tab["[data-cause=jobs]"]).Not.ToContainTextAsync("`");
     }
 
     [Fact]

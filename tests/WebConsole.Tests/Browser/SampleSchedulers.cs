@@ -6,6 +6,7 @@ namespace Coordination.WebConsole.Tests.Browser;
 internal sealed class SampleSchedulers(CoordinationClient client, string root) : IAsyncDisposable
 {
     public const string Failure = "<b>Connection refused (db2.example.org:5432)";
+    public const string NightFailure = "orders.csv has not arrived";
 
     private static readonly JobSchedule s_daily = JobSchedule.Every(TimeSpan.FromDays(1));
 
@@ -20,6 +21,19 @@ internal sealed class SampleSchedulers(CoordinationClient client, string root) :
     {
         var schedulers = new SampleSchedulers(await console.ConnectAsync(), root);
         await schedulers.RunAsync();
+        return schedulers;
+    }
+
+    /// <summary>A workflow whose first job has failed, in an application with a root.</summary>
+    public static async Task<SampleSchedulers> StartFailedNightAsync(ConsoleUnderTest console, string root)
+    {
+        var options = new CoordinationClientOptions
+        {
+            ConnectionString = console.Server.HostAndPort + root,
+            SessionTimeout = TimeSpan.FromSeconds(40),
+        };
+        var schedulers = new SampleSchedulers(await CoordinationClient.ConnectAsync(options), "");
+        await schedulers.RunNightAsync();
         return schedulers;
     }
 
@@ -49,6 +63,24 @@ internal sealed class SampleSchedulers(CoordinationClient client, string root) :
         await Wait.UntilAsync(async () =>
             await Task.WhenAll(Enumerable.Range(0, Group.Count).Select(index => Group.GetOwnerAsync(index).AsTask())) is var owners
             && owners.CountBy(static owner => owner ?? "").All(static owned => owned is { Key: not "", Value: 4 }));
+    }
+
+    private async Task RunNightAsync()
+    {
+        foreach (int day in (int[])[-2, -1, 0])
+            await Step("rates").RunTickAsync(Today.AddDays(day), static (_, _) => Task.CompletedTask);
+        await Assert.ThrowsAsync<IOException>(() =>
+            Step("extract").RunTickAsync(Today, static (_, _) => throw new IOException(NightFailure)));
+        DistributedJob[] waiting =
+            [Step("load", "extract"), Step("report", "load", "rates"), Step("mail", "report"), Step("publish", "report")];
+        foreach (var job in waiting)
+        {
+            _running.Add(job.RunTickAsync(Today, static (_, _) => Task.CompletedTask, _stop.Token));
+            await Wait.UntilAsync(async () => await client.ExistsAsync($"{job.Path}/control") is not null);
+        }
+
+        DistributedJob Step(string name, params string[] dependencies) =>
+            new(client, $"/night/{name}", s_daily, new() { InstanceName = "batch-1:2291", DependsOn = dependencies });
     }
 
     private async Task<Task> StartTickAsync(string job, CancellationToken cancellationToken)

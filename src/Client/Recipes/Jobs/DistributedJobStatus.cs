@@ -21,6 +21,8 @@ public sealed class DistributedJobStatus
         // The record of a wait stays during a pause, but the next tick then waits only for its end.
         var waits = control.Waits.Where(wait => !wait.IsCancelled && !(IsPaused && wait.Tick == Next)).ToList();
         Waiting = [.. waits.Select(static wait => (wait.Tick, wait.Reason))];
+        Waits = waits;
+        Policy = record.Policy;
         Requested = [.. control.Requests.Select(static request => (request.First, request.Last))];
         Periods = [.. record.Ranges.Select(static range => new JobPeriod(range.From, range.Until, range.State))];
         ForgottenPeriods = record.Forgotten;
@@ -92,6 +94,10 @@ public sealed class DistributedJobStatus
 
     /// <summary>Whether the job has failed, hangs or is overdue. A pause shows that an operator knows about it.</summary>
     public bool NeedsAttention => !IsPaused && (HasFailed || IsHanging || IsOverdue);
+
+    internal IReadOnlyList<TickWait> Waits { get; }
+
+    internal JobPolicy? Policy { get; }
 }
 
 /// <summary>A tick that has started and has no result.</summary>
