@@ -23,6 +23,45 @@ public sealed class ReleasedJobTests
     public async Task Fourth_release_shares_a_job_without_writing_its_record() =>
         await ShareAsync(await ReleasedVersion.FourthAsync(), writesRecord: false);
 
+    [Fact]
+    public async Task Versions_depend_on_each_other_below_roots_and_rerun_together()
+    {
+        string folder = Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!;
+        Instance[] extracts = [JobInstance.RunAsync, Load(folder)];
+        Instance[] reports = [Load(folder, nameof(JobInstance.RunDependentAsync)), JobInstance.RunDependentAsync];
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions());
+        await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
+        using var stop = new CancellationTokenSource();
+        var running = new List<Task>();
+        foreach (var (root, extract, report) in ((string[])["/billing", ""]).Zip(extracts, reports))
+        {
+            var extracted = new ConcurrentDictionary<(DateTimeOffset, long), bool>();
+            var reported = new ConcurrentQueue<(DateTimeOffset Tick, long Run, bool HasInput)>();
+            running.Add(extract(silo.HostAndPort + root, ExtractAsync, stop.Token));
+            await Wait.UntilAsync(() => !extracted.IsEmpty);
+            running.Add(report(silo.HostAndPort + root, ReportAsync, stop.Token));
+            await Wait.UntilAsync(() => reported.Count >= 5);
+            var runs = await new DistributedJobController(client, $"{root}/job").RunAgainWithDependentsAsync(reported.First().Tick);
+            Assert.Equal([$"{root}/job", $"{root}/report"], runs.Select(static run => run.Path));
+            await Wait.UntilAsync(() => reported.Any(static one => one.Run == 1));
+            Assert.All(reported, static one => Assert.True(one.HasInput));
+
+            async Task ExtractAsync(DateTimeOffset tick, long run)
+            {
+                await Task.Delay(JobInstance.Interval / 4);
+                extracted[(tick, run)] = true;
+            }
+
+            Task ReportAsync(DateTimeOffset tick, long run)
+            {
+                reported.Enqueue((tick, run, extracted.ContainsKey((tick, run))));
+                return Task.CompletedTask;
+            }
+        }
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
+    }
+
     private static async Task ShareAsync(ReleasedVersion version, bool writesRecord)
     {
         var released = Load(Path.GetDirectoryName(version.SiloAssembly)!);
@@ -78,11 +117,11 @@ public sealed class ReleasedJobTests
     private static bool Fails(DateTimeOffset tick) => tick.Millisecond == 0;
 
     // A second copy of this assembly binds to the released client.
-    private static Instance Load(string folder)
+    private static Instance Load(string folder, string method = nameof(JobInstance.RunAsync))
     {
         var context = new ReleasedClient(folder);
         return context.LoadFromAssemblyPath(typeof(JobInstance).Assembly.Location).GetType(typeof(JobInstance).FullName!)!
-            .GetMethod(nameof(JobInstance.RunAsync), BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Instance>();
+            .GetMethod(method, BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Instance>();
     }
 
     private sealed class ReleasedClient(string folder) : AssemblyLoadContext
@@ -98,12 +137,20 @@ public sealed class ReleasedJobTests
         public const string Path = "/job";
         public const int Interval = 200;
 
-        public static async Task RunAsync(string servers, Func<DateTimeOffset, long, Task> work, CancellationToken stop)
+        public static Task RunAsync(string servers, Func<DateTimeOffset, long, Task> work, CancellationToken stop) =>
+            RunJobAsync(servers, Path, [], work, stop);
+
+        public static Task RunDependentAsync(string servers, Func<DateTimeOffset, long, Task> work, CancellationToken stop) =>
+            RunJobAsync(servers, "/report", [Path], work, stop);
+
+        private static async Task RunJobAsync(
+            string servers, string path, string[] dependencies, Func<DateTimeOffset, long, Task> work, CancellationToken stop)
         {
             await using var client = await CoordinationClient.ConnectAsync(
                 new CoordinationClientOptions { ConnectionString = servers, SessionTimeout = TimeSpan.FromSeconds(40) }, stop);
             var options = new DistributedJobOptions { MissedTicks = MissedTickPolicy.RunAll, KeptResults = 10_000 };
-            await new DistributedJob(client, Path, JobSchedule.Every(TimeSpan.FromMilliseconds(Interval)), options)
+            options = options with { DependsOn = dependencies };
+            await new DistributedJob(client, path, JobSchedule.Every(TimeSpan.FromMilliseconds(Interval)), options)
                 .RunAsync((tick, _) => work(tick.Time, tick.Run), stop);
         }
     }

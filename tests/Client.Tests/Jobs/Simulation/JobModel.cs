@@ -19,11 +19,15 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     private int _period;
     private int _next = Never;
     private int _passedOver;
+    private int _first;
     private int? _lastEnded;
 
     public List<JobModel> Dependencies { get; } = [];
 
     public bool IsPaused { get; set; }
+
+    /// <summary>No tick up to this minute can start any more.</summary>
+    public int Cursor { get; set; }
 
     public static void Require(bool condition, string rule)
     {
@@ -43,7 +47,11 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
             return;
         _period = period;
         int old = _next;
-        _next = After(now);
+        // A rollback continues with the tick that the withdrawn schedule had replaced.
+        int resumed = After(Cursor);
+        _next = resumed < Never && _cover[resumed]?.Change?.Tick == resumed ? resumed : After(now);
+        if (_cover.All(static run => run is null))
+            _first = Math.Min(old, _next);
         if (old != _next)
             Array.Clear(_cover, _next, Never - _next);
         // The expected tick moves to the nearest new one. It is lost if that has passed since the last run.
@@ -51,7 +59,11 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         int? lastRun = _open.Where(static one => one.Value.TakesRoom).Select(static one => (int?)one.Key.Tick)
             .Append(_lastEnded).Max();
         bool isLost = old <= now || (lastRun < nearest && nearest <= now);
-        CoverUnknown(old, _next, isLost ? new Run(TickState.Dropped) : _cover[old - 1]);
+        bool isRemoved = _next == Never
+            || (lastRun is { } run && (old - run <= _next - old || (IsTick(run) && After(run) == _next)));
+        int standIn = isRemoved ? Array.FindLastIndex(_cover, old - 1, static one => one?.Change is null) : _next;
+        bool isDropped = isLost || StateAt(old - 1) == TickState.Dropped;
+        CoverUnknown(old, _next, isDropped ? new Run(TickState.Dropped) : new Run(TickState.Skipped) { Change = (old, standIn) });
         var kept = _owed.Where(one => !one.IsFill || IsTick(one.Tick)).ToList();
         _owed.Clear();
         _owed.AddRange(kept.Select(one => one with { Until = Math.Min(one.Until, After(one.Tick)) }));
@@ -132,16 +144,20 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     {
         double tolerance = options.MissedAfter.TotalMinutes;
         bool isReplaced = reason == "missed" && options.MissedTicks == MissedTickPolicy.RunLatest;
+        bool isPremature = reason.EndsWith("had not begun", StringComparison.Ordinal);
         bool isStated = reason switch
         {
             "missed" when isReplaced => now - first > tolerance && After(last) <= now,
             "missed" => options.MissedTicks == MissedTickPolicy.Skip && now - last >= tolerance,
             "an earlier tick was running" => options.Overlap == OverlapPolicy.Skip && last <= now,
             "cancelled by an operator" => first == last && _cancelled.Contains(first),
+            _ when isPremature => first == last && !wasReady && Dependencies.Exists(other => other.HadNotBegun(first)),
             _ => first == last && !wasReady && options.MissedTicks != MissedTickPolicy.RunAll && After(last) <= now,
         };
         Require(isStated, "lost: no policy skips the tick");
         Pass(first, last);
+        if (isPremature)
+            _first = _next;
         CoverUnknown(first, _next, new Run(TickState.Skipped) { Replacement = isReplaced ? (_next, Multiple(_next)) : null });
     }
 
@@ -207,9 +223,12 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     private bool Serves(int time, int nextOfDependent) =>
         time < _next && !_owed.Exists(one => one.Tick <= time && time < one.Until) && _cover[time] switch
         {
+            { Change: var (tick, standIn) } => (standIn > time || Cursor >= tick) && Serves(standIn, nextOfDependent),
             { Replacement: var (tick, next) } => tick > time && next <= nextOfDependent && Serves(tick, nextOfDependent),
             var run => run?.State == TickState.Succeeded,
         };
+
+    private bool HadNotBegun(int time) => time < _first || _cover[time]?.Change?.StandIn < _first;
 
     private bool HasReadyRequest() => _owed.Exists(one => !IsOpen(one.Tick) && IsReady(one.Tick));
 
@@ -232,6 +251,9 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         public TickState State { get; set; } = state;
 
         public (int Tick, int Next)? Replacement { get; init; }
+
+        /// <summary>The tick that a new schedule lacks, and the minute that serves its dependents.</summary>
+        public (int Tick, int StandIn)? Change { get; init; }
 
         public bool IsOwned { get; set; }
 

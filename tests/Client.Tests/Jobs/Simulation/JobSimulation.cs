@@ -14,6 +14,9 @@ public enum Sabotage
     HideProblems,
     IgnoreRequests,
     IgnoreTurns,
+    ExtendSuccess,
+    KeepSchedule,
+    ForgetFirstTick,
 }
 
 /// <summary>Runs the decisions of instances and operators on znodes in memory, for an hour. Other actors can run between the
@@ -92,7 +95,10 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             job.Dependencies.AddRange(_jobs.Where(other => job.Options.DependsOn.Contains(other.Path)));
             job.Model.Dependencies.AddRange(job.Dependencies.Select(static other => other.Model));
             Note(job, $"{job.Options.MissedTicks} {job.Options.Overlap} after [{string.Join(' ', job.Options.DependsOn)}]");
-            Deploy(job);
+            job.Period = JobModel.MaxPeriod;
+            // The others have their first deployment later.
+            if (Chance(90))
+                Deploy(job);
         }
     }
 
@@ -151,21 +157,15 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         var inputs = new JobInputs(
             job.Path,
             sabotage == Sabotage.IgnoreTurns ? snapshot with { Record = snapshot.Record with { IsFillNext = false } } : snapshot);
-        List<(SimulatedJob Job, JobSnapshot Seen)> watched = [(job, snapshot)];
+        instance.Watched = [(job, snapshot)];
         instance.Knowledge = instance.Knowledge.Observing(snapshot, GetUtcNow(), TimeSpan.FromMinutes(_now), Guid.NewGuid());
         var step = Evaluate(inputs, instance.Knowledge);
-        for (; step is JobStep.ReadJobs or JobStep.ReadSlots; step = Evaluate(inputs, instance.Knowledge))
+        for (; step is JobStep.ReadJobs or JobStep.ReadControls or JobStep.ReadSlots; step = Evaluate(inputs, instance.Knowledge))
         {
-            if (step is not JobStep.ReadJobs read)
-            {
+            if (step is JobStep.ReadSlots)
                 inputs.Slots = HasFreeSlot ? (new FreeSlot("/slots", 0, 0), null) : (null, new Obstacle("a slot"));
-                continue;
-            }
-            foreach (var other in _jobs.Where(other => read.Paths.Contains(other.Path)))
-            {
-                watched.Add((other, other.Snapshot));
-                inputs.Others[other.Path] = other.Snapshot.State is null ? new(null, "a missing job") : new(Show(other.Snapshot));
-            }
+            else
+                instance.Read(step, inputs, _jobs, Show);
         }
         if (sabotage == Sabotage.IgnoreRequests && step is JobStep.Write { Claim: not null, Until: not null })
             step = new JobStep.Choose([], TimeOf(_now + 1));
@@ -176,8 +176,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         }
         instance.Knowledge = instance.Knowledge.After(step);
         var until = ((JobStep.Choose)step).Until;
-        instance.IsAwake = () => until <= GetUtcNow() || (inputs.Slots is not null && HasFreeSlot)
-            || watched.Exists(static one => !ReferenceEquals(one.Job.Snapshot, one.Seen));
+        instance.IsAwake = () => until <= GetUtcNow() || (inputs.Slots is not null && HasFreeSlot) || instance.HasEvent;
     }
 
     private JobStep Evaluate(JobInputs inputs, JobInstance instance)

@@ -25,6 +25,14 @@ public sealed class JobSimulationTests : IAsyncLifetime
         Record.Exception(new JobSimulation(_unused, seed, sabotage).Run) is BrokenRuleException broken
         && broken.Message.StartsWith(rule, StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData(Sabotage.ExtendSuccess, "too early: an instance")]
+    [InlineData(Sabotage.KeepSchedule, "withdrawn")]
+    [InlineData(Sabotage.ForgetFirstTick, "blocked")]
+    public void Deployments_show_a_broken_rule(Sabotage sabotage, string rule) => Assert.Contains(Enumerable.Range(1, 500), seed =>
+        Record.Exception(new DeploymentSimulation(_unused, seed, sabotage).Run) is BrokenRuleException broken
+        && broken.Message.StartsWith(rule, StringComparison.Ordinal));
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _unused.DisposeAsync().AsTask();
@@ -36,14 +44,22 @@ public sealed class JobSimulationTests : IAsyncLifetime
         [
             "start", "requested start", "restart", "retry", "release", "crash", "missed", "an earlier tick was running", "pause",
             "run", "rerun", "dependents", "fill", "force", "mark", "cancel", "cancelled by an operator", "Succeeded", "Failed",
+            "completion", "rollback", "reservation", "withdrawal", "premature",
         ];
         foreach (int seed in Enumerable.Range(first, count))
         {
             var simulation = new JobSimulation(_unused, seed, Sabotage.None);
-            if (Record.Exception(simulation.Run) is { } failure)
-                Assert.Fail($"COORDINATION_TEST_SEED={seed}: {failure}\n{string.Join('\n', simulation.Trace)}");
-            missing.ExceptWith(simulation.Trace.Select(static line => line.Event));
+            Check(seed, simulation.Run, simulation.Trace);
+            var deployments = new DeploymentSimulation(_unused, seed, Sabotage.None);
+            Check(seed, deployments.Run, deployments.Trace);
         }
         Assert.Empty(missing);
+
+        void Check(int seed, Action run, List<(int Minute, string Job, string Event, int? Tick)> trace)
+        {
+            if (Record.Exception(run) is { } failure)
+                Assert.Fail($"COORDINATION_TEST_SEED={seed}: {failure}\n{string.Join('\n', trace)}");
+            missing.ExceptWith(trace.Select(static line => line.Event));
+        }
     }
 }

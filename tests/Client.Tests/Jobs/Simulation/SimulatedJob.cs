@@ -38,6 +38,7 @@ internal sealed class SimulatedJob(string path, DistributedJobOptions options, J
         // Serializing each version would take most of the time.
         var record = stat.Version % 32 == 0 ? TickRecord.TryParse(change.Record.ToBytes())! : change.Record;
         Snapshot = new JobSnapshot(change.State, new Znode(default, stat), change.Control, null) { Record = record };
+        model.Cursor = MinuteSchedule.MinuteOf(change.State.Cursor);
         UpdateClaims();
     }
 
@@ -51,6 +52,9 @@ internal sealed class SimulatedInstance(DistributedJob job)
 {
     public DistributedJob Job => job;
 
+    /// <summary>How far its clock is ahead.</summary>
+    public TimeSpan Skew { get; init; }
+
     public JobInstance Knowledge { get; set; } = new(job);
 
     public List<(RunningTick Entry, long Number, int End)> Attempts { get; } = [];
@@ -62,6 +66,26 @@ internal sealed class SimulatedInstance(DistributedJob job)
     public Func<bool> IsAwake { get; set; } = static () => true;
 
     public bool IsBusy => Attempts.Count > 0 && job.Options.Overlap != OverlapPolicy.Allow;
+
+    /// <summary>The jobs that its last decision has read with a watch.</summary>
+    public List<(SimulatedJob Job, JobSnapshot Seen)> Watched { get; set; } = [];
+
+    public bool HasEvent => Watched.Exists(static one => !ReferenceEquals(one.Job.Snapshot, one.Seen));
+
+    /// <summary>Adds the jobs for which a step asks to the inputs.</summary>
+    public void Read(JobStep step, JobInputs inputs, List<SimulatedJob> jobs, Func<JobSnapshot, JobSnapshot> show)
+    {
+        foreach (var other in jobs)
+        {
+            if (step is JobStep.ReadControls controls && controls.Paths.Contains(other.Path))
+                inputs.Controls[other.Path] = new DatedControl(other.Snapshot.Control, other.Snapshot.ControlTime);
+            if (step is not JobStep.ReadJobs read || !read.Paths.Contains(other.Path))
+                continue;
+            JobModel.Require(job.DependencyPaths.Contains(other.Path), "too costly: it watches an indirect dependency");
+            Watched.Add((other, other.Snapshot));
+            inputs.Others[other.Path] = other.Snapshot.State is null ? new(null, "a missing job") : new(show(other.Snapshot));
+        }
+    }
 }
 
 /// <summary>A tick at each multiple of a number of minutes. No other schedule has the same ticks by its description.</summary>
