@@ -70,6 +70,12 @@ public sealed class DistributedJob
     /// tick.</summary>
     internal string? TriggerName { get; init; }
 
+    /// <summary>The limit that the job shares with the others of its host; null for none.</summary>
+    internal RunLimit? Limit { get; init; }
+
+    /// <summary>Whether an attempt needs a slot, or a place within the <see cref="Limit"/>.</summary>
+    internal bool IsLimited => SlotsPath is not null || Limit is not null;
+
     internal string MetricName => TriggerName ?? Path;
 
     /// <summary>Competes for all ticks until it is cancelled, across lost connections and ended sessions. A new job, or one whose
@@ -110,7 +116,7 @@ public sealed class DistributedJob
             while (await claimer.ClaimAsync(either.Token).ConfigureAwait(false) is { } tick)
             {
                 runs.RemoveAll(static run => run.IsCompletedSuccessfully);
-                runs.Add(new TickRun(this, tick).RunAsync(work, cancellationToken, aborted.Token, stoppingToken));
+                runs.Add(RunClaimedAsync(tick));
                 if (Options.Overlap != OverlapPolicy.Allow)
                     await runs[^1].ConfigureAwait(false);
                 // The work may have observed one of the tokens before the linked one is cancelled.
@@ -129,6 +135,18 @@ public sealed class DistributedJob
         {
             await aborted.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await Task.WhenAll(runs).ConfigureAwait(false);
+        }
+
+        async Task RunClaimedAsync(JobTick tick)
+        {
+            try
+            {
+                await new TickRun(this, tick).RunAsync(work, cancellationToken, aborted.Token, stoppingToken).ConfigureAwait(false);
+            }
+            finally
+            {
+                Limit?.EndRun();
+            }
         }
     }
 

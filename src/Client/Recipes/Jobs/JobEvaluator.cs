@@ -44,7 +44,7 @@ internal static class JobEvaluator
         if (cycles.Unread.Count > 0)
             return new JobStep.ReadControls(cycles.Unread);
         choice = choice with { Until = JobPlanner.Earliest(choice.Until, now + cycles.Delay) };
-        if (job.SlotsPath is not null && inputs.Slots is null && obstacles.Contains(null))
+        if (job.IsLimited && inputs.Slots is null && obstacles.Contains(null))
             return new JobStep.ReadSlots();
 
         JobStep.Write? start = null;

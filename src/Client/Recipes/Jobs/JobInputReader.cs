@@ -48,11 +48,11 @@ internal sealed class JobInputReader
                         inputs.Controls[path] = await ReadControlAsync(path, cancellationToken).ConfigureAwait(false);
                     break;
                 case JobStep.ReadSlots:
-                    inputs.Slots = await _slots!.FindAsync(cancellationToken).ConfigureAwait(false);
+                    inputs.Slots = await FindSlotAsync(cancellationToken).ConfigureAwait(false);
                     break;
                 case var step:
                     if (step is JobStep.Choose && inputs.Slots is null)
-                        _slots?.Leave();
+                        LeaveLines();
                     return step;
             }
         }
@@ -61,12 +61,35 @@ internal sealed class JobInputReader
     /// <summary>Lets other jobs go first, and removes the watches.</summary>
     internal void Release()
     {
-        _slots?.Leave();
+        LeaveLines();
         foreach (string path in _watched)
             _job.Client.Forget(path, _signal.Notify);
         _watched.Clear();
         foreach (var dependency in _dependencies.Values)
             dependency.Release();
+    }
+
+    private void LeaveLines()
+    {
+        _slots?.Leave();
+        _job.Limit?.Leave(_signal);
+    }
+
+    // A job waits in only one line at a time. Otherwise it would keep a free slot or place from the jobs that can use it.
+    private async Task<(FreeSlot? Free, Obstacle? Obstacle)> FindSlotAsync(CancellationToken cancellationToken)
+    {
+        var limit = _job.Limit;
+        if (limit?.MustWait(_signal) == true)
+            return (null, RunLimit.Reached);
+        var found = _slots is null ? default : await _slots.FindAsync(cancellationToken).ConfigureAwait(false);
+        if (found.Obstacle is not null)
+            limit?.Leave(_signal);
+        else
+            limit?.Join(_signal);
+        if (limit?.MustWait(_signal) != true)
+            return found;
+        _slots?.Leave();
+        return (null, RunLimit.Reached);
     }
 
     private Action<WatchEvent> Watch(string path)

@@ -148,7 +148,7 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
                     Replacement = new Replacement(tick, Job.Unbounded.EndOf(tick)),
                 };
                 // A tick can wait only as the first after the cursor.
-                if (Options.DependsOn.Count > 0 || Options.Slots is not null || state.IsRunning(tick))
+                if (Options.DependsOn.Count > 0 || Job.IsLimited || state.IsRunning(tick))
                     return missed;
             }
         }

@@ -44,6 +44,8 @@ internal sealed class TickClaimer : IDisposable
         {
             var tick = await WaitAndClaimAsync(cancellationToken).ConfigureAwait(false);
             _instance = _instance with { HasClaimed = true };
+            if (tick is not null)
+                _job.Limit?.BeginRun(_signal);
             return tick;
         }
         finally
