@@ -173,14 +173,17 @@ public sealed class DistributedJobController
         string command, string arguments, List<string> paths, Func<IReadOnlyList<OperatorCommands>, IEnumerable<JobChange>> change,
         ConcurrentDictionary<(string, ResultName), JobResult?>? known, CancellationToken cancellationToken)
     {
+        CreateOptions[]? acls = null;
         for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
         {
             await Retry.DelayAsync(_client, Math.Min(conflicts, MaxDelayStep), cancellationToken).ConfigureAwait(false);
             var jobs = await Task.WhenAll(paths.Select(path => ReadAsync(path, known, cancellationToken))).ConfigureAwait(false);
+            acls ??= await Task.WhenAll(paths.Select(path => DerivedAcl.ForCommandAsync(
+                _client, path, new JobZnodes(_client, path).RecordPath, cancellationToken))).ConfigureAwait(false);
             var transaction = _client.BeginTransaction();
-            foreach (var (job, changed) in jobs.Zip(change(jobs)))
+            foreach (var (job, changed, readOnly) in jobs.Zip(change(jobs), acls))
             {
-                new JobZnodes(_client, job.Path).Write(transaction, job.Job, changed);
+                new JobZnodes(_client, job.Path).Write(transaction, job.Job, changed, readOnly);
                 // This znode exists only inside the transaction. It names the command in the audit log and in the history.
                 string marker = $"{job.Path}/command-{command}";
                 transaction.Create(marker, Encoding.UTF8.GetBytes(arguments)).Delete(marker);

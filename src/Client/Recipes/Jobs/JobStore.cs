@@ -17,7 +17,9 @@ internal sealed class JobStore(DistributedJob job)
     {
         try
         {
-            return await job.Znodes.ReadAsync(watcher, cancellationToken).ConfigureAwait(false);
+            var snapshot = await job.Znodes.ReadAsync(watcher, cancellationToken).ConfigureAwait(false);
+            OpenZnodeWarning.Check(job.Client, job.Path);
+            return snapshot;
         }
         catch (NoNodeException)
         {
@@ -35,8 +37,9 @@ internal sealed class JobStore(DistributedJob job)
             var children = await OptionalRead.ChildrenAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
             snapshot = snapshot with { Children = children };
         }
+        var readOnly = await DerivedAcl.ForInstanceAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
         var transaction = job.Client.BeginTransaction();
-        job.Znodes.Write(transaction, snapshot, change);
+        job.Znodes.Write(transaction, snapshot, change, readOnly);
         if (change.Results.Count == 0)
             return transaction;
         var names = ResultName.Sort(snapshot.Children!)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
@@ -36,13 +35,9 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
     internal const string ControlName = "control";
     internal const string RecordName = "tick-record";
 
-    /// <summary>No client may set the control or a result, so each change deletes and creates it. The job's ACL then decides, even
-    /// if it was set later.</summary>
-    internal static CreateOptions ReadOnly { get; } = new() { Acl = [Acl.ReadOnly] };
-
     internal string ControlPath { get; } = $"{path}/{ControlName}";
 
-    private string RecordPath { get; } = $"{path}/{RecordName}";
+    internal string RecordPath { get; } = $"{path}/{RecordName}";
 
     /// <summary>Reads the job.</summary>
     /// <param name="watcher">Notified when the job changes, or a running tick loses its owner; null for no watch.</param>
@@ -91,7 +86,9 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         ParseControl(await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false));
 
     /// <summary>Adds a change to a transaction. Its first operation sets the state, if that is still the snapshot's.</summary>
-    internal void Write(Transaction transaction, JobSnapshot snapshot, JobChange change)
+    /// <remarks>No client may set the control, the record or a result, so each change deletes and creates it. The job's ACL then
+    /// decides, even if it was set later.</remarks>
+    internal void Write(Transaction transaction, JobSnapshot snapshot, JobChange change, CreateOptions readOnly)
     {
         // A command keeps the properties that a later version has added.
         var state = ReferenceEquals(change.State, snapshot.State)
@@ -113,7 +110,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         {
             if (exists)
                 transaction.Delete($"{path}/{name}");
-            transaction.Create($"{path}/{name}", data, ReadOnly);
+            transaction.Create($"{path}/{name}", data, readOnly);
         }
     }
 

@@ -47,8 +47,18 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
         string path = $"{letters.Path}/{name}";
         if (await OptionalRead.DataAsync(client, path, cancellationToken).ConfigureAwait(false) is not { } znode)
             return null;
-        var cause = putsBack ? await letters.ReadCauseAsync(name, cancellationToken).ConfigureAwait(false) : null;
-        return new Letter(name, path, putsBack ? znode.Data : default, znode.Stat, cause);
+        if (!putsBack)
+            return new Letter(name, path, default, znode.Stat, null, []);
+        var cause = await letters.ReadCauseAsync(name, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            var acl = await DerivedAcl.CopyAsync(client, path, cancellationToken).ConfigureAwait(false);
+            return new Letter(name, path, znode.Data, znode.Stat, cause, acl);
+        }
+        catch (NoNodeException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Commits a batch, and drops those letters from it that another client has removed first.</summary>
@@ -80,7 +90,8 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
                 failure.Reason is NoNodeException or LockLostException && missing < Retry.MaxMissing)
             {
                 missing++;
-                await client.EnsurePathAsync(letters.QueuePath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+                var container = CreateOptions.Container with { Acl = batch[0].Acl };
+                await client.EnsurePathAsync(letters.QueuePath, container, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -96,9 +107,11 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
         {
             var id = letters.IdOf(letter.Name, letter.Stat, letter.Cause);
             string name = ElementName.PutBack(letter.Cause?.Priority ?? "", counter + index, id);
-            transaction.Create($"{letters.QueuePath}/{name}", letter.Data, CreateOptions.PersistentSequential);
+            var options = CreateOptions.PersistentSequential with { Acl = letter.Acl };
+            transaction.Create($"{letters.QueuePath}/{name}", letter.Data, options);
         }
     }
 
-    private sealed record Letter(string Name, string Path, ReadOnlyMemory<byte> Data, Stat Stat, DeadLetterCause? Cause);
+    private sealed record Letter(
+        string Name, string Path, ReadOnlyMemory<byte> Data, Stat Stat, DeadLetterCause? Cause, IReadOnlyList<Acl> Acl);
 }

@@ -164,6 +164,7 @@ public sealed class DistributedQueue
                 try
                 {
                     await add().ConfigureAwait(false);
+                    OpenZnodeWarning.Check(Client, Path);
                     return;
                 }
                 catch (CoordinationException failure) when (missing < Retry.MaxMissing && isQueueMissing(failure))
