@@ -16,6 +16,13 @@ internal sealed partial class SchedulingLog(ILogger? logger)
             Retrying(path, exception.Message);
     }
 
+    /// <summary>Reports an exception that is no result, unless it is the expected response to a cancellation.</summary>
+    internal void WorkInterrupted(string path, Exception exception)
+    {
+        if (exception is not OperationCanceledException)
+            InterruptedWorkFailed(path, exception);
+    }
+
     internal void TickWaits(bool isStuck, string path, DateTimeOffset tick, string reason) =>
         TickWaits(isStuck ? LogLevel.Warning : LogLevel.Debug, path, tick, reason);
 
@@ -88,4 +95,7 @@ internal sealed partial class SchedulingLog(ILogger? logger)
 
     [LoggerMessage(21, LogLevel.Warning, "Job {Path}: the schedule has no future tick")]
     internal partial void ScheduleHasEnded(string path);
+
+    [LoggerMessage(41, LogLevel.Warning, "The work for {Path} failed during a stop or after the loss of its claim; it runs again")]
+    private partial void InterruptedWorkFailed(string path, Exception exception);
 }

@@ -77,7 +77,9 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         string path = NewPath();
         var dependency = new TaskCompletionSource();
         var builder = CreateBuilder(HostAndPort(ServerKind.Silo));
-        builder.Services.AddSingleton(dependency).AddRecurringJob<Dependent>(path, JobSchedule.Every(TimeSpan.FromSeconds(0.1)));
+        var log = new RecordedLog();
+        builder.Services.AddSingleton(dependency)
+            .AddRecurringJob<Dependent>(path, JobSchedule.Every(TimeSpan.FromSeconds(0.1)), new() { Logger = log });
         using var host = builder.Build();
         await host.StartAsync();
         await Wait.UntilAsync(() => !_ticks.IsEmpty);
@@ -87,6 +89,7 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         await host.StopAsync();
         var state = JobState.TryParse((await client.GetDataAsync(path)).Data.Span)!;
         Assert.Null(state.Last);
+        Assert.Single(log.Warnings, static line => line.Contains("failed during a stop", StringComparison.Ordinal));
         Assert.Equal((Assert.Single(_ticks).Time, null), (Assert.Single(state.Running).Tick, state.Running[0].Claim));
     }
 

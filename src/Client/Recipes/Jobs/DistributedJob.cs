@@ -35,7 +35,7 @@ public sealed class DistributedJob
             throw new ArgumentException($"the job {Path} depends on itself", nameof(options));
         SlotsPath = Options.Slots is { } slots ? PathOf(SlotsRoot, slots) : null;
         Policy = JobPolicy.Of(this);
-        Log = new SchedulingLog(Options.Logger);
+        Log = new SchedulingLog(Options.Logger ?? RecipeLog.Of(client).Logger);
         Znodes = new JobZnodes(client, Path);
         Store = new JobStore(this);
     }

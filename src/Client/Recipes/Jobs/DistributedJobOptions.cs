@@ -86,7 +86,7 @@ public sealed record DistributedJobOptions
     /// remain, but at least 1,000.</summary>
     public int KeptResults { get; init => field = SchedulingRules.CheckRange(value, 1, 10_000, nameof(KeptResults)); } = 10;
 
-    /// <summary>Receives failed, lost and skipped ticks; null for no log.</summary>
+    /// <summary>Receives failed, lost and skipped ticks; null for the client's log.</summary>
     public ILogger? Logger { get; init; }
 
     /// <summary>The clock of ticks, delays and the time limit; null for that of the client.</summary>

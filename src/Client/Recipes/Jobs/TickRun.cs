@@ -50,10 +50,12 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
         }
         else if (failure != monitor.Cause && isStopping)
         {
+            job.Log.WorkInterrupted(job.Path, failure);
             await ReleaseAsync().ConfigureAwait(false);
         }
         else if (!tick.IsHeld)
         {
+            job.Log.WorkInterrupted(job.Path, failure);
             job.Log.TickLost(job.Path, tick.Time);
             await RemoveClaimAsync().ConfigureAwait(false);
         }

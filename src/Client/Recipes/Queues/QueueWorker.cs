@@ -77,9 +77,10 @@ internal sealed class QueueWorker(
             await RunWithinLimitAsync(item, work).ConfigureAwait(false);
             return CompleteAsync(item);
         }
-        catch (Exception) when (stopping.IsCancellationRequested || cancelled.IsCancellationRequested)
+        catch (Exception exception) when (stopping.IsCancellationRequested || cancelled.IsCancellationRequested)
         {
             // The stop may have caused it, through the token or through a service that the work uses.
+            queue.Log.WorkInterrupted(queue.Path, exception);
             return item.ReleaseAsync().AsTask();
         }
         catch (Exception exception)
