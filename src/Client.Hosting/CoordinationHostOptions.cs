@@ -17,4 +17,15 @@ public sealed class CoordinationHostOptions
             ? throw new ArgumentOutOfRangeException(nameof(DrainTimeout), value, "the time must be from zero to 30 days")
             : value;
     }
+
+    /// <summary>How many attempts of recurring jobs this host runs at once; null, the default, for no limit. A further tick is left
+    /// to other instances, and does not count as missed while it waits.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The number is less than 1.</exception>
+    public int? MaxRunningJobs
+    {
+        get;
+        set => field = value < 1
+            ? throw new ArgumentOutOfRangeException(nameof(MaxRunningJobs), value, "the limit must be at least 1")
+            : value;
+    }
 }

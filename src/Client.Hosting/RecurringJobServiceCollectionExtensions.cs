@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
@@ -37,9 +38,34 @@ public static class RecurringJobServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(schedule);
         string path = PathOf(Root, name);
-        if (!JobsOf(services).TryAdd(path, new RecurringJobRegistration(typeof(TJob), schedule, options ?? new())))
+        if (!EnsureService(services).TryAdd(path, new RecurringJobRegistration(typeof(TJob), schedule, options ?? new())))
             throw new ArgumentException($"the recurring job '{name}' is already registered", nameof(name));
         services.TryAddScoped<TJob>();
+        return services;
+    }
+
+    /// <summary>Adds a job for each entry of a section, and follows its changes. Running work finishes. An invalid entry is
+    /// logged, and its job keeps its last valid settings.</summary>
+    /// <typeparam name="TJob">The work. It is a scoped service, and can receive its <see cref="ConfiguredJob"/>.</typeparam>
+    /// <param name="services">The services.</param>
+    /// <param name="section">The entries by name. Each has the key <c>Cron</c>, and can have those of
+    /// <see cref="DistributedJobOptions"/>. Other keys are parameters for the work.</param>
+    /// <param name="defaults">The options that an entry does not set; null for the defaults.</param>
+    /// <param name="parent">The parent of the jobs' znodes: a path, or a name below <c>/recurring-jobs</c>. Null for that znode
+    /// itself.</param>
+    /// <exception cref="ArgumentException">The parent is invalid.</exception>
+    public static IServiceCollection AddRecurringJobs<[DynamicallyAccessedMembers(PublicConstructors)] TJob>(
+        this IServiceCollection services, IConfiguration section, DistributedJobOptions? defaults = null, string? parent = null)
+        where TJob : class, IRecurringJob
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(section);
+        services.AddSingleton(new JobSection(typeof(TJob), section, PathOf(Root, parent ?? Root), defaults ?? new()));
+        EnsureService(services);
+        services.TryAddScoped<TJob>();
+        services.TryAddScoped<ConfiguredJobScope>();
+        services.TryAddScoped(static scope => scope.GetRequiredService<ConfiguredJobScope>().Job
+            ?? throw new InvalidOperationException("only the scope of a job of AddRecurringJobs has a ConfiguredJob"));
         return services;
     }
 
@@ -52,7 +78,7 @@ public static class RecurringJobServiceCollectionExtensions
             : path;
     }
 
-    private static Dictionary<string, RecurringJobRegistration> JobsOf(IServiceCollection services)
+    private static Dictionary<string, RecurringJobRegistration> EnsureService(IServiceCollection services)
     {
         var type = typeof(Dictionary<string, RecurringJobRegistration>);
         if (services.FirstOrDefault(service => service.ServiceType == type) is { } registered)

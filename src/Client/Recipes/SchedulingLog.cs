@@ -98,4 +98,13 @@ internal sealed partial class SchedulingLog(ILogger? logger)
 
     [LoggerMessage(41, LogLevel.Warning, "The work for {Path} failed during a stop or after the loss of its claim; it runs again")]
     private partial void InterruptedWorkFailed(string path, Exception exception);
+
+    [LoggerMessage(42, LogLevel.Error, "The job {Entry} is invalid, and keeps its last valid settings if it had any: {Reason}")]
+    internal partial void JobEntryIsInvalid(string entry, string reason);
+
+    [LoggerMessage(43, LogLevel.Error, "Job {Path} cannot run; retrying in a minute")]
+    internal partial void JobCannotRun(string path, Exception exception);
+
+    [LoggerMessage(44, LogLevel.Warning, "Job {Path}: cannot record its removal, so it can become overdue. {Reason}")]
+    internal partial void JobNotRemoved(string path, string reason);
 }

@@ -73,6 +73,9 @@ public sealed class DistributedJob
     /// <summary>The limit that the job shares with the others of its host; null for none.</summary>
     internal RunLimit? Limit { get; init; }
 
+    /// <summary>Prevents further starts. Unlike after a stop, a failure of the running work is its result.</summary>
+    internal CancellationToken Replaced { get; init; }
+
     /// <summary>Whether an attempt needs a slot, or a place within the <see cref="Limit"/>.</summary>
     internal bool IsLimited => SlotsPath is not null || Limit is not null;
 
@@ -109,7 +112,7 @@ public sealed class DistributedJob
             Log.ScheduleHasEnded(Path);
         using var claimer = new TickClaimer(this, request: null);
         using var aborted = new CancellationTokenSource();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, cancellationToken);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, cancellationToken, Replaced);
         var runs = new List<Task>();
         try
         {

@@ -51,6 +51,36 @@ internal sealed class JobStore(DistributedJob job)
         return transaction;
     }
 
+    /// <summary>Records that the job has no further tick, so that it does not become overdue. The time from the next tick on
+    /// stays unknown, so no dependent runs with an old success. An instance that still has the job restores its schedule.</summary>
+    internal async Task RemoveScheduleAsync(CancellationToken cancellationToken)
+    {
+        for (int conflicts = 0; conflicts < Retry.MaxContradictions; conflicts++)
+        {
+            await Retry.DelayAsync(job.Client, conflicts, cancellationToken).ConfigureAwait(false);
+            if (await job.Znodes.ReadAsync(null, cancellationToken).ConfigureAwait(false) is not { } snapshot)
+                continue;
+            if (snapshot.State is not { Next: not null } stored)
+                return;
+            var state = stored with { Schedule = "removed", Next = null };
+            var control = snapshot.Control with { Waits = [] };
+            var change = new JobChange(state, control, snapshot.Record.For(state, control), []);
+            var readOnly = await DerivedAcl.ForInstanceAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
+            var transaction = job.Client.BeginTransaction();
+            job.Znodes.Write(transaction, snapshot, change, readOnly);
+            try
+            {
+                await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (TransactionFailedException failure) when (failure.Reason is BadVersionException)
+            {
+                // Another instance was faster.
+            }
+        }
+        throw new CoordinationException(Protocol.ErrorCode.BadVersion, "multi", job.Path);
+    }
+
     /// <summary>Counts the results of a committed transaction, and logs those of ticks that have not run to their end.</summary>
     internal void Report(IReadOnlyList<JobResult> results)
     {

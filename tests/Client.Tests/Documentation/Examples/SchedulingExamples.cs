@@ -45,6 +45,24 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
+    public async Task Znode_adds_a_job()
+    {
+        await using var client = await ConnectAsync(Options(InRoot));
+        var builder = CreateBuilder();
+        builder.Configuration["ConnectionStrings:Coordination"] = InRoot;
+        // example: configuredjobs
+        builder.Configuration.AddCoordination("/conf");
+        builder.Services.AddRecurringJobs<Export>(builder.Configuration.GetSection("Exports"));
+        // end
+        using var host = builder.Build();
+        await host.StartAsync();
+        await client.EnsurePathAsync("/conf/exports/orders");
+        await client.CreateAsync("/conf/exports/orders/cron", "* * * * * *");
+        await Wait.UntilAsync(async () => await SuccessesAsync(client, "/recurring-jobs/orders") > 0);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Job_runs_without_a_host()
     {
         await using var client = await ConnectAsync(Options(InRoot));
@@ -195,6 +213,14 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     public sealed class DailyClean : IRecurringJob
     {
         public Task RunAsync(JobTick tick, CancellationToken cancellationToken) => CleanAsync(tick.FencingToken, cancellationToken);
+    }
+    // end
+
+    // example: export
+    public sealed class Export(ConfiguredJob job) : IRecurringJob
+    {
+        public Task RunAsync(JobTick tick, CancellationToken cancellationToken) =>
+            Console.Out.WriteLineAsync($"{job.Name} exports {job.Settings["Table"]} for {tick.Time:u}");
     }
     // end
 

@@ -1,0 +1,199 @@
+using System.Threading.Channels;
+using Coordination.Client.Hosting;
+using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using static Coordination.Client.Tests.Jobs.ShiftedClock;
+
+namespace Coordination.Client.Tests.Jobs;
+
+/// <summary>Jobs that znodes define while their hosts run, and the limit of a host's running jobs.</summary>
+public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
+{
+    private readonly string _settings = NewPath();
+    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
+    private readonly RecordedLog _log = new();
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.Grains)]
+    public async Task Znodes_add_change_and_remove_a_job_while_its_work_finishes(ServerKind kind)
+    {
+        await using var client = await ConnectAsync(kind);
+        using var one = await StartHostAsync(client);
+        using var two = await StartHostAsync(client);
+        await SetAsync(client, "job/table", "orders");
+        await SetAsync(client, "job/cron", "0 * * * *");
+        await NextTickAsync(client, "job", "01:00");
+        Clock.Set("01:00");
+        var first = await NextAsync();
+        await SetAsync(client, "job/table", "clicks");
+        await SetAsync(client, "job/cron", "30 * * * *");
+        await NextTickAsync(client, "job", "01:30");
+        Assert.Equal(("job", "orders"), (first.Job.Name, first.Job.Settings["Table"]));
+        first.End.SetException(new IOException("down"));
+        Assert.Equal("down", (await ExpectAsync(client, "01:00 Failed"))[0].Message);
+
+        Clock.Set("01:30");
+        var second = await NextAsync();
+        Assert.Equal("clicks", second.Job.Settings["Table"]);
+        await client.DeleteRecursiveAsync($"{_settings}/jobs/job");
+        await NextTickAsync(client, "job", null);
+        second.End.SetResult();
+        await ExpectAsync(client, "01:00 Failed", "01:30 Succeeded");
+        await NextTickAsync(client, "job", null);
+        Assert.False((await new DistributedJobController(client, JobPath).GetStatusAsync()).NeedsAttention);
+
+        Clock.Set("05:00");
+        await SetAsync(client, "job/cron", "30 * * * *");
+        await NextTickAsync(client, "job", "05:30");
+        Assert.Equal(0, _calls.Reader.Count);
+        await Task.WhenAll(one.StopAsync(), two.StopAsync());
+    }
+
+    [Theory]
+    [InlineData("job/cron", "daily", "'daily' is not a cron expression")]
+    [InlineData("job/timeLimit", "30", "timeLimit is '30': it needs a duration")]
+    [InlineData("job/retries", "-1", "retries is '-1'")]
+    [InlineData("job/overlap", "1", "it needs one of Wait, Skip, Allow")]
+    [InlineData("job/dependsOn/0", "job", "depends on itself")]
+    [InlineData("other/table", "orders", "Cron is missing")]
+    [InlineData("fixed/cron", "@daily", "another job has the path")]
+    [InlineData("foreign/cron", "@daily", "foreign cannot run")]
+    public async Task Invalid_entry_is_reported_and_stops_no_job(string key, string value, string message)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await SetAsync(client, "job/cron", "@hourly");
+        using var host = await StartHostAsync(client);
+        await NextTickAsync(client, "job", "01:00");
+        await client.CreateAsync(Sibling("foreign"), "something else");
+        Assert.Empty(_log.Warnings);
+        await SetAsync(client, key, value);
+        await Wait.UntilAsync(() => _log.Warnings.Any(line => line.Contains(message, StringComparison.Ordinal)));
+        Clock.Set("01:00");
+        (await NextAsync()).End.SetResult();
+        await ExpectAsync(client, "01:00 Succeeded");
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Limit_leaves_ticks_to_other_hosts_and_misses_none(bool hasSlots)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        string[] names = ["a", "b", "c", "d", "e"];
+        var defaults = new DistributedJobOptions { MissedTicks = MissedTickPolicy.Skip, InitialSlots = 3 };
+        defaults = defaults with { Slots = hasSlots ? NewPath() : null };
+        using var one = await StartHostAsync(client, defaults, limit: 2);
+        foreach (string name in names)
+        {
+            await SetAsync(client, $"{name}/cron", "@hourly");
+            await NextTickAsync(client, name, "01:00");
+        }
+        Clock.Set("01:00");
+        var running = new Queue<Call>([await NextAsync(), await NextAsync()]);
+        foreach (string name in names.Except(running.Select(static call => call.Job.Name)))
+        {
+            var job = new DistributedJobController(client, Sibling(name));
+            await Wait.UntilAsync(async () =>
+                (await job.GetStatusAsync()).Waiting is [var wait] && wait.Reason == RunLimit.Reached.Reason);
+        }
+        Clock.Set("01:30");
+        using var two = await StartHostAsync(client, defaults, limit: 1);
+        for (int started = 2; started < names.Length; started++)
+        {
+            running.Enqueue(await NextAsync());
+            await Wait.AssertPendingAsync(_calls.Reader.WaitToReadAsync().AsTask());
+            running.Dequeue().End.SetResult();
+        }
+        running.ToList().ForEach(static call => call.End.SetResult());
+        await Task.WhenAll(one.StopAsync(), two.StopAsync());
+    }
+
+    [Fact]
+    public void Entry_sets_each_option_and_rejects_damaged_values_clearly()
+    {
+        var expected = new DistributedJobOptions
+        {
+            MissedTicks = MissedTickPolicy.Skip,
+            MissedAfter = TimeSpan.FromHours(2),
+            Overlap = OverlapPolicy.Allow,
+            MaxTakeovers = 1,
+            TakeoverDelay = TimeSpan.FromSeconds(1.5),
+            Retries = 2,
+            RetryDelay = TimeSpan.FromMinutes(3),
+            MaxRetryDelay = TimeSpan.FromDays(2),
+            TimeLimit = TimeSpan.FromMinutes(4),
+            StartAt = At("01:00"),
+            EndAt = At("2030-01-31"),
+            Slots = "warehouse",
+            InitialSlots = 3,
+            KeptResults = 4,
+        };
+        var values = typeof(DistributedJobOptions).GetProperties()
+            .ToDictionary(static option => option.Name, option => option.GetValue(expected)?.ToString());
+        (values["Cron"], values["DependsOn"], values["DependsOn:7"]) = ("@daily\n", "a", "b");
+        (values["StartAt"], values["EndAt"]) = ("2026-01-01T02:00:00+01:00", "2030-01-31T00:00Z");
+        Assert.Equal(["a", "b"], Parse(values).DependsOn);
+        Assert.Equal(expected, Parse(values) with { DependsOn = expected.DependsOn });
+
+        var random = new Random(1);
+        foreach (string key in random.GetItems(values.Keys.ToArray(), 500))
+        {
+            string text = values[key] ?? "";
+            text = text.Insert(random.Next(text.Length + 1), random.GetString("099:.-/ T\0é", random.Next(1, 12)));
+            Assert.True(Record.Exception(() => Parse(new(values) { [key] = text })) is null or FormatException, $"{key}={text}");
+        }
+
+        static DistributedJobOptions Parse(Dictionary<string, string?> entry)
+        {
+            var all = new ConfigurationBuilder()
+                .AddInMemoryCollection(entry.Select(static pair => KeyValuePair.Create($"job:{pair.Key}", pair.Value))).Build();
+            return new JobEntry(all.GetSection("job")).Parse(typeof(Work), new() { DependsOn = ["replaced"] }).Options;
+        }
+    }
+
+    private async Task<IHost> StartHostAsync(ICoordinationClient client, DistributedJobOptions? defaults = null, int? limit = null)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddFilter("Microsoft", LogLevel.None).AddProvider(_log);
+        builder.Configuration.AddCoordination(client, _settings, Soon);
+        builder.Services.AddSingleton(_calls).AddSingleton<TimeProvider>(Clock).AddCoordination(client);
+        builder.Services.Configure<CoordinationHostOptions>(options => options.MaxRunningJobs = limit)
+            .AddRecurringJobs<Work>(builder.Configuration.GetSection("Jobs"), defaults, Sibling("").TrimEnd('/'))
+            .AddRecurringJob<Work>(Sibling("fixed"), "@yearly");
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private async Task SetAsync(CoordinationClient client, string key, string value)
+    {
+        await client.EnsurePathAsync($"{_settings}/jobs/{key}");
+        await client.SetDataAsync($"{_settings}/jobs/{key}", value);
+    }
+
+    private Task NextTickAsync(ICoordinationClient client, string name, string? time) => Wait.UntilAsync(async () =>
+        await OptionalRead.DataAsync(client, Sibling(name), default) is { } znode && JobState.TryParse(znode.Data.Span) is { } state
+        && state.Next == (time is null ? (DateTimeOffset?)null : At(time)));
+
+    private Task<Call> NextAsync() => Wait.ForAsync(_calls.Reader.ReadAsync().AsTask());
+
+    private sealed record Call(ConfiguredJob Job)
+    {
+        public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed class Work(ConfiguredJob job, Channel<Call> calls) : IRecurringJob
+    {
+        public Task RunAsync(JobTick tick, CancellationToken cancellationToken)
+        {
+            var call = new Call(job);
+            calls.Writer.TryWrite(call);
+            return call.End.Task.WaitAsync(cancellationToken);
+        }
+    }
+}
