@@ -7,12 +7,6 @@ internal sealed class JobOptions
     /// <summary>When it runs, as a cron expression in UTC.</summary>
     public string Cron { get; set; } = "";
 
-    /// <summary>The job whose latest tick must have succeeded first; null for none.</summary>
-    public string? DependsOn { get; set; }
-
-    /// <summary>The slots of which a run needs one; null for none.</summary>
-    public string? Slots { get; set; }
-
     /// <summary>How long an attempt may take; a change counts for those that are running.</summary>
     public double TimeoutSeconds { get; set; } = 60;
 

@@ -29,10 +29,7 @@ internal sealed partial class Jobs(IOptionsMonitor<JobCatalogue> monitor, IConfi
     /// <summary>A job; one that does nothing where there is none of that name any more.</summary>
     public JobOptions Get(string name) => All.TryGetValue(name, out var job) ? job : new JobOptions();
 
-    /// <summary>Tells of each change until it is disposed of.</summary>
-    public IDisposable? OnChange(Action changed) => monitor.OnChange(_ => changed());
-
-    // The binder of a dictionary silently leaves out an entry with an invalid value. That would stop the job as if it were removed.
+    // The binder of a dictionary silently leaves out an entry with an invalid value. Its job would then get the default values.
     private JobCatalogue WithLastGood(JobCatalogue bound)
     {
         var jobs = new JobCatalogue();

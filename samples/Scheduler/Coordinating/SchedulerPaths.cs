@@ -15,9 +15,9 @@ internal static class SchedulerPaths
     /// <summary>The quotas, one znode for each job.</summary>
     public const string Quotas = "/taier/quota";
 
-    /// <summary>The numbers of slots, one znode for each name.</summary>
-    public const string Slots = "/taier/slots";
+    /// <summary>The parent of the jobs.</summary>
+    public const string Jobs = "/taier/jobs";
 
     /// <summary>The znode of a job, with its claims and results below it.</summary>
-    public static string Job(string job) => $"/taier/jobs/{job}";
+    public static string Job(string job) => $"{Jobs}/{job}";
 }

@@ -1,10 +1,12 @@
 using System.Runtime.InteropServices;
+using Coordination.Client;
 using Coordination.Client.Hosting;
 using Coordination.Scheduler.Configuration;
 using Coordination.Scheduler.Coordinating;
 using Coordination.Scheduler.Nodes;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Spectre.Console;
 
 namespace Coordination.Scheduler.Live;
@@ -42,6 +44,9 @@ internal static class LiveScheduler
             silo.Start();
             _ = EndWithSiloAsync();
         }
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.AddConnection(configuration);
+        using var host = builder.Build();
         using var starting = CancellationTokenSource.CreateLinkedTokenSource(over.Token);
         starting.CancelAfter(_startTimeout);
         bool isConnected = false;
@@ -52,9 +57,8 @@ internal static class LiveScheduler
         {
             nodes.ForEach(static node => node.Start());
             AnsiConsole.MarkupLineInterpolated($"waiting for the service; what the processes say is in {folder}");
-            await using var connection = await CoordinationConnection.OpenAsync(
-                configuration, NullLoggerFactory.Instance, starting.Token);
-            var client = connection.Client;
+            await host.StartAsync(starting.Token);
+            var client = host.Services.GetRequiredService<ICoordinationClient>();
             await client.ConnectedAsync(starting.Token);
             isConnected = true;
             configuration.AddCoordination(client, SchedulerPaths.Configuration);
@@ -71,6 +75,8 @@ internal static class LiveScheduler
         {
             await over.CancelAsync();
             await Task.WhenAll(nodes.Select(static node => node.DisposeAsync().AsTask()));
+            if (isConnected)
+                await host.StopAsync();
         }
         if (failure is not null)
             await Console.Error.WriteLineAsync($"{failure}. The logs are in {folder}");

@@ -20,14 +20,11 @@ internal static class NodeHost
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddSettings(arguments);
-        using var loggers = LoggerFactory.Create(static logging => AddConsole(logging.AddFilter("Orleans", LogLevel.None)));
-        AddConsole(builder.Logging);
+        AddConsole(builder.Logging.AddFilter("Orleans", LogLevel.None));
 
-        await using var connection = await CoordinationConnection.OpenAsync(builder.Configuration, loggers);
-        var client = connection.Client;
-        builder.Configuration.AddCoordination(client, SchedulerPaths.Configuration);
-        builder.Services.AddCoordination(client);
-        builder.Services.AddHealthChecks().AddCoordination();
+        builder.AddConnection(builder.Configuration);
+        // Without its znodes, the node would start with the file's schedules, and change those of all nodes.
+        builder.Configuration.AddCoordination(SchedulerPaths.Configuration, loadTimeout: TimeSpan.FromMinutes(2));
         builder.Services.AddSingleton<IHealthCheckPublisher, HealthLog>();
 
         Configure(builder.Services, builder.Configuration);
@@ -37,20 +34,22 @@ internal static class NodeHost
         builder.Services.AddSingleton<AttemptRunner>();
         builder.Services.AddHostedSingleton<QuotaBook>();
         builder.Services.AddHostedService<NodeRegistration>();
-        builder.Services.AddHostedService<JobService>();
+        var defaults = Read<SchedulerOptions>(builder.Configuration, SchedulerOptions.Section).ToJobOptions();
+        builder.Services.AddRecurringJobs<BatchJob>(
+            builder.Configuration.GetSection(JobCatalogue.Section), defaults with { InitialSlots = 2 }, SchedulerPaths.Jobs);
         builder.Services.AddRecurringJob<CleanJob>(
             SchedulerPaths.Job(CleanOptions.Job),
-            CronSchedule.Parse(Read<CleanOptions>(builder.Configuration, CleanOptions.Section).Cron),
-            Read<SchedulerOptions>(builder.Configuration, SchedulerOptions.Section).ToJobOptions());
+            CronSchedule.Parse(Read<CleanOptions>(builder.Configuration, CleanOptions.Section).Cron), defaults);
         using var host = builder.Build();
         var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var started = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted;
         try
         {
             await host.RunAsync();
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        catch (Exception) when (stopping.IsCancellationRequested && !started.IsCancellationRequested)
         {
-            // The signal arrived while the services were starting.
+            // The signal arrived while the services were starting. Orleans reports that with exceptions of its own.
         }
     }
 
