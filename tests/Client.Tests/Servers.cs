@@ -9,6 +9,7 @@ public sealed class Servers : IAsyncLifetime
 {
     private readonly Dictionary<ServerKind, SiloProcess> _processes = [];
     private SiloInProcess? _silo;
+    private Task<OrleansClient>? _orleans;
     private SkipException? _zooKeeperIsMissing;
 
     /// <summary>A timeout for operations that are fast on an idle machine.</summary>
@@ -19,6 +20,12 @@ public sealed class Servers : IAsyncLifetime
 
     /// <summary>The silo of <see cref="ServerKind.Grains"/>.</summary>
     internal SiloInProcess Silo => _silo ?? throw new InvalidOperationException("it was not started");
+
+    /// <summary>The gateway of <see cref="ServerKind.Silo"/>.</summary>
+    public IPEndPoint Gateway { get; } = new(IPAddress.Loopback, FreePort.Take());
+
+    /// <summary>Returns a shared client of <see cref="Gateway"/>.</summary>
+    internal Task<OrleansClient> GetOrleansClientAsync() => _orleans ??= OrleansClient.ConnectAsync(Gateway);
 
     /// <summary>The address of a server's client port.</summary>
     public IPEndPoint EndPoint(ServerKind kind) => kind == ServerKind.Grains ? Silo.ClientEndPoint : this[kind].ClientEndPoint;
@@ -33,7 +40,7 @@ public sealed class Servers : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var silo = StartAsync(ServerKind.Silo);
+        var silo = StartAsync(ServerKind.Silo, null, "--gateway-port", $"{Gateway.Port}");
         _silo = await SiloInProcess.StartAsync(FreePort.Take());
         try
         {
@@ -49,6 +56,8 @@ public sealed class Servers : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
+        if (_orleans is { IsCompletedSuccessfully: true })
+            await (await _orleans).DisposeAsync();
         foreach (var process in _processes.Values)
             await process.DisposeAsync();
         if (_silo is not null)

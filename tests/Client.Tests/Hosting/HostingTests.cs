@@ -147,7 +147,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
     private async Task<IHost> StartAsync(ServerKind kind, string path)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(Server(kind).HostAndPort);
+        AddClient(builder, kind);
         builder.Services.AddSingleton(new Election(path));
         builder.Services.AddLeaderElectedService<Leader>();
         builder.Services.AddHealthChecks().AddCoordination();

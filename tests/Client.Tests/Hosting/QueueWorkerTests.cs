@@ -149,7 +149,8 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
     private async Task<IHost> StartAsync(Action<IServiceCollection> add)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(_calls).AddCoordination(HostAndPort(ServerKind.Silo));
+        AddClient(builder, ServerKind.Silo);
+        builder.Services.AddSingleton(_calls);
         add(builder.Services.AddQueueWorker<Worker, Quota>(_path, ExampleJson.Default.Quota));
         var host = builder.Build();
         await host.StartAsync();

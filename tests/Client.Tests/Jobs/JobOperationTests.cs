@@ -141,7 +141,7 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         await (await StartAsync(client, Named("a"))).DisposeAsync();
         var job = new DistributedJobController(client, JobPath);
         await job.PauseAsync();
-        await client.SetAclAsync(JobPath, [Acl.ReadOnly]);
+        await client.SetAclAsync(JobPath, [new Acl(Permissions.Read, OwnIdentity)]);
         await Assert.ThrowsAsync<AccessDeniedException>(() => job.ResumeAsync());
         await Assert.ThrowsAsync<AccessDeniedException>(async () => await client.SetDataAsync($"{JobPath}/control", "{}"));
         await Assert.ThrowsAsync<AccessDeniedException>(async () => await client.DeleteAsync($"{JobPath}/control"));

@@ -218,7 +218,7 @@ public sealed class JobRecordTests(Servers servers) : JobTest(servers)
             await Wait.UntilAsync(async () => (await extract.GetResultsAsync()).Count == 10);
         }
         Assert.Equal(["extract 2", "report 2", "mail 6", "extract 3"], _runs.Skip(12));
-        await client.SetAclAsync(Sibling("mail"), [Acl.ReadOnly]);
+        await client.SetAclAsync(Sibling("mail"), [new Acl(Permissions.Read, OwnIdentity)]);
         var before = await client.ExistsAsync(Sibling("extract"));
         await Assert.ThrowsAsync<AccessDeniedException>(() => extract.RunAgainWithDependentsAsync(At("02:00"), root));
         Assert.Equal(before, await client.ExistsAsync(Sibling("extract")));

@@ -131,7 +131,7 @@ public sealed class QuartzTests(Servers servers) : ClientTest(servers), IAsyncLi
         await _instances[0].Client.DisposeAsync();
 
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(HostAndPort(ServerKind.Silo));
+        AddClient(builder, ServerKind.Silo);
         (isNamed ? builder.Services.AddQuartz("named", Configure) : builder.Services.AddQuartz(Configure)).AddQuartzHostedService();
         using var host = builder.Build();
         await host.StartAsync();

@@ -61,7 +61,7 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         await using var client = await ConnectAsync(ServerKind.Silo);
         string path = NewPath();
         await client.CreateAsync(path, "something else");
-        var builder = CreateBuilder(HostAndPort(ServerKind.Silo));
+        var builder = CreateBuilder();
         builder.Services.AddRecurringJob<Recorder>(NewPath(), "@daily").AddRecurringJob<Recorder>(path, "@daily");
         using var host = builder.Build();
         await host.StartAsync();
@@ -76,7 +76,7 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         await using var client = await ConnectAsync(ServerKind.Silo);
         string path = NewPath();
         var dependency = new TaskCompletionSource();
-        var builder = CreateBuilder(HostAndPort(ServerKind.Silo));
+        var builder = CreateBuilder();
         var log = new RecordedLog();
         builder.Services.AddSingleton(dependency)
             .AddRecurringJob<Dependent>(path, JobSchedule.Every(TimeSpan.FromSeconds(0.1)), new() { Logger = log });
@@ -100,7 +100,7 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         var (path, clock, end) = (NewPath(), new ShiftedClock("00:30"), new TaskCompletionSource());
-        var builder = CreateBuilder(HostAndPort(ServerKind.Silo));
+        var builder = CreateBuilder();
         builder.Services.AddSingleton(end).AddSingleton<TimeProvider>(clock)
             .AddRecurringJob<Dependent>(path, CronSchedule.Parse("@hourly"), new() { Overlap = overlap });
         using var host = builder.Build();
@@ -159,10 +159,13 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
     public void Invalid_name_is_rejected_at_registration(string name) => Assert.Throws<ArgumentException>(
         () => new ServiceCollection().AddRecurringJob<Recorder>("taken", "@daily").AddRecurringJob<Recorder>(name, "@daily"));
 
-    private HostApplicationBuilder CreateBuilder(string servers)
+    private HostApplicationBuilder CreateBuilder(string? servers = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(servers, static options => options with { SessionTimeout = TimeSpan.FromSeconds(40) });
+        if (servers is null)
+            AddClient(builder, ServerKind.Silo);
+        else
+            builder.Services.AddCoordination(servers, options => options with { SessionTimeout = TimeSpan.FromSeconds(40) });
         builder.Services.AddSingleton(_ticks);
         return builder;
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Client.Tests.ThroughGrains;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
@@ -5,7 +6,7 @@ using Coordination.Grains.Messages;
 namespace Coordination.Client.Tests.Networks;
 
 /// <summary>A connection through grains that a test can interrupt.</summary>
-internal sealed class GrainNetwork(IGrainSilo silo) : TestNetwork(silo.ClientEndPoint)
+internal sealed class GrainNetwork(IPEndPoint server, Func<Guid, IConnectionGrain> grains) : TestNetwork(server)
 {
     private readonly Lock _gate = new();
     private TaskCompletionSource _open = Opened();
@@ -13,11 +14,19 @@ internal sealed class GrainNetwork(IGrainSilo silo) : TestNetwork(silo.ClientEnd
     private CancellationTokenSource _connections = new();
     private bool _refuses;
 
+    public GrainNetwork(IGrainSilo silo)
+        : this(silo.ClientEndPoint, silo.Connection)
+    {
+    }
+
+    /// <summary>Changes the options of the clients.</summary>
+    public Func<CoordinationClientOptions, CoordinationClientOptions> Configure { get; init; } = static same => same;
+
     /// <summary>Changes the calls that are not interrupted.</summary>
     public Func<Func<Task<ConnectionChunk>>, Task<ConnectionChunk>> Pass { get; set; } = static call => call();
 
     public override CoordinationClientOptions Connect(CoordinationClientOptions options) =>
-        options with { Transport = new GrainTransport(Connection) };
+        Configure(options) with { Transport = new GrainTransport(Connection) };
 
     public override void Silence()
     {
@@ -81,7 +90,7 @@ internal sealed class GrainNetwork(IGrainSilo silo) : TestNetwork(silo.ClientEnd
         lock (_gate)
         {
             var cut = _refuses ? new CancellationToken(canceled: true) : _connections.Token;
-            return new Line(this, silo.Connection(id), cut);
+            return new Line(this, grains(id), cut);
         }
     }
 

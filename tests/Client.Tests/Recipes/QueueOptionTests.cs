@@ -159,7 +159,8 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         var blocked = new TaskCompletionSource();
-        builder.Services.AddSingleton(blocked).AddCoordination(HostAndPort(ServerKind.Silo));
+        AddClient(builder, ServerKind.Silo);
+        builder.Services.AddSingleton(blocked);
         builder.Services.AddQueue(_path).AddQueueWorker<Worker>(_path, concurrency: 2, _twice).AddQueue(_path);
         builder.Services.Configure<CoordinationHostOptions>(static options => options.DrainTimeout = TimeSpan.Zero);
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = Timeout.InfiniteTimeSpan);
@@ -182,7 +183,7 @@ public sealed class QueueOptionTests(Servers servers) : ClientTest(servers)
         await using var client = await ConnectAsync(ServerKind.Silo);
         var queue = Queue(client, _twice);
         await queue.PutAsync(default);
-        await client.SetAclAsync($"{_path}/queue", [new Acl(Permissions.All & ~Permissions.Read, Identity.Anyone)]);
+        await client.SetAclAsync($"{_path}/queue", [new Acl(Permissions.All & ~Permissions.Read, OwnIdentity)]);
         await Assert.ThrowsAsync<AccessDeniedException>(() => queue.RunAsync(static (_, _) => Task.CompletedTask, default));
         Assert.Empty((await client.GetChildrenAsync($"{_path}/claims")).Names);
     }

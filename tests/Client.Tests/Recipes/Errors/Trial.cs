@@ -23,7 +23,7 @@ internal sealed class Trial(FaultyClient faulty, ICoordinationClient observer, R
     /// <summary>Another client, without faults.</summary>
     public ICoordinationClient Observer => observer;
 
-    public string Path { get; } = $"/test-{Guid.NewGuid():n}";
+    public string Path { get; } = ClientTest.NewPath();
 
     public int Callers => callers;
 

@@ -1,0 +1,140 @@
+using System.Reflection;
+using Coordination.Client.Tests.Hosting;
+using Coordination.Client.Tests.Providers;
+using Coordination.Protocol;
+using Xunit.Sdk;
+
+namespace Coordination.Client.Tests.Protected;
+
+/// <summary>Runs the tests of hosting and recipes again: through Orleans, below a root, with a login and a default ACL.</summary>
+/// <remarks>Each first runs as usual, and leaves its znodes as another application with the same names.</remarks>
+public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper output) : ClientTest(servers)
+{
+    private const int SampleStep = 12;
+
+    private static readonly string[] s_folders = ["Hosting", "Recipes", "Jobs", "Partitions"];
+    private static readonly Type[] s_providers = [typeof(GrainStorageTests), typeof(ReminderTests)];
+
+    // The addresses are their subject, or they start their own server.
+    private static readonly string[] s_leftOut =
+    [
+        nameof(ConnectionStringTests), nameof(MultipleClusterTests),
+        nameof(HostingTests.Configuration_can_create_its_own_client),
+        nameof(Jobs.RecurringJobTests.Ten_thousand_jobs_send_no_requests_between_ticks),
+    ];
+
+    private static readonly SortedDictionary<string, Case> s_cases =
+        new(FindCases().ToDictionary(static one => one.Name), StringComparer.Ordinal);
+
+    private readonly Servers _servers = servers;
+
+    public static TheoryData<string> All => [.. s_cases.Keys];
+
+    public static TheoryData<string> Sample =>
+        [.. s_cases.Values.Where(static one => !HasLength(one.Method, "long")).Chunk(SampleStep).Select(static c => c[0].Name)];
+
+    [Theory]
+    [Trait("Length", "long")]
+    [MemberData(nameof(Sample))]
+    public Task Sample_passes_in_a_protected_application(string test) => RunBesideAnotherAsync(s_cases[test]);
+
+    [Theory]
+    [Trait("Length", "release")]
+    [Trait("Part", "protected")]
+    [MemberData(nameof(All))]
+    public Task Test_passes_in_a_protected_application(string test) => RunBesideAnotherAsync(s_cases[test]);
+
+    private static IEnumerable<Case> FindCases() =>
+        from type in typeof(ClientTest).Assembly.GetExportedTypes()
+        where type.IsSubclassOf(typeof(ClientTest)) && !type.IsAbstract && !s_leftOut.Contains(type.Name)
+        where s_folders.Intersect(type.Namespace!.Split('.')).Any() || s_providers.Contains(type)
+        from method in type.GetMethods()
+        where method.IsDefined(typeof(FactAttribute)) && !s_leftOut.Contains(method.Name) && !HasLength(method, "release")
+        from row in method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).DefaultIfEmpty([]).Index()
+        where row.Item.OfType<ServerKind>().All(static kind => kind == ServerKind.Silo)
+        select new Case($"{type.Name}.{method.Name} {row.Index}", method, row.Item);
+
+    private static bool HasLength(MethodInfo method, string length) =>
+        method.CustomAttributes.Concat(method.ReflectedType!.CustomAttributes).Any(trait =>
+            trait.AttributeType == typeof(TraitAttribute) && length.Equals(trait.ConstructorArguments[1].Value));
+
+    private static async Task ExpectProtectedAsync(ICoordinationClient owner, ICoordinationClient stranger, string path)
+    {
+        Func<Task>[] attempts =
+        [
+            async () => await stranger.GetDataAsync(path),
+            async () => await stranger.SetDataAsync(path, "changed"),
+            async () => await stranger.CreateAsync($"{path}/added"),
+            async () => await stranger.SetAclAsync(path, [Acl.Open]),
+        ];
+        await Task.WhenAll(attempts.Select(attempt => ExpectDeniedAsync(path, attempt)));
+        // Some tests take the permission to read from the owner, too.
+        var children = (await owner.BeginRead().GetChildren(path).ReadAsync()).OfType<ChildrenRead>();
+        foreach (string[] some in children.SelectMany(static list => list.Names, (_, name) => $"{path}/{name}").Chunk(16))
+        {
+            await Task.WhenAll(some.Select(child => ExpectDeniedAsync(child, async () => await stranger.DeleteAsync(child))));
+            await Task.WhenAll(some.Select(child => ExpectProtectedAsync(owner, stranger, child)));
+        }
+    }
+
+    // The server deletes containers and ephemeral znodes at any time.
+    private static async Task ExpectDeniedAsync(string path, Func<Task> attempt)
+    {
+        var failure = await Record.ExceptionAsync(attempt);
+        Assert.True(failure is AccessDeniedException or NoNodeException, $"{path} is open: {failure?.Message ?? "no error"}");
+    }
+
+    private async Task RunBesideAnotherAsync(Case test)
+    {
+        output.WriteLine($"{test.Name}: {string.Join(", ", test.Arguments)}");
+        string prefix = NewPath()[..^4];
+        await RunAsync(test, new TestApplication(prefix, access: null));
+
+        var access = new ProtectedAccess(_servers.Gateway, (await _servers.GetOrleansClientAsync()).Grains);
+        await using var stranger = await ConnectAsync(ServerKind.Silo);
+        await using var owner = await ConnectAsync(Options(ServerKind.Silo) with { Credentials = [ProtectedAccess.Login] });
+        await using (var founder = await ConnectAsync(access.Connect(Options(ServerKind.Silo))))
+            await founder.EnsurePathAsync("/");
+        // The streams also show the znodes that are gone by the end of the test.
+        string end = NewPath();
+        long from = (await stranger.CreateAsync(end)).Stat.Czxid;
+        var exposed = ReadWritesAsync(stranger, access.Root);
+        var foreign = ReadWritesAsync(owner, prefix);
+
+        await RunAsync(test, new TestApplication(prefix, access));
+
+        await stranger.DeleteAsync(end);
+        Assert.Equal("", string.Join(", ", await Wait.ForAsync(exposed)));
+        Assert.Equal("", string.Join(", ", await Wait.ForAsync(foreign)));
+        await ExpectProtectedAsync(owner, stranger, access.Root);
+
+        Task<List<string>> ReadWritesAsync(ICoordinationClient client, string start) => client.WatchChangesAsync("/", from)
+            .TakeWhile(change => change.Path != end)
+            .Where(change => change.Kind != ZnodeChangeKind.Deleted && change.Path.StartsWith(start, StringComparison.Ordinal))
+            .Select(static change => change.Path).ToListAsync().AsTask();
+    }
+
+    private async Task RunAsync(Case test, TestApplication application)
+    {
+        TestApplication.Current.Value = application;
+        var constructor = test.Method.ReflectedType!.GetConstructors().Single();
+        object instance = constructor.Invoke(constructor.GetParameters().Length == 1 ? [_servers] : [_servers, output]);
+        var lifetime = instance as IAsyncLifetime;
+        await (lifetime?.InitializeAsync() ?? Task.CompletedTask);
+        try
+        {
+            object[] arguments = Reflector.ConvertArguments(
+                test.Method.ResolveMethodArguments(test.Arguments),
+                [.. test.Method.GetParameters().Select(static parameter => parameter.ParameterType)]);
+            if (test.Method.Invoke(instance, BindingFlags.DoNotWrapExceptions, null, arguments, null) is Task running)
+                await running;
+        }
+        finally
+        {
+            await (lifetime?.DisposeAsync() ?? Task.CompletedTask);
+            (instance as IDisposable)?.Dispose();
+        }
+    }
+
+    private sealed record Case(string Name, MethodInfo Method, object[] Arguments);
+}
