@@ -8,7 +8,10 @@ namespace Coordination.Client.Tests.Documentation;
 public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
 {
     private static readonly string[] s_pages =
-        [.. "adapters client hosting jobs locks partitions queues recipes watching".Split(' ').Select(static name => $"{name}.md")];
+    [
+        .. "adapters client hosting jobs locks partitions protecting queues recipes watching".Split(' ')
+            .Select(static name => $"{name}.md"),
+    ];
 
     private readonly Servers _servers = servers;
 

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Runtime.Messaging;
 
@@ -100,8 +101,13 @@ public sealed class RegistrationTests
         await ExpectFailureAsync(cluster.Silos[0].HostAndPort + certificates.Settings, "the TLS handshake failed");
     }
 
-    private static Exception? Register(string connection) =>
-        Record.Exception(() => Host.CreateEmptyApplicationBuilder(null).AddCoordinationOrleansClient(connection));
+    private static Exception? Register(string connection) => Record.Exception(() =>
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.AddCoordinationOrleansClient(connection);
+        using var host = builder.Build();
+        host.Services.GetServices<IHostedService>();
+    });
 
     private static async Task ExpectFailureAsync(string connection, string expected)
     {

@@ -34,6 +34,15 @@ internal static class HostingExamples
         Assert.NotNull(host.Services.GetRequiredService<HealthCheckService>());
     }
 
+    public static void Live(IHostApplicationBuilder builder)
+    {
+        // example: live
+        builder.AddCoordinationOrleansClient("Coordination"); // Or AddCoordinationClient.
+        builder.Configuration.AddCoordination("/conf");
+        builder.Services.Configure<JobOptions>(builder.Configuration.GetSection("jobs"));
+        // end
+    }
+
     public static async Task ConfiguredAsync(string servers)
     {
         // example: configured

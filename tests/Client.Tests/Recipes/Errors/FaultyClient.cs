@@ -38,7 +38,12 @@ public class FaultyClient : DispatchProxy
         if (method.ReturnType == typeof(TimeProvider) && _time is not null)
             return _time;
         object? Send() => method.Invoke(_inner, BindingFlags.DoNotWrapExceptions, null, args, null);
-        string? path = args is [Transaction transaction, ..] ? transaction.Operations[0].Path : args?.FirstOrDefault() as string;
+        string? path = args?.FirstOrDefault() switch
+        {
+            Transaction transaction => transaction.Operations[0].Path,
+            ReadBatch batch => batch.Reads[0].Path,
+            var first => first as string,
+        };
         if (path is null || !method.ReturnType.Name.StartsWith(nameof(ValueTask), StringComparison.Ordinal))
             return Send();
         var request = new SentRequest(method.Name, path);

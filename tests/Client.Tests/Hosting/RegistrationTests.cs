@@ -1,0 +1,196 @@
+using Coordination.Client.Hosting;
+using Coordination.Client.Tests.Security;
+using Coordination.Protocol;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Coordination.Client.Tests.Hosting;
+
+/// <summary>Both registrations give the same services, and live configuration follows them.</summary>
+public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<SiloWithUsers>, IAsyncLifetime
+{
+    private readonly string _root = ClientTest.NewPath();
+    private readonly RecordedLog _log = new();
+    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(null);
+    private CoordinationClient _billing = null!;
+
+    private ConfigurationManager Settings => _builder.Configuration;
+
+    public async Task InitializeAsync()
+    {
+        _builder.Logging.AddProvider(_log);
+        _billing = new CoordinationClient(server.Billing(_root));
+        await _billing.EnsurePathAsync("/conf");
+        await _billing.CreateAsync("/conf/timeout", "30");
+    }
+
+    public async Task DisposeAsync()
+    {
+        Settings.Dispose();
+        await _billing.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(false, "Coordination")]
+    [InlineData(false, "silos")]
+    [InlineData(true, "Coordination")]
+    [InlineData(true, "silos")]
+    public async Task All_services_have_the_root_and_the_login_and_start_without_a_warning(bool isOrleans, string name)
+    {
+        Configure(isOrleans, name);
+        Register(isOrleans, name);
+        Settings.AddCoordination("/conf", Wait.Timeout);
+        Assert.Equal("30", Settings["timeout"]);
+        using var host = _builder.Build();
+        var client = (CoordinationClient)host.Services.GetRequiredService<ICoordinationClient>();
+        await Wait.UntilAsync(() => !isOrleans || client.ConnectFailure is not null);
+        await host.StartAsync();
+
+        await ExpectProtectedLockAsync(host);
+        Assert.Equal(HealthStatus.Healthy, Assert.Single(await CheckHealthAsync(host)).Status);
+        await _billing.SetDataAsync("/conf/timeout", "60");
+        await Wait.UntilAsync(() => Settings["timeout"] == "60");
+        Assert.Equal("", string.Join('\n', _log.Warnings));
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Later_configuration_overrides_the_servers_and_the_options(bool isOrleans)
+    {
+        Settings["ConnectionStrings:Coordination"] = $"127.0.0.1:{FreePort.Take()}";
+        Register(isOrleans);
+        Settings.AddCoordination("/conf", TimeSpan.Zero);
+        Configure(isOrleans);
+        Settings["Coordination:Client:DisableHealthChecks"] = "true";
+        using var host = _builder.Build();
+        await host.StartAsync();
+        await ExpectProtectedLockAsync(host);
+        Assert.Empty(await CheckHealthAsync(host));
+        await Wait.UntilAsync(() => Settings["timeout"] == "30");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Example_of_the_manual_loads_its_settings()
+    {
+        Configure(isOrleans: true);
+        Documentation.Examples.HostingExamples.Live(_builder);
+        await Wait.UntilAsync(() => Settings["timeout"] == "30");
+    }
+
+    [Fact]
+    public void Configuration_that_was_added_first_gets_the_login_of_the_registration()
+    {
+        Configure(isOrleans: false);
+        Settings.AddCoordination("/conf", Wait.Timeout);
+        Assert.Null(Settings["timeout"]);
+        Register(isOrleans: false);
+        Assert.Equal("30", Settings["timeout"]);
+    }
+
+    [Fact]
+    public async Task Separate_string_of_the_configuration_keeps_its_paths_and_gets_no_login()
+    {
+        await _billing.SetAclAsync("/conf", [Acl.Open]);
+        await _billing.CreateAsync("/conf/public", "1", new CreateOptions { Acl = [Acl.Open] });
+        Configure(isOrleans: true, "silos");
+        Settings["ConnectionStrings:Coordination"] = server.Silo.ConnectionString;
+        Register(isOrleans: true, "silos");
+        Settings.AddCoordination($"{_root}/conf", Wait.Timeout);
+        _builder.Services.AddHealthChecks().AddCoordination("Coordination.Client");
+        using var host = _builder.Build();
+        await host.StartAsync();
+        Assert.Equal(("1", null), (Settings["public"], Settings["timeout"]));
+        Assert.Contains(_log.Warnings, warning => warning.Contains($"Cannot read {_root}/conf/timeout"));
+        Assert.Single(await CheckHealthAsync(host));
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(";Cluster=other", "secret", "not 'other'")]
+    [InlineData("", "wrong", "AuthFailed")]
+    public void Wrong_cluster_or_password_fails_the_load(string settings, string password, string expected)
+    {
+        _builder.AddCoordinationOrleansClient(
+            server.Silo.GatewayConnectionString + settings, options => options with { Sasl = new("billing", password) });
+        var failure = Assert.Throws<InvalidOperationException>(() => Settings.AddCoordination("/conf", Wait.Timeout));
+        Assert.Contains(expected, failure.Message);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Settings_arrive_through_Orleans_after_each_start_of_the_silo_until_they_are_disposed()
+    {
+        await server.Silo.StopAsync();
+        Configure(isOrleans: true);
+        _builder.AddCoordinationOrleansClient("Coordination", options => options with { LoggerFactory = _log });
+        Settings.AddCoordination("/conf", TimeSpan.FromSeconds(1));
+        await server.Silo.RestartAsync();
+        Assert.Contains(_log.Warnings, static warning => warning.Contains("Starting without"));
+        await Wait.UntilAsync(() => Settings["timeout"] == "30");
+        await server.Silo.RestartAsync();
+        await _billing.SetDataAsync("/conf/timeout", "60");
+        await Wait.UntilAsync(() => Settings["timeout"] == "60");
+        Settings.Dispose();
+        await Wait.UntilAsync(() => _log.Messages.Any(static message => message.Contains("Closed session")));
+    }
+
+    [Theory]
+    [InlineData("DefaultAcl", "")]
+    [InlineData("DefaultAcl", "sasl:billing")]
+    [InlineData("DefaultAcl", "sasl:billing:cdrwa,sasl:monitor:r")]
+    [InlineData("DefaultAcl:0", "digest:billing:secret:cdrwa")]
+    [InlineData("DefaultAcl:0:Permissions", "All")]
+    public void Invalid_default_ACL_is_never_ignored(string key, string value)
+    {
+        Settings[$"Coordination:Client:{key}"] = value;
+        string message = Assert.Throws<FormatException>(ReadAcl).Message;
+        Assert.Contains("Coordination:Client:DefaultAcl", message);
+        Assert.DoesNotContain("secret", message);
+    }
+
+    [Fact]
+    public void Random_default_ACL_is_valid_or_rejected()
+    {
+        string[] parts = ["sasl", "digest", "x509:CN=a,O=b", ":", ":", ":r", ":cdrwa", ",", " ", "\0", "="];
+        var random = new Random(1);
+        for (int i = 0; i < 1000; i++)
+        {
+            string text = Settings["Coordination:Client:DefaultAcl"] = string.Concat(random.GetItems(parts, random.Next(6)));
+            Assert.True(Record.Exception(() => AclDefaults.Validate(ReadAcl() ?? [], "acl")) is null or FormatException, text);
+        }
+    }
+
+    private static async Task<IEnumerable<HealthReportEntry>> CheckHealthAsync(IHost host) =>
+        (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Values;
+
+    private IReadOnlyList<Acl>? ReadAcl() =>
+        ClientSections.Of(Settings, null).Apply(new CoordinationClientOptions { ConnectionString = "/" }, null).DefaultAcl;
+
+    private async Task ExpectProtectedLockAsync(IHost host)
+    {
+        await using var held = await host.Services.GetRequiredService<DistributedLockFactory>().Get("daily").AcquireAsync();
+        Assert.Equal(SiloWithUsers.Protection, (await _billing.GetAclAsync(held.Path)).Entries);
+    }
+
+    private void Configure(bool isOrleans, string name = "Coordination") => Settings.AddCommandLine(
+    [
+        $"ConnectionStrings:{name}={(isOrleans ? server.Silo.GatewayConnectionString : server.Silo.ConnectionString)}{_root}",
+        "Coordination:Client:Sasl:User=billing", "Coordination:Client:Sasl:Password=secret",
+        "Coordination:Client:DefaultAcl=world:anyone:cdrwa", $"Coordination:Client:{name}:DefaultAcl:0=sasl:billing:cdrwa",
+        $"Coordination:Client:{name}:DefaultAcl:1=sasl:monitor:r",
+    ]);
+
+    private void Register(bool isOrleans, string name = "Coordination")
+    {
+        if (isOrleans)
+            _builder.AddCoordinationOrleansClient(name);
+        else
+            _builder.AddCoordinationClient(name);
+    }
+}
