@@ -9,7 +9,7 @@ namespace Coordination.Testing;
 public sealed class SiloProcess : IAsyncDisposable
 {
     /// <summary>The silo prints this after it has joined the Orleans cluster.</summary>
-    internal const string StartedText = "  connect  ";
+    public const string StartedText = "  connect  ";
 
     private const string MustStartAgain = "it has to be started again";
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Coordination.Client.Recipes;
-using Xunit.Abstractions;
 using static Coordination.Client.Tests.Jobs.ShiftedClock;
 
 namespace Coordination.Client.Tests.Jobs;

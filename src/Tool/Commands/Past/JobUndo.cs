@@ -1,7 +1,6 @@
 using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Inspection;
-using Coordination.Inspection.Trees;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Trees;
 

@@ -1,5 +1,4 @@
 using Coordination.Server.Backups;
-using Coordination.Server.Tests.Hosting;
 using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Backups;
