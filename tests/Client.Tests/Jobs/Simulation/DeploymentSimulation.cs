@@ -128,7 +128,12 @@ internal sealed class DeploymentSimulation(ICoordinationClient unused, int seed,
 
     private TickRecord Show(TickRecord record) => sabotage switch
     {
-        Sabotage.ForgetFirstTick => record with { FirstTick = null },
+        // A job without any range would still look new.
+        Sabotage.ForgetFirstTick => record with
+        {
+            FirstTick = null,
+            Ranges = [new TickRange(TimeOf(0), TimeOf(1), TickState.Skipped), .. record.Ranges],
+        },
         Sabotage.ExtendSuccess => record with
         {
             Ranges = [.. record.Ranges.Select(static range =>
