@@ -14,26 +14,63 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
 
     // The last complete read shows all changes up to From, and none after Until. Null before the first.
     private (long From, long Until)? _read;
+    // The stream has reported all changes up to this zxid.
+    private long _through;
+
+    private bool IsBehind => _through < _read?.Until;
 
     internal async Task FollowAsync(CancellationToken cancellationToken)
     {
-        // A stream without changes reports its progress only with a ping, and a busy client sends none by itself.
-        var period = SettingsTree.CheckPeriod;
-        using var pings = client.TimeProvider.CreateTimer(_ => client.Changes.RequestProgress(), null, period, period);
-        var batches = client.Changes.ReadBatchesAsync(
-            tree.Root, ICoordinationClient.FromNow, ChangeScope.Tree, MaxBufferedBytes, cancellationToken);
-        await foreach (var batch in batches.ConfigureAwait(false))
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var batches = client.Changes
+            .ReadBatchesAsync(tree.Root, ICoordinationClient.FromNow, ChangeScope.Tree, MaxBufferedBytes, stop.Token)
+            .GetAsyncEnumerator(stop.Token);
+        await using var disposal = batches.ConfigureAwait(false);
+        // The stream ends only with an exception.
+        Task next = batches.MoveNextAsync().AsTask();
+        try
         {
-            if (NeedsRead(batch) || await tree.HaveAclsChangedAsync(cancellationToken).ConfigureAwait(false))
-                await ReadAllAsync(cancellationToken).ConfigureAwait(false);
-            else if (batch.Zxid > _read?.From)
-                await ApplyAsync(batch.Changes, cancellationToken).ConfigureAwait(false);
-            bool isExact = batch.Zxid >= _read?.Until;
-            if (isExact)
-                tree.Publish();
-            period = isExact ? SettingsTree.CheckPeriod : s_catchUpPeriod;
-            pings.Change(period, period);
+            while (true)
+            {
+                await next.WaitAsync(IsBehind ? s_catchUpPeriod : SettingsTree.CheckPeriod, client.TimeProvider, cancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
+                if (next.IsCompleted)
+                {
+                    await next.ConfigureAwait(false);
+                    await TakeAsync(batches.Current, cancellationToken).ConfigureAwait(false);
+                    next = batches.MoveNextAsync().AsTask();
+                }
+                if (_read is not null)
+                    await CheckAndPublishAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
+        finally
+        {
+            // An enumerator cannot be disposed while it moves.
+            await stop.CancelAsync().ConfigureAwait(false);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task TakeAsync(ChangeBatch batch, CancellationToken cancellationToken)
+    {
+        if (NeedsRead(batch))
+            await ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        else if (batch.Zxid > _read?.From)
+            await ApplyAsync(batch.Changes, cancellationToken).ConfigureAwait(false);
+        _through = batch.Zxid;
+    }
+
+    private async Task CheckAndPublishAsync(CancellationToken cancellationToken)
+    {
+        if (client.State == SessionState.Connected && await tree.HaveAclsChangedAsync(cancellationToken).ConfigureAwait(false))
+            await ReadAllAsync(cancellationToken).ConfigureAwait(false);
+        // A stream without changes reports its progress only with a ping, and a busy client sends none by itself.
+        if (IsBehind)
+            client.Changes.RequestProgress();
+        else
+            tree.Publish();
     }
 
     // A restored server can have lower zxids, so a lost history counts whatever its zxid is. A new ACL can reveal a znode whose
@@ -52,7 +89,6 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
         long from = client.LastZxidSeen;
         await tree.ReadAllAsync(cancellationToken).ConfigureAwait(false);
         _read = (from, client.LastZxidSeen);
-        client.Changes.RequestProgress();
     }
 
     private async Task ApplyAsync(List<ZnodeChange> changes, CancellationToken cancellationToken)
