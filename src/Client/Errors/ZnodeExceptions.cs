@@ -50,10 +50,21 @@ public sealed class BadVersionException(string operation, string? path, int expe
 }
 
 /// <summary>The ACL does not grant the permission to any identity of the connection.</summary>
-/// <param name="operation">The operation: <c>create</c>, <c>setData</c>.</param>
-/// <param name="path">The znode's path.</param>
-public sealed class AccessDeniedException(string operation, string? path)
-    : CoordinationException(ErrorCode.NoAuth, operation, path, "the permission", "no identity of the session that has it");
+public sealed class AccessDeniedException : CoordinationException
+{
+    /// <summary>Creates the exception.</summary>
+    /// <param name="operation">The operation: <c>create</c>, <c>setData</c>.</param>
+    /// <param name="path">The znode's path.</param>
+    public AccessDeniedException(string operation, string? path)
+        : this(operation, path, "the permission", "no identity of the session that has it")
+    {
+    }
+
+    internal AccessDeniedException(string operation, string? path, string expected, string found)
+        : base(ErrorCode.NoAuth, operation, path, expected, found)
+    {
+    }
+}
 
 /// <summary>A write that requires a lock was rejected, because the lock was no longer held.</summary>
 /// <param name="path">The path of the lock's znode.</param>

@@ -23,7 +23,7 @@ internal static class DerivedAcl
     /// <summary>The options for the records that a command creates. The present record shows whether the application protects
     /// them.</summary>
     /// <exception cref="NoNodeException">The job does not exist.</exception>
-    /// <exception cref="CoordinationException">The client may not see the job's ACL completely.</exception>
+    /// <exception cref="AccessDeniedException">The client may not see the job's ACL completely.</exception>
     internal static async Task<CreateOptions> ForCommandAsync(
         ICoordinationClient client, string job, string record, CancellationToken cancellationToken)
     {
@@ -35,7 +35,7 @@ internal static class DerivedAcl
 
     /// <summary>Reads the ACL of a znode for its successor.</summary>
     /// <exception cref="NoNodeException">The znode does not exist.</exception>
-    /// <exception cref="CoordinationException">The client may not see the ACL completely.</exception>
+    /// <exception cref="AccessDeniedException">The client may not see the ACL completely.</exception>
     internal static async Task<IReadOnlyList<Acl>> CopyAsync(
         ICoordinationClient client, string path, CancellationToken cancellationToken) =>
         Unmask(client, path, (await client.GetAclAsync(path, cancellationToken).ConfigureAwait(false)).Entries);
@@ -75,8 +75,7 @@ internal static class DerivedAcl
                 if (identity.Scheme == masked.Scheme && identity.Id.StartsWith(masked.Id[..^1], StringComparison.Ordinal))
                     return identity;
             }
-            throw new CoordinationException(
-                ErrorCode.NoAuth, "getACL", path, "the permission ADMIN, to copy the ACL", $"the masked entry {masked}");
+            throw new AccessDeniedException("getACL", path, "the permission ADMIN, to copy the ACL", $"the masked entry {masked}");
         }
     }
 }

@@ -65,7 +65,7 @@ public sealed class DeadLetterTests(Servers servers) : ClientTest(servers)
     [Fact]
     public async Task Id_of_a_znode_never_changes()
     {
-        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var client = await ConnectAsync(Options(HostAndPort(ServerKind.Silo)));
         var id = ElementId.Of(client, "/q/queue-0000000001", default(Stat) with { Czxid = 7, Ctime = 0x0123_4567_89ab });
         // The time, and bytes 6 to 15 of the SHA-256 of "7/q/queue-0000000001" with the version and the variant.
         Assert.Equal("01234567-89ab-70e0-99e4-f6196ceef29f", id.ToString());

@@ -71,7 +71,7 @@ public sealed class DefaultAclTests(SiloWithUsers server) : IClassFixture<SiloWi
         await RunJobAsync(client);
         await using var limited = Billing(hasOption: false);
         var job = new DistributedJobController(limited, "/job");
-        Assert.Contains("ADMIN", (await Assert.ThrowsAnyAsync<CoordinationException>(() => job.PauseAsync())).Message);
+        Assert.Contains("ADMIN", (await Assert.ThrowsAsync<AccessDeniedException>(() => job.PauseAsync())).Message);
         Assert.False((await new DistributedJobController(client, "/job").GetStatusAsync()).IsPaused);
     }
 
