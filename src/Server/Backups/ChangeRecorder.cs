@@ -55,7 +55,9 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
             }
             catch (LogHistoryChangedException)
             {
-                _uncopied ??= new Write(tail.Position, time.GetUtcNow());
+                // The known write may have been copied meanwhile. The trimmed ones count until a backup with them is copied.
+                Review();
+                _uncopied = new Write(tail.Position, _uncopied?.Time ?? time.GetUtcNow());
                 _appliedBytesAtEnd = appliedBytes;
                 ContinueAt(tail);
                 throw;

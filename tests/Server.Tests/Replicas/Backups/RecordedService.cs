@@ -66,6 +66,7 @@ internal sealed class RecordedService : IAsyncDisposable
         var clone = new RecordedService(Time) { Bucket = Bucket };
         Assert.True(await clone.Log.AppendAsync(await Log.ReadAsync(default, default).ToListAsync(), default));
         await clone._writer.CatchUpAsync();
+        clone._writer.Pipeline.Batches.Revalidate([]);
         return clone;
     }
 
