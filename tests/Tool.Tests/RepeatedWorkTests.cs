@@ -27,6 +27,7 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
             await new DistributedJob(_client, path, JobSchedule.Every(TimeSpan.FromDays(1)))
                 .RunTickAsync(DateTimeOffset.UtcNow, static (_, _) => Task.CompletedTask);
         }
+        await BackupSilo.RunAsync(_silo.ConnectionString, "acl", "/shop/payroll/tick-record", "ip:127.0.0.1:r");
         // Only this job has a control.
         await new DistributedJobController(_client, "/shop/report").RunNowAsync();
         await new DistributedQueue(_client, "/shop/orders", "/shop/claims").PutAsync("order"u8.ToArray());
@@ -51,6 +52,7 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
 
         await using var restored = await BackupSilo.StartInAsync(_files.Combine("paused"));
         await using var client = await CoordinationClient.ConnectAsync(restored.ConnectionString);
+        Assert.Equal("ip", Assert.Single((await client.GetAclAsync("/shop/payroll/control")).Entries).Identity.Scheme);
         foreach (string path in (string[])["/shop/payroll", "/shop/report"])
         {
             var job = new DistributedJobController(client, path);

@@ -12,9 +12,12 @@ namespace Coordination.Tool.Commands.Backups;
 internal sealed class JobPause(IReadOnlySet<string> jobs)
 {
     private const string ControlSuffix = $"/{JobZnodes.ControlName}";
+    private const string RecordSuffix = $"/{JobZnodes.RecordName}";
 
     // By their paths; null for a znode with that name and other data.
     private readonly Dictionary<string, JobControl?> _controls = [];
+    // The ACLs of controls and records, which grant reading only to the readers of their job.
+    private readonly Dictionary<string, byte[]> _acls = [];
     private readonly Dictionary<string, int> _createdChildren = [];
 
     /// <summary>How many znodes <see cref="Complete"/> has added.</summary>
@@ -28,8 +31,15 @@ internal sealed class JobPause(IReadOnlySet<string> jobs)
             if (znode.CreatedChildrenSet && jobs.Contains(path))
                 _createdChildren[path] = znode.CreatedChildren;
             if (znode.Kind == ZnodeChangeKind.Delete)
+            {
                 _controls.Remove(path);
-            else if (znode.DataSet && path.EndsWith(ControlSuffix, StringComparison.Ordinal))
+                _acls.Remove(path);
+                continue;
+            }
+            bool isControl = path.EndsWith(ControlSuffix, StringComparison.Ordinal);
+            if (znode.AclSet && (isControl || path.EndsWith(RecordSuffix, StringComparison.Ordinal)))
+                _acls[path] = znode.Acl.ToArray();
+            if (znode.DataSet && isControl)
                 _controls[path] = JobControl.TryParse(znode.Data.GetValueOrDefault().Span);
         }
     }
@@ -44,6 +54,7 @@ internal sealed class JobPause(IReadOnlySet<string> jobs)
             // No instance runs a job whose control is damaged.
             if (_controls.GetValueOrDefault(path, JobControl.None) is not { IsPaused: false } control)
                 continue;
+            byte[]? acl = _acls.GetValueOrDefault(path) ?? _acls.GetValueOrDefault(job + RecordSuffix);
             Created += _controls.ContainsKey(path) ? 0 : 1;
             changes.Add(new ZnodeChange
             {
@@ -61,7 +72,7 @@ internal sealed class JobPause(IReadOnlySet<string> jobs)
                 DataSet = true,
                 Data = JsonSerializer.SerializeToUtf8Bytes(control with { IsPaused = true }, SchedulingJson.Default.JobControl),
                 AclSet = true,
-                Acl = AclTable.Encode([Acl.ReadOnly]),
+                Acl = acl ?? AclTable.Encode([Acl.ReadOnly]),
                 PzxidSet = true,
                 CreatedChildrenSet = true,
                 Czxid = zxid,
