@@ -79,7 +79,8 @@ public sealed class DrillTests(ITestOutputHelper output)
             await cluster.FindLeaderAsync();
             await leader.StartAgainAsync();
         }
-        await using var session = await cluster.ConnectAsync(0);
+        // At another silo than the leader, so that its opening is forwarded.
+        await using var session = await cluster.ConnectAsync((await cluster.FindLeaderAsync() + 1) % cluster.Silos.Count);
         await load.ContinueAsync(2 * SecuredSite.Interval);
         long timestamp = Stopwatch.GetTimestamp();
         await Task.WhenAll(cluster.Silos.Select(static silo => silo.KillAsync()));
@@ -137,6 +138,8 @@ public sealed class DrillTests(ITestOutputHelper output)
     private async Task CheckAsync(SecuredSite site, ITestCluster restored, Disaster disaster, List<LogRow> log, string report)
     {
         long zxid = Convert.ToInt64(Regex.Match(report, @"up to zxid (\w+)").Groups[1].Value, 16);
+        byte[] copies = [.. Directory.GetFiles(site.Files.Combine("backups")).SelectMany(File.ReadAllBytes)];
+        Assert.Equal(-1, copies.AsSpan().IndexOf(disaster.Session.Password.AsSpan()));
         await Assert.ThrowsAsync<Raw.SessionExpiredException>(() => restored.ConnectAsync(2, disaster.Session));
         await using var client = await site.ConnectAsync();
         await using var held = await new DistributedLock(client, "/locks/held").TryAcquireAsync(TimeSpan.Zero);
