@@ -19,7 +19,7 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
         "LockHandle.Reenter", "PartitionGroup.GetPartition", "ZnodeCache.TryGet", "ZnodeCache.GetChildren", "JobSchedule.Every",
         "JobSchedule.GetNextTick", "CronSchedule.Parse", "CronSchedule.GetNextTick", "DistributedLockFactory.Get",
         "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick", "CronSchedule.FindTimeZone",
-        "QueueItem.AddSuccessor",
+        "QueueItem.AddSuccessor", "RecurringJobServiceCollectionExtensions.AddRecurringJobs",
     ];
 
     // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.
