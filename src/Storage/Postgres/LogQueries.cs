@@ -47,7 +47,8 @@ internal static class LogQueries
         NpgsqlConnection connection, LogRow row, CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand(
-            $"SELECT true FROM log WHERE position = $1 AND checksum = $2 AND {DurableCommit.Condition} FOR NO KEY UPDATE", connection);
+            $"SELECT true FROM log WHERE position = $1 AND checksum = $2 AND {DurableCommit.Condition} FOR NO KEY UPDATE",
+            connection);
         command.Parameters.Add(PostgresValues.Number(row.Position));
         command.Parameters.Add(PostgresValues.Checksum(row.Checksum));
         using var warnings = new CommitWarnings(connection);
