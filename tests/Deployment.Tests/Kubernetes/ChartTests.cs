@@ -232,7 +232,7 @@ public sealed class ChartTests
     [InlineData("backup.enabled=true", false)]
     [InlineData("backup.enabled=true,backup.changes=true", true)]
     public async Task Changes_are_backed_up_if_requested(string setting, bool isSet) => Assert.Equal(
-        isSet, $"{Find(await RenderAsync("--set", setting), "StatefulSet")}".Contains("COORDINATION_BACKUP_CHANGES"));
+        isSet, $"{Find(await RenderAsync("--set", setting), "StatefulSet")}".Contains("--backup-changes=true"));
 
     [Fact]
     public async Task All_ports_listen_on_IPv6_if_requested()
