@@ -25,7 +25,9 @@ public sealed class CopyTests
         await copy.Silos[2].KillAsync();
         string mixed = $"{original.LineOf(0)},{original.LineOf(1)},{copy.LineOf(2)}";
         await using var calling = Launch(copy, 2, mixed);
-        await calling.ExpectOutputAsync("knows this data folder at another address");
+        // With the longer log, the copy finds the fork itself. Otherwise it names the objection of the original.
+        string[] causes = ["has committed other writes than this server", "knows this data folder at another address"];
+        await Wait.UntilAsync(() => causes.Any(cause => calling.Output.Contains(cause)), () => calling.Output);
         await ExpectFindingAsync(original.Silos[0], $"coordination ensemble add {copy.LineOf(2)}");
         await original.HealthyRolesAsync(0);
         Assert.DoesNotContain("damaged", original.Output);
