@@ -118,8 +118,6 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         _settings.AddCoordination(client, _path, Soon);
         await client.SetAclAsync($"{_path}/db", Unreadable.Acl);
         await client.SetDataAsync($"{_path}/db", "1");
-        // The stream reports its progress now, and nothing when the check is due.
-        client.Changes.RequestProgress();
         await Wait.UntilAsync(() => _log.Warnings.Any(warning => warning.Contains($"Cannot read {_path}/db of")));
         Assert.Equal(("0", "0"), (_settings["db"], _settings["db:host"]));
         await client.SetAclAsync($"{_path}/db", [new(Permissions.All, OwnIdentity)]);
