@@ -97,6 +97,7 @@ internal static partial class WaitingServer
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Answering only health checks until this server has joined its ensemble")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "Answering only health checks until this server has joined its ensemble")]
     private static partial void LogWaiting(ILogger logger);
 }
