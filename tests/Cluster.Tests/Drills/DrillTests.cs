@@ -24,7 +24,7 @@ public sealed class DrillTests(ITestOutputHelper output)
     private const string DataFolder = "/var/lib/private/coordination";
 
     [Fact]
-    public Task Ensemble_is_restored_in_six_steps() => Timing.RepeatOnceAsync(async () =>
+    public async Task Ensemble_is_restored_in_six_steps()
     {
         string[] steps = Regex.Split(await DocumentationPage.ReadBlockAsync(Page, "# 1."), @"(?m)^# \d\..*\n")[1..];
         Assert.Equal(6, steps.Length);
@@ -42,10 +42,10 @@ public sealed class DrillTests(ITestOutputHelper output)
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.StartAgainAsync()));
         await Wait.UntilAsync(async () => (await site.RunAsync(steps[5])).ExitCode == 0, () => ensemble.Output);
         await CheckAsync(site, ensemble, disaster, log, report);
-    });
+    }
 
     [Fact]
-    public Task Silos_on_PostgreSQL_are_restored_into_a_new_database() => Timing.RepeatOnceAsync(async () =>
+    public async Task Silos_on_PostgreSQL_are_restored_into_a_new_database()
     {
         using var site = new SecuredSite();
         var options = site.Options with { ForwardsWrites = true };
@@ -63,7 +63,7 @@ public sealed class DrillTests(ITestOutputHelper output)
         string report = await RunAsync(site, Regex.Replace(restore, "'Host=.*'", $"'{cluster.Database.ConnectionString}'"));
         await Task.WhenAll(cluster.AddSiloAsync(), cluster.AddSiloAsync(), cluster.AddSiloAsync());
         await CheckAsync(site, cluster, disaster, log, report);
-    });
+    }
 
     private static async Task<Disaster> LoseAllAsync(SecuredSite site, ITestCluster cluster)
     {
@@ -151,7 +151,7 @@ public sealed class DrillTests(ITestOutputHelper output)
             .Append(disaster.Timestamp).Min();
         var loss = Stopwatch.GetElapsedTime(firstLost, disaster.Timestamp);
         output.WriteLine($"{report}{log.Count} rows were written, and the last {loss.TotalSeconds:0.0} s are lost");
-        Timing.ExpectAtMost(loss, 2 * SecuredSite.Interval);
+        Assert.InRange(loss, TimeSpan.Zero, 2 * SecuredSite.Interval);
     }
 
     private sealed record Disaster(long Timestamp, DrillLoad Load, Raw.ConnectParameters Session);
