@@ -38,8 +38,11 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         _database = await PostgresDatabase.OpenAsync(
             connectionString, Options.Cluster, SiloStore.GenesisOf(Options), Genesis.Znodes(Options.FirstFormatLevel),
             Options[KnownOptions.DatabaseAssumeDurable], cancellationToken).WaitAsync(cancellationToken);
-        return await SiloStore.PrepareAsync(
-            _database, () => SiloStore.BeginAtAsync(_database, Options.FirstZxid, cancellationToken));
+        return await SiloStore.PrepareAsync(_database, async () =>
+        {
+            await _database.TryEnableCompressionAsync(cancellationToken);
+            await SiloStore.BeginAtAsync(_database, Options.FirstZxid, cancellationToken);
+        });
     }
 
     // Orleans' own generations count seconds. After the clock was set back, it would take a new start for the older one.

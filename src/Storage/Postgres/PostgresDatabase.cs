@@ -167,6 +167,13 @@ internal sealed class PostgresDatabase : IDataStore
         },
         cancellationToken);
 
+    /// <inheritdoc cref="ColumnCompression.TryEnableAsync"/>
+    /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
+    public ValueTask<bool> TryEnableCompressionAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
+        "cannot enable compression",
+        connection => ColumnCompression.TryEnableAsync(connection, cancellationToken),
+        cancellationToken);
+
     /// <summary>Allocates a generation for a silo: at least <paramref name="min"/>, and above all earlier ones.</summary>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public ValueTask<int> TakeSiloGenerationAsync(string cluster, int min, CancellationToken cancellationToken) =>
