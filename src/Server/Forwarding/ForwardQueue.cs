@@ -13,12 +13,14 @@ internal sealed class ForwardQueue(PipelineGate gate, PipelineCapacity capacity,
     /// <summary>Called under the gate when there are requests to take, or the pipeline is stopped. It must not block.</summary>
     public Action Wake { get; set; } = static () => { };
 
-    public bool IsEmpty
+    public bool IsEmpty => Count == 0;
+
+    public int Count
     {
         get
         {
             lock (gate)
-                return _writes.Count == 0;
+                return _writes.Count;
         }
     }
 

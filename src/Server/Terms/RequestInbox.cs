@@ -13,8 +13,12 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
     private readonly Dictionary<Guid, Sender> _senders = [];
     private List<byte[]> _ready = [];
     private long _bytes;
+    private int _readyRequests;
 
     public Guid Term => term;
+
+    /// <summary>The number of new requests in the messages that <see cref="Take"/> would return.</summary>
+    public int ReadyRequests => Volatile.Read(ref _readyRequests);
 
     /// <param name="encoded">A <see cref="ForwardMessage"/>.</param>
     /// <exception cref="Protocol.MalformedRecordException">The message is malformed.</exception>
@@ -38,6 +42,7 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
                     _ready.Add(next.Encoded);
                 else
                     _bytes -= next.Encoded.Length;
+                _readyRequests += (int)Math.Max(0, next.End - sender.Next);
                 sender.Next = Math.Max(sender.Next, next.End);
             }
         }
@@ -51,6 +56,7 @@ internal sealed class RequestInbox(Guid term, Action wake, long maxBytes)
             if (_ready.Count == 0)
                 return [];
             (var taken, _ready) = (_ready, []);
+            _readyRequests = 0;
             _bytes -= taken.Sum(static message => (long)message.Length);
             return taken;
         }

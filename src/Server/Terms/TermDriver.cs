@@ -152,7 +152,7 @@ internal sealed partial class TermDriver
     private bool Run(RowCommitter committer, Action wake, Action<TimeSpan> wait)
     {
         var (term, inbox) = (_joinedLast = _term, _endpoint.Inbox);
-        var link = new TermLink(term, inbox, _caller);
+        var link = new TermLink(term, inbox, _caller, _time);
         using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, _rules, _time, _logger);
         _times.Began();
         _decisionWait.Observe(TimeSpan.Zero);
@@ -212,7 +212,7 @@ internal sealed partial class TermDriver
         // Before the received rows are taken, so that a row that arrives in between is no gap.
         long known = _pipeline.Batches.TakeCatchUp();
         if (link.Rows.Count > 0)
-            Commit(committer, link.Rows, forwarder);
+            Commit(committer, link, forwarder);
         while (_caller.TakeAfter(_replica.Tail.Position) is { } row && _rules.Follows(row, _replica.Tail))
             forwarder.Apply(row);
         if (known > _replica.LastZxid)
@@ -223,7 +223,7 @@ internal sealed partial class TermDriver
         else if (!link.IsWriter && _times.TryProbe(waited))
             Probe(committer, link);
         if (_replica.Tail == applied)
-            wait(longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
+            wait(link.Pacing?.Left ?? (longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest));
     }
 
     private void Probe(RowCommitter committer, TermLink link)
@@ -233,12 +233,15 @@ internal sealed partial class TermDriver
     }
 
     // If the append loses, the rows are dropped, and another row has ended the term.
-    private void Commit(RowCommitter committer, List<LogRow> rows, Forwarder forwarder)
+    private void Commit(RowCommitter committer, TermLink link, Forwarder forwarder)
     {
+        var (rows, began) = (link.Rows, _time.GetTimestamp());
         if (_rules.PublishesBeforeCommit)
             _endpoint.Feeds.Publish(rows);
         if (committer.TryAppend(_ => rows))
         {
+            long bytes = rows.Sum(static row => (long)row.Body.Length);
+            link.Pacing?.Committed(_time.GetElapsedTime(began), bytes, _pipeline.Forwarded.Count);
             _endpoint.Feeds.Publish(rows);
             rows.ForEach(forwarder.Apply);
         }

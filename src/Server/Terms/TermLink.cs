@@ -5,7 +5,7 @@ namespace Coordination.Server.Terms;
 /// <summary>Connects a <see cref="Forwarding.Forwarder"/> to the log grain for one term. The <see cref="TermDriver"/> commits and
 /// applies the rows between its steps.</summary>
 /// <param name="inbox">The requests of all silos, if this silo is the writer; otherwise null.</param>
-internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller) : ILeaderLink
+internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller, TimeProvider time) : ILeaderLink
 {
     // The forwarder sees no other term.
     private const long OnlyTerm = 1;
@@ -15,6 +15,9 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
 
     /// <remarks>The driver ends the term instead, which decides all requests.</remarks>
     public TimeSpan RequestTimeout => TimeSpan.MaxValue;
+
+    /// <summary>Null unless this silo is the writer.</summary>
+    public TermPacing? Pacing { get; } = inbox is null ? null : new TermPacing(inbox, time);
 
     public bool IsWriter => inbox is not null;
 
@@ -30,7 +33,7 @@ internal sealed class TermLink(Guid id, RequestInbox? inbox, GrainCaller caller)
 
     public PollResult Poll(LogTail applied) => new(
         new LogRange([], ReachesTail: true), new LeaderRoute(OnlyTerm, Connection: 0),
-        inbox is null ? null : new LeaderNews(OnlyTerm, applied, inbox.Take()));
+        Pacing is null ? null : new LeaderNews(OnlyTerm, applied, Pacing.TakeIfDue()));
 
     public void Forward(long term, byte[] requests)
     {

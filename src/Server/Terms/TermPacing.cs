@@ -1,0 +1,55 @@
+using Coordination.Server.Writing;
+using Coordination.Storage;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>Leaves requests in the writer's inbox until the clients that the last append has answered have written again, for the
+/// reason of <see cref="CommitPacing"/>. The writer holds no lock meanwhile.</summary>
+internal sealed class TermPacing(RequestInbox inbox, TimeProvider time)
+{
+    private const int MaxWaitMilliseconds = 4;
+
+    private readonly CommitPacing _pacing = new();
+    // The requests since the last append, those that it has answered, and those that had missed it.
+    private int _taken;
+    private int _answered;
+    private int _missed;
+    private long _committedAt;
+    private TimeSpan _wait;
+
+    /// <summary>The rest of the wait, in the whole milliseconds that a thread can wait; null if there is no wait.</summary>
+    public TimeSpan? Left => _wait == TimeSpan.Zero
+        ? null
+        : TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_wait - time.GetElapsedTime(_committedAt)).TotalMilliseconds)));
+
+    /// <summary>Call it before the clients are answered.</summary>
+    /// <param name="unsent">The requests of this silo that are not in the inbox yet.</param>
+    public void Committed(TimeSpan append, long bytes, int unsent)
+    {
+        _answered = _taken;
+        _taken = 0;
+        _missed = inbox.ReadyRequests + unsent;
+        _committedAt = time.GetTimestamp();
+        // The time of a large append is that of its bytes, which a shared flush does not save.
+        var usual = bytes < LogRow.FullBodyLength / 2 ? _pacing.FindWait(append) : TimeSpan.Zero;
+        // The clients of other silos also need a round trip between the silos.
+        _wait = usual == TimeSpan.Zero
+            ? TimeSpan.Zero
+            : TimeSpan.FromMilliseconds(Math.Min(MaxWaitMilliseconds, append.TotalMilliseconds * 3 / 4));
+    }
+
+    public IReadOnlyList<byte[]> TakeIfDue()
+    {
+        if (Left is { } left)
+        {
+            int arrived = inbox.ReadyRequests - _missed;
+            if (arrived < _answered && left > TimeSpan.Zero)
+                return [];
+            _pacing.Waited(_answered, arrived);
+            _wait = TimeSpan.Zero;
+        }
+        // A request that arrives in between is not counted, which only shortens the next wait.
+        _taken += inbox.ReadyRequests;
+        return inbox.Take();
+    }
+}
