@@ -22,8 +22,8 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
 
     private bool IsBehind => _through < _read?.Until;
 
-    // A silo counts a change that an ACL hides as reported, and so sends no progress until the next write. A new stream always
-    // reports how far it has come, so one restart for each read suffices.
+    // A silo of 0.4.0 counts a change that an ACL hides as reported, and so sends no progress until the next write. A new stream
+    // always reports how far it has come, so one restart for each read suffices.
     private bool IsStalled => IsBehind && _readAt is { } time && client.TimeProvider.GetElapsedTime(time) > s_maxCatchUp;
 
     internal async Task FollowAsync(CancellationToken cancellationToken)

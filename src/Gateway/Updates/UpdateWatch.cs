@@ -29,7 +29,8 @@ internal sealed class UpdateWatch(
     private readonly CancellationTokenSource _stopped = new();
 
     // All fields below are guarded by the outbox's gate.
-    // Every update up to this zxid was sent.
+    // Every update up to this zxid was sent. A live batch does not advance it: ACLs can hide the whole batch,
+    // and a client that merges several watches then waits for the progress of this one.
     private long _sentThrough = after;
     private Stage _stage;
     private List<UpdateBatch> _buffer = [];
@@ -109,7 +110,6 @@ internal sealed class UpdateWatch(
             if (_stage == Stage.Live && KeepsUp())
             {
                 _outbox.Events.Add(batch, place, number, watcher);
-                _sentThrough = batch.Zxid;
                 channel.EventsAdded();
             }
             else if (_stage == Stage.Joining && memory.HasRoomForLag(_buffer.Count, _bufferedBytes))

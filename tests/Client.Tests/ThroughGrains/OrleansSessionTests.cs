@@ -146,6 +146,23 @@ public sealed class OrleansSessionTests(Servers servers) : ClientTest(servers), 
     }
 
     [Fact]
+    public async Task Hidden_change_of_one_path_does_not_delay_another_path()
+    {
+        // Any later write would end the delay, so the silo has no other client.
+        await using var silo = await SiloInProcess.StartAsync(FreePort.Take());
+        await using var session = await OrleansSession.OpenAsync(silo.Grains);
+        var observer = new Observer();
+        await session.Znode("/shown").SubscribeAsync(observer);
+        await session.Znode("/hidden").SubscribeAsync(observer);
+
+        var unreadable = new ZnodeCreation(null, CreateMode.Persistent, [new Acl(Permissions.Write, Identity.Anyone)]);
+        var multi = await session.CommitAsync(
+            ZnodeOperation.Create("/hidden", unreadable), ZnodeOperation.Create("/shown", new ZnodeCreation(null)));
+
+        Assert.Equal(new ZnodeEvent(WatchEventType.NodeCreated, "/shown", multi.Zxid), await observer.NextAsync());
+    }
+
+    [Fact]
     public async Task Watch_reports_a_zxid_that_the_log_does_not_have()
     {
         var change = await _session.WatchAsync(["/a", "/b"], long.MaxValue - 1).FirstAsync().AsTask().WaitAsync(Soon);
