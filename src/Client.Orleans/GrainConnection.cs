@@ -18,6 +18,8 @@ internal sealed class GrainConnection : ITransportConnection
     private static readonly TimeSpan s_maxGathering = TimeSpan.FromMilliseconds(2);
     // On a narrow link, further calls would only wait behind each other until their timeout.
     private static readonly TimeSpan s_maxRoundTrip = TimeSpan.FromMilliseconds(500);
+    // The response to a send may never come if its silo has died.
+    private static readonly TimeSpan s_maxWaitForLastBytes = TimeSpan.FromSeconds(1);
 
     private readonly IConnectionGrain _grain;
     private readonly ChunkOrder _order = new();
@@ -27,6 +29,8 @@ internal sealed class GrainConnection : ITransportConnection
     private Exception? _failure;
     private long _lastNumber;
     private long _lastReceive;
+    // The sends whose responses have not been delivered.
+    private int _pendingSends;
     // Changed under the lock of _order.
     private int _receivers = 1;
     private volatile bool _isNear;
@@ -77,6 +81,7 @@ internal sealed class GrainConnection : ITransportConnection
 
     private async Task SendAsync(ConnectionChunk chunk)
     {
+        Interlocked.Increment(ref _pendingSends);
         try
         {
             long began = Stopwatch.GetTimestamp();
@@ -92,6 +97,10 @@ internal sealed class GrainConnection : ITransportConnection
         {
             TryClose(exception);
         }
+        finally
+        {
+            Interlocked.Decrement(ref _pendingSends);
+        }
     }
 
     private async Task ReceiveAllAsync()
@@ -105,6 +114,9 @@ internal sealed class GrainConnection : ITransportConnection
                 // This can overtake the last bytes, which another call then brings.
                 if (chunk == ConnectionChunk.Gone && AdjustReceivers(isBulk: false) < 0)
                     return;
+                // A send can bring them, too, as with a rejected login. It then closes the connection during this wait.
+                if (chunk == ConnectionChunk.Gone && Volatile.Read(ref _pendingSends) > 0)
+                    await Task.Delay(s_maxWaitForLastBytes).ConfigureAwait(false);
                 bool isBulk =
                     chunk.Bytes?.Length >= ConnectionChunk.MostBytes / 4 && Stopwatch.GetElapsedTime(began) < s_maxRoundTrip;
                 await DeliverAsync(chunk).ConfigureAwait(false);

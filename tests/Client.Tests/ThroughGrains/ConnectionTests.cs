@@ -104,6 +104,25 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
     }
 
     [Fact]
+    public async Task Rejected_login_arrives_although_the_end_of_the_connection_overtakes_it()
+    {
+        using var folder = new TemporaryDirectory();
+        await File.WriteAllTextAsync(folder.Combine("users"), "billing:secret\n");
+        await using var silo = await SiloInProcess.StartAsync(FreePort.Take(), "--sasl-users-file", folder.Combine("users"));
+        var calls = new UnreliableCalls(silo)
+        {
+            PassChunk = static async call =>
+            {
+                var response = await call();
+                await Task.Delay(Wait.Short * 4);
+                return response;
+            },
+        };
+        var options = calls.Connect(Options("/")) with { Sasl = new("billing", "wrong") };
+        await Assert.ThrowsAsync<AuthenticationFailedException>(() => ConnectAsync(options));
+    }
+
+    [Fact]
     public async Task Connection_has_no_ip_identity()
     {
         await using var client = await ConnectAsync(ServerKind.Grains);
