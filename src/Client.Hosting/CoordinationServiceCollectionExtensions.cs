@@ -43,6 +43,7 @@ public static class CoordinationServiceCollectionExtensions
         if (services.TryRegister(connectionString))
         {
             CloseBeforeOrleansClient(services);
+            services.AddSingleton(new ApplicationConnection(connectionString, configure));
             services.AddSingleton<ICoordinationClient>(provider =>
             {
                 provider.GetService<IgnoredClients>()?.Report();

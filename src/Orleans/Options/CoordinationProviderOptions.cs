@@ -11,8 +11,8 @@ public abstract class CoordinationProviderOptions
     {
     }
 
-    /// <summary>The servers, <c>host:port,host:port/chroot</c>, for a separate client with the default options. Providers with the
-    /// same string share that client.</summary>
+    /// <summary>The servers, <c>host:port,host:port/chroot</c>, for a separate client. Providers with the same string share it.
+    /// It has the options of the application's client if that has the same string, and otherwise the defaults.</summary>
     public string? ConnectionString { get; set; }
 
     /// <summary>The key with which the application has registered the client.</summary>

@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -41,6 +42,7 @@ internal sealed class RecordStores(IServiceProvider services) : IAsyncDisposable
             ConnectionString = servers,
             LoggerFactory = services.GetService<ILoggerFactory>(),
         };
+        options = services.GetService<ApplicationConnection>()?.Apply(services, options) ?? options;
         try
         {
             lock (_clients)

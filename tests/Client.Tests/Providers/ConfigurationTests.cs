@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
 using System.Text;
+using Coordination.Client.Hosting;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -152,6 +153,31 @@ public sealed class ConfigurationTests(Servers servers) : ProviderTest(servers)
         await owner.SetAclAsync((await LeavesAsync(owner, "/apps/shop"))[0], [new(Permissions.Admin, new Identity("auth", ""))]);
         Assert.Contains("NoAuth", (await Assert.ThrowsAsync<OrleansException>(() => application.Reminders.ReadRows(0, 0))).Message);
         await note.ClearAsync();
+    }
+
+    [Theory]
+    [InlineData("own", "", "digest")]
+    [InlineData("other", "", "world")]
+    [InlineData("own", "/moved", "world")]
+    public async Task Only_the_connection_string_of_the_application_gets_its_login_and_ACL(string name, string move, string scheme)
+    {
+        string address = HostAndPort(ServerKind.Silo) + Root;
+        Credential[] login = [Credential.Digest("shop", "secret")];
+        var application = Own(new Application(
+            silo => silo.Services.AddCoordination("Name=own", options => options with
+            {
+                ConnectionString = options.ConnectionString + move,
+                Credentials = login,
+                DefaultAcl = [new(Permissions.All, new Identity("auth", ""))],
+            }),
+            $"--ConnectionStrings:own={address}/own", $"--ConnectionStrings:other={address}/other",
+            Storage + "ProviderType=Coordination", Storage + $"ConnectionName={name}"));
+
+        await new StoredNote(application.Storage).WriteAsync("text");
+
+        var owner = Own(new CoordinationClient(Options(ServerKind.Silo, Root) with { Credentials = login }));
+        string state = Assert.Single(await LeavesAsync(owner, $"/{name}/orleans"));
+        Assert.Equal(scheme, Assert.Single((await owner.GetAclAsync(state)).Entries).Identity.Scheme);
     }
 
     [Fact]
