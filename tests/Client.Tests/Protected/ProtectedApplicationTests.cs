@@ -1,5 +1,6 @@
 using System.Reflection;
 using Coordination.Client.Tests.Hosting;
+using Coordination.Client.Tests.Jobs.Firing;
 using Coordination.Client.Tests.Providers;
 using Coordination.Protocol;
 using Xunit.Sdk;
@@ -46,7 +47,8 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
 
     private static IEnumerable<Case> FindCases() =>
         from type in typeof(ClientTest).Assembly.GetExportedTypes()
-        where type.IsSubclassOf(typeof(ClientTest)) && !type.IsAbstract && !s_leftOut.Contains(type.Name)
+        where type.IsSubclassOf(typeof(ClientTest)) || type == typeof(FiringTests)
+        where !type.IsAbstract && !s_leftOut.Contains(type.Name)
         where s_folders.Intersect(type.Namespace!.Split('.')).Any() || s_providers.Contains(type)
         from method in type.GetMethods()
         where method.IsDefined(typeof(FactAttribute)) && !s_leftOut.Contains(method.Name) && !HasLength(method, "release")
@@ -117,8 +119,7 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
     private async Task RunAsync(Case test, TestApplication application)
     {
         TestApplication.Current.Value = application;
-        var constructor = test.Method.ReflectedType!.GetConstructors().Single();
-        object instance = constructor.Invoke(constructor.GetParameters().Length == 1 ? [_servers] : [_servers, output]);
+        object instance = Create(test.Method.ReflectedType!);
         var lifetime = instance as IAsyncLifetime;
         await (lifetime?.InitializeAsync() ?? Task.CompletedTask);
         try
@@ -134,6 +135,15 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
             await (lifetime?.DisposeAsync() ?? Task.CompletedTask);
             (instance as IDisposable)?.Dispose();
         }
+    }
+
+    private object Create(Type type)
+    {
+        // The tests of Quartz.NET 4 compile this class, too, so it is no ClientTest.
+        if (type == typeof(FiringTests))
+            return new FiringTests(new() { Application = Options(ServerKind.Silo, NewPath()) });
+        var constructor = type.GetConstructors().Single();
+        return constructor.Invoke(constructor.GetParameters().Length == 1 ? [_servers] : [_servers, output]);
     }
 
     private sealed record Case(string Name, MethodInfo Method, object[] Arguments);

@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests.Jobs.Firing;
 [Trait("Length", "long")]
 public sealed class FiringTests(FiringTests.Server server) : IClassFixture<FiringTests.Server>, IAsyncLifetime
 {
-    private readonly string _servers = $"{server.Silo.HostAndPort}/test-{Guid.NewGuid():n}";
+    private readonly CoordinationClientOptions _options = server.NewApplication();
     private readonly List<QuartzInstance> _instances = [];
     private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -281,13 +281,19 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
     private async Task<QuartzInstance[]> StartAsync(int count, int threads = 10, QuartzRecovery recovery = default)
     {
         for (int i = 0; i < count; i++)
-            _instances.Add(await QuartzInstance.StartAsync(_servers, threads, recovery));
+            _instances.Add(await QuartzInstance.StartAsync(_options, threads, recovery));
         return [.. _instances];
     }
 
     public sealed class Server : IAsyncLifetime
     {
         public SiloProcess Silo { get; private set; } = null!;
+
+        /// <summary>The options of an application on another server, for a fixture that is not started.</summary>
+        public CoordinationClientOptions? Application { get; init; }
+
+        public CoordinationClientOptions NewApplication() =>
+            Application ?? new() { ConnectionString = $"{Silo.HostAndPort}/test-{Guid.NewGuid():n}" };
 
         public async Task InitializeAsync() => Silo = await SiloProcess.StartAsync();
 

@@ -14,10 +14,11 @@ public sealed class QuartzInstance(IScheduler scheduler, CoordinationClient? cli
 
     public Func<IJobExecutionContext, Task> Work { get; set; } = static _ => Task.CompletedTask;
 
-    /// <param name="servers">The connection string; null for plain Quartz.NET.</param>
+    /// <param name="options">The options of the client; null for plain Quartz.NET.</param>
     /// <param name="threads">The size of the thread pool.</param>
     /// <param name="recovery">The rule for recovery.</param>
-    public static async Task<QuartzInstance> StartAsync(string? servers, int threads = 10, QuartzRecovery recovery = default)
+    public static async Task<QuartzInstance> StartAsync(
+        CoordinationClientOptions? options, int threads = 10, QuartzRecovery recovery = default)
     {
         var settings = new System.Collections.Specialized.NameValueCollection
         {
@@ -32,8 +33,8 @@ public sealed class QuartzInstance(IScheduler scheduler, CoordinationClient? cli
 #else
         var scheduler = await new Quartz.Impl.StdSchedulerFactory(settings).GetScheduler();
 #endif
-        var instance = new QuartzInstance(scheduler, servers is null ? null : await CoordinationClient.ConnectAsync(servers));
-        if (servers is not null)
+        var instance = new QuartzInstance(scheduler, options is null ? null : await CoordinationClient.ConnectAsync(options));
+        if (options is not null)
             scheduler.UseCoordination(instance.Client, recovery);
         scheduler.Context[nameof(QuartzInstance)] = instance;
         await scheduler.Start();
