@@ -5,7 +5,8 @@ namespace Coordination.WebConsole.Tests.Browser;
 /// <summary>Jobs in each state, and a group of partitions with two running members.</summary>
 internal sealed class SampleSchedulers(CoordinationClient client, string root) : IAsyncDisposable
 {
-    public const string Failure = "<b>Connection refused (db2.example.org:5432)";
+    // A page that does not escape this text loses the address as a tag.
+    public const string Failure = "Connection refused by <db2.example.org:5432>";
     public const string NightFailure = "orders.csv has not arrived";
 
     private static readonly JobSchedule s_daily = JobSchedule.Every(TimeSpan.FromDays(1));
