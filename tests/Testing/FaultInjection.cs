@@ -69,6 +69,9 @@ public sealed class FaultInjection : IDisposable
     public void Fail(FileCalls calls, string pattern, int count = All, int after = 0) =>
         Control(calls, InputOutputError, pattern, count, after);
 
+    /// <summary>Makes calls wait until <see cref="Heal"/>. They count as <see cref="Hits"/>.</summary>
+    public void Hang(FileCalls calls, string pattern) => Control(calls, error: 0, pattern, All, 0);
+
     /// <summary>Ends the faults.</summary>
     public void Heal() => File.Delete(ControlFile);
 

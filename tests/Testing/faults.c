@@ -4,7 +4,7 @@
  * FAULTS_CONTROL  the path of the control file. Its text is "NUMBER CALLS ERRNO AFTER COUNT PATTERN":
  *   NUMBER   distinguishes the fault from earlier ones
  *   CALLS    the kinds of the failing calls, separated by commas: read, write, flush, rename
- *   ERRNO    their error
+ *   ERRNO    their error. With 0 they wait until the control file is deleted, and then succeed
  *   AFTER    how many matching calls succeed first
  *   COUNT    how many fail then; -1 means all. Calls are counted over all processes, so a restart does not repeat the fault
  *   PATTERN  an extended pattern of fnmatch for the whole path. A rename matches with either of its paths
@@ -80,6 +80,8 @@ static int error_of(const char *call, int file, const char *path)
         return 0;
     snprintf(text, sizeof text, "%s %.900s\n", call, path);
     append(".hits", text);
+    while (error == 0 && access(control, F_OK) == 0)
+        usleep(20000);
     return error;
 }
 

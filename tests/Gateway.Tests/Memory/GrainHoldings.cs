@@ -38,6 +38,14 @@ internal static class GrainHoldings
             await Task.WhenAll(names.Select(name => sequencer.TakeAsync(name, 1)));
     }
 
+    public static async Task<List<IClusterClient>> ConnectAllAsync(MemoryLoad load, IPEndPoint? gateway = null)
+    {
+        var clients = new List<IClusterClient>();
+        for (int i = 0; i < Math.Min(MaxHosts, load.Shape.Clients); i++)
+            clients.Add(await ConnectAsync(load, gateway));
+        return clients;
+    }
+
     private static async Task<IClusterClient> ConnectAsync(MemoryLoad load, IPEndPoint? gateway = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -108,14 +116,11 @@ internal static class GrainHoldings
     {
         await load.CreateAllAsync();
         var link = new TcpProxy(load.Silo.Gateway);
-        int hosts = Math.Min(MaxHosts, load.Shape.Clients);
-        var clients = new List<IClusterClient>();
-        for (int i = 0; i < hosts; i++)
-            clients.Add(await ConnectAsync(load, link.EndPoint));
+        var clients = await ConnectAllAsync(load, link.EndPoint);
         link.SilenceAnswers();
         foreach (var grains in clients)
         {
-            foreach (string path in load.Paths.Take(MaxCalls / hosts))
+            foreach (string path in load.Paths.Take(MaxCalls / clients.Count))
                 _ = read(grains, path);
         }
         load.AtEnd(() => link.DisposeAsync().AsTask());

@@ -13,8 +13,12 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     // Pools release unused buffers gradually. After the largest responses to Orleans clients, that takes about four minutes.
     private static readonly TimeSpan s_maxTimeInPools = TimeSpan.FromMinutes(8);
 
+    // These hold memory only while an injected delay has its effect. Without that, they would pass whatever the silo counts.
+    private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_delayedRows =
+        WriteHoldings.All.Concat(BackupHoldings.All).ToDictionary();
+
     private static readonly Dictionary<string, Func<MemoryLoad, Task>> s_rows =
-        ConnectionHoldings.All.Concat(GrainHoldings.All).Concat(HttpHoldings.All).ToDictionary();
+        ConnectionHoldings.All.Concat(GrainHoldings.All).Concat(HttpHoldings.All).Concat(s_delayedRows).ToDictionary();
 
     private static readonly Dictionary<string, LoadShape> s_shapes = new()
     {
@@ -59,6 +63,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
         string figures = $"{name}: the heap has grown by {grown >> 10} kB, and {counted >> 10} kB are counted";
         output.WriteLine(figures);
         Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+        if (s_delayedRows.ContainsValue(hold))
+            Assert.True(grown > Allowance, $"the row holds too little to fail. {figures}");
         return (countedBefore, heapBefore);
     }
 

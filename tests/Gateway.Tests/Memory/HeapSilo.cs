@@ -5,31 +5,37 @@ using Coordination.Server.Memory;
 namespace Coordination.Gateway.Tests.Memory;
 
 /// <summary>A silo with the chart's heap and default limits, whose heap and accounts can be measured.</summary>
-public sealed class HeapSilo : RunningSilo
+public sealed class HeapSilo : RunningSilo, IDisposable
 {
     public const int SessionTimeout = 300_000;
+    public const string Superuser = "super:test";
 
     private readonly HeapProbe _probe;
+    private readonly FaultInjection? _disk;
     private readonly HttpClient _http;
 
     public HeapSilo()
-        : this(new HeapProbe(), FreePort.Take(), FreePort.Take())
+        : this(new HeapProbe(), OperatingSystem.IsLinux() ? new FaultInjection() : null, FreePort.Take(), FreePort.Take())
     {
     }
 
-    private HeapSilo(HeapProbe probe, int httpPort, int gatewayPort)
+    private HeapSilo(HeapProbe probe, FaultInjection? disk, int httpPort, int gatewayPort)
         : base(new SiloOptions
         {
             NeedsNewProcess = true,
-            Environment = new Dictionary<string, string>(probe.Environment) { ["DOTNET_GCHeapHardLimit"] = $"{768 << 20:x}" },
+            Environment = new Dictionary<string, string>(probe.Environment.Concat(disk?.Environment.AsEnumerable() ?? []))
+            {
+                ["DOTNET_GCHeapHardLimit"] = $"{768 << 20:x}",
+            },
             Arguments =
             [
                 "--http-port", $"{httpPort}", "--gateway-port", $"{gatewayPort}", "--max-session-timeout", $"{SessionTimeout}",
-                "--log-grain", "true",
+                "--log-grain", "true", "--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
             ],
         })
     {
         _probe = probe;
+        _disk = disk;
         _http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}"), Timeout = Soon };
         Gateway = new IPEndPoint(IPAddress.Loopback, gatewayPort);
         Http = new IPEndPoint(IPAddress.Loopback, httpPort);
@@ -39,8 +45,16 @@ public sealed class HeapSilo : RunningSilo
 
     public IPEndPoint Http { get; }
 
+    public FaultInjection Disk => _disk ?? throw new SkipException("needs LD_PRELOAD of Linux");
+
     // Apache ZooKeeper, which can replace the silo, has no such accounts.
     public override Task InitializeAsync() => SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _disk?.Dispose();
+    }
 
     public Task<long> MeasureHeapAsync() => _probe.MeasureAsync();
 

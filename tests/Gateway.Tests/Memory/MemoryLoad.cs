@@ -11,7 +11,11 @@ namespace Coordination.Gateway.Tests.Memory;
 /// <param name="Size">The length of a value.</param>
 /// <param name="NameLength">The length of a znode's name.</param>
 /// <param name="Clients">The number of connections.</param>
-internal sealed record LoadShape(int Count, int Size, int NameLength, int Clients);
+internal sealed record LoadShape(int Count, int Size, int NameLength, int Clients)
+{
+    /// <summary>Returns how many names and values have 40 MB together, which the allowance for pools cannot hide.</summary>
+    public int CountToFill(int max) => Math.Min(max, (40 << 20) / (Size + NameLength));
+}
 
 /// <summary>The clients and the znodes of one test. Its end closes their sessions, and deletes the znodes.</summary>
 internal sealed class MemoryLoad(HeapSilo silo, LoadShape shape) : IAsyncDisposable
