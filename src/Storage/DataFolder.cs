@@ -212,7 +212,7 @@ internal sealed class DataFolder : IDataStore
         }
         else
         {
-            foreach (string left in Directory.EnumerateFiles(files.Folder, $"*{NewSuffix}*"))
+            foreach (string left in Directory.EnumerateFiles(files.Folder).Where(IsNewFile))
                 File.Delete(left);
             var incarnation = Guid.NewGuid();
             SqliteLog.Create(files.NewLog, incarnation);
@@ -222,6 +222,14 @@ internal sealed class DataFolder : IDataStore
         DiskSync.FlushFolder(files.Folder);
         DiskRename.Move(files.NewLog, files.Log);
         DiskSync.FlushFolder(files.Folder);
+    }
+
+    private static bool IsNewFile(string path)
+    {
+        string name = System.IO.Path.GetFileName(path);
+        return name == MemberFile.Name + NewSuffix
+            || name.StartsWith(LogFile.Name + NewSuffix, StringComparison.Ordinal)
+            || name.StartsWith(CheckpointFile.Name + NewSuffix, StringComparison.Ordinal);
     }
 
     private static bool IsIncomplete(Files files)
@@ -284,16 +292,16 @@ internal sealed class DataFolder : IDataStore
                 CheckpointFile.Format.CheckHeader(Checkpoint);
             if (hasLog || hasCheckpoint)
                 return;
+            // A repair has set both aside. Other files stay, such as the predecessors of a recovered folder.
+            if (MemberFile.Read(folder) is { Folder: 0 })
+                return;
             foreach (string entry in Directory.EnumerateFileSystemEntries(folder))
             {
                 string name = System.IO.Path.GetFileName(entry);
                 if (name == RemindersName)
                     throw new DataFolderException($"{Log} and {Checkpoint} are missing, but {name} shows that the folder had data");
                 // The root of a new volume contains lost+found.
-                if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name)
-                    && name is not (MemberFile.Name or MemberFile.Name + NewSuffix)
-                    && !name.StartsWith(LogFile.Name + NewSuffix, StringComparison.Ordinal)
-                    && !name.StartsWith(CheckpointFile.Name + NewSuffix, StringComparison.Ordinal))
+                if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name or MemberFile.Name) && !IsNewFile(entry))
                 {
                     throw new DataFolderException(
                         $"{folder} is neither empty nor a data folder of a coordination service: it contains {name}");

@@ -1,12 +1,14 @@
 using Coordination.Consensus;
 using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Simulation.Tests.Ensembles;
@@ -27,6 +29,20 @@ public sealed class FolderOpenerTests : IDisposable
         foreach (string file in Directory.GetFiles(_folder.Combine("damaged/1")))
             File.Copy(file, _folder.Combine(Path.GetFileName(file)), overwrite: true);
         Assert.NotEqual(id, await ReopenAsync());
+    }
+
+    [Theory]
+    [InlineData(PredecessorFile.Name)]
+    [InlineData(CheckpointShrinker.CopyName)]
+    [InlineData(DataFolder.RemindersName)]
+    [InlineData("secret.new")]
+    public async Task Other_file_stays_and_prevents_no_repair(string name)
+    {
+        var id = await JoinAsync(isOtherVoter: true);
+        File.WriteAllText(_folder.Combine(name), "kept");
+        File.WriteAllText(_folder.Combine("log.db"), "damaged");
+        Assert.NotEqual(id, await ReopenAsync());
+        Assert.Equal("kept", File.ReadAllText(_folder.Combine(name)));
     }
 
     [Fact]
