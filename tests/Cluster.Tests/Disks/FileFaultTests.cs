@@ -33,6 +33,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         (Transferred, Read | Write | Flush | Rename, Occasion.Transfer),
         ("*/accepted/*", Rename, Occasion.Transfer),
         ("*/damaged/*", Flush | Rename, Occasion.Repair),
+        ("*/predecessors", Read, Occasion.Recovery),
     ];
 
     /// <summary>When a server makes the call.</summary>
@@ -43,6 +44,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         FirstStart,
         Transfer,
         Repair,
+        Recovery,
     }
 
     [SiloTheory]
@@ -59,8 +61,8 @@ public sealed class FileFaultTests(ITestOutputHelper output)
             where file.Calls.HasFlag(call)
             from isLasting in (bool[])[false, true]
             from isOnAll in isEnsemble ? [false, true] : (bool[])[true]
-            // Damage on all servers needs the operator.
-            where !(isOnAll && file.When == Occasion.Repair)
+            // Damage on all servers needs the operator, and only one folder is recovered.
+            where !(isOnAll && file.When is Occasion.Repair or Occasion.Recovery)
             select new Row(file.Pattern, call, file.When, isLasting, isOnAll),
         ];
         var random = new Random(ClusterSettings.Seed);
@@ -71,6 +73,46 @@ public sealed class FileFaultTests(ITestOutputHelper output)
             int victim = random.Next(service.Silos.Count);
             output.WriteLine($"{DateTime.UtcNow:T} {row}, silo {victim}");
             await RunAsync(service, row, victim);
+        }
+    }
+
+    [SiloFact]
+    public async Task Silo_continues_if_the_copy_for_shrinking_fails()
+    {
+        const string copy = "shrinking.tmp*";
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        string checkpoint = Path.Combine(silo.DataDirectory, "checkpoint.db");
+        disk.Fail(Write, $"*/{copy}");
+        await using (var leaking = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint))
+        {
+            leaking.KeepAlive(TimeSpan.FromSeconds(1));
+            for (int i = 0; i < 100; i++)
+                await leaking.CreateAsync($"/{i}", new byte[500_000]);
+            await Wait.UntilAsync(() => new FileInfo(checkpoint).Length > 20 << 20);
+            for (int i = 0; i < 100; i++)
+                await leaking.DeleteAsync($"/{i}");
+        }
+        await WriteAfterFailureAsync("/first");
+        // Without a restart, the next attempt is ten minutes later.
+        await silo.KillAsync();
+        disk.Fail(Read, $"*/{copy}");
+        await silo.StartAgainAsync();
+        await WriteAfterFailureAsync("/first/second");
+
+        await silo.KillAsync();
+        disk.Heal();
+        await silo.StartAgainAsync();
+        await Wait.UntilAsync(() => new FileInfo(checkpoint).Length < 1 << 20);
+        await using var reader = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        Assert.True((await reader.ExistsAsync("/first/second")).IsOk);
+
+        async Task WriteAfterFailureAsync(string path)
+        {
+            await silo.ExpectOutputAsync("Cannot return the unused space");
+            Assert.Empty(Directory.GetFiles(silo.DataDirectory, copy));
+            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+            Assert.True((await client.CreateAsync(path, null)).IsOk);
         }
     }
 
@@ -97,7 +139,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
                 "several starts fail",
                 () => Task.FromResult(service.Disks[victim].Hits >= FailingRepairs * FaultInjection.Once(Rename)));
         }
-        if (row is { IsLasting: true, IsOnAll: false, When: not Occasion.FirstStart })
+        if (row is { IsLasting: true, IsOnAll: false, When: not (Occasion.FirstStart or Occasion.Recovery) })
             await service.SuperviseUntilAsync("the majority serves during the fault", () => service.TryWriteAsync(other));
         if (row is { IsLasting: true, IsOnAll: true, Pattern: FaultInjection.Log, When: Occasion.Writes })
             Assert.False(await service.TryWriteAsync(other), "a write was acknowledged although no log can store it");
@@ -125,6 +167,9 @@ public sealed class FileFaultTests(ITestOutputHelper output)
                 break;
             case Occasion.Repair:
                 await service.DamageAsync(victim);
+                break;
+            case Occasion.Recovery:
+                await service.RecoverAsync(victim);
                 break;
         }
     }

@@ -135,6 +135,10 @@ public sealed class OutputFaultTests : IDisposable
             Assert.True((await writer.CreateAsync("/kept", null)).IsOk);
         await member.KillAsync();
         string recover = $"ensemble recover --data-dir '{member.DataDirectory}'";
+        foreach (var call in (FileCalls[])[Write, Flush])
+            Assert.Contains("predecessors", await AssertFailsAsync(member, recover, call, "*/predecessors", FaultInjection.All));
+        // The folder is still that of a member.
+        Assert.Equal(0, (await RunAsync(member, $"{recover} --dry-run")).ExitCode);
         foreach (var call in (FileCalls[])[Read, Write, Flush])
             await AssertFailsAsync(member, recover, call, FaultInjection.Log, FaultInjection.All);
 
@@ -177,6 +181,48 @@ public sealed class OutputFaultTests : IDisposable
             silo.LaunchAgain();
         }
         await silo.ExpectOutputAsync("Wrote the backup");
+    }
+
+    [SiloFact]
+    public async Task Failed_change_file_is_reported_and_leaves_no_gap()
+    {
+        const string changes = "*.changes*";
+        const string notWritten = "Cannot write a change file";
+        string backups = _folder.Combine("backups");
+        await using var silo = await StartAsync("--backup-dir", backups, "--backup-changes", "1s", "--backup-program", "/bin/true");
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        string path = "/shop";
+        Assert.True((await client.CreateAsync(path, null)).IsOk);
+        await silo.ExpectOutputAsync("The backup program has succeeded");
+        (FileCalls Call, string Pattern, string Message)[] faults =
+        [
+            (Write, changes, notWritten),
+            (Flush, changes, notWritten),
+            (Rename, changes, notWritten),
+            (Read, changes, "Cannot copy a change file"),
+            (Flush, backups, notWritten),
+        ];
+        foreach (var (call, pattern, message) in faults)
+        {
+            int reports = silo.Output.Split(message).Length;
+            _disk.Fail(call, pattern);
+            path += $"/{call}";
+            Assert.True((await client.CreateAsync(path, null)).IsOk);
+            await Wait.UntilAsync(() => silo.Output.Split(message).Length > reports, () => $"{path}: {silo.Output}");
+            _disk.Heal();
+            await Wait.UntilAsync(() => Directory.GetFiles(backups, "*.changes").Any(IsCopyOfPath), () => $"{path}: {silo.Output}");
+        }
+        Assert.Empty(Directory.GetFiles(backups, "*.tmp"));
+
+        // A read error is no damage: the next attempt can have all writes.
+        const string restore = "restore backups --data-dir out";
+        Assert.Contains(".changes", await AssertFailsAsync(silo, $"{restore} --accept-loss", Read, changes, FaultInjection.All));
+        Assert.False(Directory.Exists(_folder.Combine("out")));
+        Assert.Contains(": 11 znodes", (await RunAsync(silo, restore)).Text);
+
+        bool IsCopyOfPath(string file) =>
+            File.Exists($"{file}.copied") && File.ReadAllText(file).Contains(path, StringComparison.Ordinal);
     }
 
     [SiloFact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Coordination.Storage;
 using Coordination.Storage.Sqlite;
 
@@ -86,6 +87,21 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
         foreach (var silo in Silos)
             Directory.Delete(silo.DataDirectory, recursive: true);
         _acknowledged.Clear();
+    }
+
+    /// <summary>Kills all silos, gives the recovered folder to one of them, and empties the others.</summary>
+    internal async Task RecoverAsync(int founder)
+    {
+        await Task.WhenAll(Silos.Select(static silo => silo.KillAsync()));
+        string[] folders = [.. Silos.Select(static silo => silo.DataDirectory)];
+        var run = await ToolRun.RunAsync(
+            servers: "", ["ensemble", "recover", "-o", "json", .. folders.Select(static folder => $"--data-dir={folder}")]);
+        Assert.True(run.ExitCode == 0, run.Error);
+        string recovered = $"{JsonNode.Parse(run.Text)!["dataDir"]}";
+        foreach (string folder in folders.Where(folder => folder != recovered))
+            Directory.Delete(folder, recursive: true);
+        if (recovered != folders[founder])
+            Directory.Move(recovered, folders[founder]);
     }
 
     /// <summary>Kills a silo, and writes until the others have trimmed the rows that it needs.</summary>
