@@ -1,5 +1,7 @@
 using Coordination.Engine;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
+using Coordination.Ensemble.Servers;
 using Coordination.Server;
 using Coordination.Server.Backups;
 using Coordination.Storage;
@@ -37,6 +39,7 @@ public sealed class FolderRecoveryTests : IDisposable
         Assert.NotNull(state.Tree.Find("/kept"u8));
         Assert.Null(started.SqliteLog.ReadRaft());
         Assert.Null(MemberFile.Read(latest));
+        Assert.Equal(log.Ensemble, Assert.Single(PredecessorFile.Read(latest)!));
         Assert.False(started.SqliteLog.AllowsFounding);
     }
 
@@ -73,6 +76,44 @@ public sealed class FolderRecoveryTests : IDisposable
 
         await using var afterKill = Start(_folders.Copy(path));
         Assert.False(afterKill.SqliteLog.AllowsFounding);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(EnsembleState.MaxPredecessors)]
+    public void Random_damage_to_the_predecessors_is_an_error_or_leaves_valid_ids(int earlier)
+    {
+        var random = new Random(84);
+        string folder = Directory.CreateDirectory(_folders.NewPath()).FullName;
+        string file = Path.Combine(folder, PredecessorFile.Name);
+        var left = new EnsembleState(new Guid(NextBytes(16)), 1, [], 0, [])
+        {
+            Predecessors = [.. Enumerable.Range(0, earlier).Select(_ => new Guid(NextBytes(16)))],
+        };
+        PredecessorFile.Write(folder, left);
+        Assert.Equal(left.Lineage, PredecessorFile.Read(folder));
+        byte[] intact = File.ReadAllBytes(file);
+        for (int i = 0; i < 500; i++)
+        {
+            int start = random.Next(intact.Length);
+            int end = i % 4 == 0 ? intact.Length : start + random.Next(2);
+            File.Delete(file);
+            File.WriteAllBytes(file, [.. intact[..start], .. NextBytes(random.Next(3)), .. intact[end..]]);
+            try
+            {
+                var read = PredecessorFile.Read(folder)!;
+                Assert.InRange(read.Count, 1, left.Lineage.Count);
+                Assert.InRange(read.Except(left.Lineage).Count(), 0, 1);
+                // It would make each server with an empty folder a predecessor.
+                Assert.DoesNotContain(Guid.Empty, read);
+            }
+            catch (DataFolderException failure)
+            {
+                Assert.StartsWith($"{file} cannot be used", failure.Message, StringComparison.Ordinal);
+            }
+        }
+
+        byte[] NextBytes(int count) => [.. Enumerable.Range(0, count).Select(_ => (byte)random.Next(256))];
     }
 
     private static async Task RecoverAsync(string[] paths, bool endsSessions, bool allowsFounding)

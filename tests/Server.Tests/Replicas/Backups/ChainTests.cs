@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
@@ -157,6 +158,67 @@ public sealed class ChainTests : IAsyncLifetime
             File.WriteAllBytes(file, bytes);
             Assert.Throws<InvalidBackupException>(() => ChangeReader.Verify(file, default));
         }
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Random_fields_with_valid_checksums_give_an_error_or_consecutive_rows()
+    {
+        string file = Copies("*.changes")[0];
+        byte[] intact = File.ReadAllBytes(file);
+        var random = new Random(84);
+        int accepted = 0;
+        for (int i = 0; i < 500; i++)
+        {
+            byte[] bytes = [.. intact];
+            random.NextBytes(bytes.AsSpan(random.Next(ChangeHeader.Length + ChangeHeader.RowPrefixLength), random.Next(1, 9)));
+            // The file has one row. Its hash ends the file, and precedes the hash of the header.
+            long hash = ChangeHeader.Hash(bytes.AsSpan(ChangeHeader.Length..^sizeof(long)));
+            const int headerHash = ChangeHeader.Length - sizeof(long);
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(^sizeof(long)), hash);
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(headerHash - sizeof(long)), hash);
+            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(headerHash), ChangeHeader.Hash(bytes.AsSpan(0, headerHash)));
+            File.Delete(file);
+            File.WriteAllBytes(file, bytes);
+            try
+            {
+                var catalog = await BackupCatalog.ReadAsync(_service.Bucket, service: null, default);
+                var search = new ChainSearch(catalog, limit: default, static loss => throw new InvalidBackupException(loss));
+                var chain = await search.RunAsync(last: null, default);
+                Assert.Equal([1L, 2L], chain.ReadRows().Select(row => row.Position - chain.Backup.To.Position));
+                accepted++;
+            }
+            catch (InvalidBackupException failure)
+            {
+                Assert.Contains(ChangeHeader.Suffix, failure.Message);
+            }
+        }
+        Assert.InRange(accepted, 1, 250);
+    }
+
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Random_names_in_the_leaders_folder_lose_no_write()
+    {
+        var random = new Random(84);
+        string[] names = [.. _service.Find("*").Select(static file => Path.GetFileName(file))];
+        string[] insertions = ["", "-", ".", "0", "9", "f", "Z", " ", "99999999999999999999", ".copied", ".changes"];
+        for (int i = 0; i < 1000; i++)
+        {
+            string name = names[random.Next(names.Length)];
+            int start = random.Next(1, name.Length);
+            int end = Math.Min(name.Length, start + random.Next(12));
+            File.WriteAllBytes(_service.PathOf($"first/{name[..start]}{random.GetItems(insertions, 1)[0]}{name[end..]}"), []);
+        }
+        string[] garbage = _service.Find("*");
+
+        _service.Lead("first");
+        await _service.WriteAsync(Writes.Create("/d"));
+        await _service.RecordAsync();
+
+        Array.ForEach(garbage, File.Delete);
+        await _service.CopyAsync();
+        Assert.Equal("a b c d", await RestoreAsync());
     }
 
     private string[] Copies(string pattern) => [.. Directory.GetFiles(_service.Bucket, pattern).Order(StringComparer.Ordinal)];
