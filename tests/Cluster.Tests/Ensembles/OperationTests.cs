@@ -35,9 +35,11 @@ public sealed class OperationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Old_copy_of_a_folder_is_given_up_after_an_election()
+    public async Task Old_copy_of_a_folder_is_given_up_and_only_clients_cause_change_files()
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        using var backups = new TemporaryDirectory();
+        await using var ensemble = await EnsembleCluster.StartAsync(
+            ClusterOptions.LongTimeouts with { Arguments = _ => ["--backup-dir", backups.Path, "--backup-changes", "1s"] });
         await ensemble.OperateAsync(0, 0, "transfer", "1");
         var (copied, other) = (ensemble.Silos[1], ensemble.Silos[2]);
         await copied.KillAsync();
@@ -45,7 +47,10 @@ public sealed class OperationTests(ITestOutputHelper output)
         foreach (string file in Directory.GetFiles(copied.DataDirectory))
             File.Copy(file, copy.Combine(Path.GetFileName(file)));
         await copied.StartAgainAsync();
+        Assert.Empty(FindBackups("*"));
         await ensemble.CreateAsync(1, "/after-the-copy");
+        await Wait.UntilAsync(() => IsSaved("/after-the-copy") && FindBackups("*.start").Length > 0);
+        string[] saved = FindBackups("*.changes");
         await copied.KillAsync();
         await ensemble.OperateAsync(0, 0, "transfer", "3");
         Directory.Delete(copied.DataDirectory, recursive: true);
@@ -55,6 +60,16 @@ public sealed class OperationTests(ITestOutputHelper output)
         await copied.ExpectOutputAsync("the data folder is an older copy");
         Assert.Contains("after-the-copy", await copied.ListAsync());
         Assert.Contains("after-the-copy", await other.ListAsync());
+
+        // The election, the repair and the sessions have added rows to the log, but no file.
+        await ensemble.CreateAsync(2, "/after-the-repair");
+        await Wait.UntilAsync(() => IsSaved("/after-the-repair"));
+        Assert.Single(FindBackups("*.changes").Except(saved));
+
+        string[] FindBackups(string pattern) => Directory.GetFiles(backups.Path, pattern);
+
+        bool IsSaved(string path) =>
+            FindBackups("*.changes").Any(file => File.ReadAllText(file).Contains(path, StringComparison.Ordinal));
     }
 
     [Fact]
