@@ -52,6 +52,26 @@ public sealed class CheckpointSpaceTests : IAsyncLifetime
         Assert.Equal([.. before.Znodes, ZnodeRow.Of(Changes.Add("/later"))], (await _checkpoint.LoadAsync()).Znodes);
     }
 
+    // The remaining rows exceed the writer's cache, one step of the replacement, and the usual length of the WAL.
+    [Fact]
+    [Trait("Length", "long")]
+    public async Task Large_tree_keeps_its_rows_and_the_WAL_returns_its_space_too()
+    {
+        const int kept = 100_000;
+        var (small, large) = (new string('k', 700), new string('x', 1_000_000));
+        await AdvanceAsync([.. Enumerable.Range(0, 80).Select(i => Changes.Add($"/{Count + i}", large))]);
+        await AdvanceAsync([.. Enumerable.Range(0, kept).Select(i => Changes.Add($"/kept-{i:000000}", small))]);
+        await DeleteAsync(Count + 80);
+        long before = Length;
+
+        _checkpoint.Shrink(default);
+        await AdvanceAsync(Changes.Delete("/kept-000000"), Changes.Add("/later"));
+
+        Assert.InRange(Length, kept * small.Length, before / 2);
+        Assert.InRange(new FileInfo($"{CheckpointPath}-wal").Length, 0, 64 << 20);
+        Assert.Equal(kept, CheckpointScan.VerifyCopy(CheckpointPath, default).Counts.Znodes);
+    }
+
     [Fact]
     public async Task Reader_keeps_its_state_and_only_delays_the_shrinking()
     {
