@@ -20,7 +20,7 @@ internal static class GatewayCheck
     public static void Run(IServiceProvider services)
     {
         CheckNames(services);
-        CheckPreamble(services);
+        CheckPreamble(services.GetRequiredService<Serializer>(), silo => EncodePreamble(services, silo));
         if (services.GetRequiredService<IOptions<EndpointOptions>>().Value.GatewayPort == 0)
             return;
         try
@@ -54,6 +54,21 @@ internal static class GatewayCheck
             throw OrleansHook.Failure(nameof(HeaderRewriter), "a response has other flags");
     }
 
+    /// <summary>A silo whose address is not found would pass as a client, which needs no admission.</summary>
+    internal static void CheckPreamble(Serializer serializer, Func<SiloAddress, byte[]> encode)
+    {
+        var silo = SiloAddress.New(IPAddress.Loopback, 1, 2);
+        try
+        {
+            if (!silo.Equals(SiloPipe.ReadSilo(serializer, new(encode(silo)))))
+                throw new InvalidDataException("the address of the silo is in another field");
+        }
+        catch (Exception failure)
+        {
+            throw OrleansHook.Failure(nameof(SiloPipe), $"a sample preamble fails ({failure.Message})", failure);
+        }
+    }
+
     internal static Encoder FindEncoder(IServiceProvider services)
     {
         var core = typeof(MessagingOptions).Assembly;
@@ -83,24 +98,14 @@ internal static class GatewayCheck
         property.SetValue(message, value is string member ? Enum.Parse(property.PropertyType, member) : value);
     }
 
-    private static void CheckPreamble(IServiceProvider services)
+    private static byte[] EncodePreamble(IServiceProvider services, SiloAddress silo)
     {
-        var silo = SiloAddress.New(IPAddress.Loopback, 1, 2);
-        try
-        {
-            var core = typeof(MessagingOptions).Assembly;
-            var type = core.GetType("Orleans.Runtime.Messaging.ConnectionPreamble", throwOnError: true)!;
-            object preamble = Activator.CreateInstance(type, nonPublic: true)!;
-            Set(preamble, "SiloAddress", silo);
-            var bytes = new ArrayBufferWriter<byte>();
-            services.GetRequiredService<ObjectSerializer>().Serialize(preamble, bytes, type);
-            if (!silo.Equals(SiloPipe.ReadSilo(services.GetRequiredService<Serializer>(), new(bytes.WrittenMemory))))
-                throw new InvalidDataException("the address of the silo is in another field");
-        }
-        catch (Exception failure)
-        {
-            throw OrleansHook.Failure(nameof(SiloPipe), $"a sample preamble fails ({failure.Message})", failure);
-        }
+        var type = typeof(MessagingOptions).Assembly.GetType("Orleans.Runtime.Messaging.ConnectionPreamble", throwOnError: true)!;
+        object preamble = Activator.CreateInstance(type, nonPublic: true)!;
+        Set(preamble, "SiloAddress", silo);
+        var bytes = new ArrayBufferWriter<byte>();
+        services.GetRequiredService<ObjectSerializer>().Serialize(preamble, bytes, type);
+        return bytes.WrittenSpan.ToArray();
     }
 
     private static void CheckNames(IServiceProvider services)

@@ -12,6 +12,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Hosting;
 using Orleans.Runtime;
+using Orleans.Serialization;
 using ClusterOptions = Orleans.Configuration.ClusterOptions;
 
 namespace Coordination.Client.Tests.Embedding;
@@ -38,13 +39,17 @@ public sealed class HookTests : IDisposable
         static services => services.Remove(services.Single(static service => service.ServiceType.Name == "MessageSerializer")));
 
     [Fact]
+    public Task Silo_fails_if_the_preamble_cannot_be_checked() =>
+        AssertStartFailsAsync("SiloPipe", static services => services.RemoveAll<ObjectSerializer>());
+
+    [Fact]
     public Task Silo_fails_if_an_interface_for_clients_is_renamed() => AssertStartFailsAsync(
         "no interface Orleans.Runtime.IGrainCallCancellationExtension",
         static services => services.PostConfigure<GrainTypeOptions>(
             static grains => grains.Interfaces.RemoveWhere(static type => type.Name == "IGrainCallCancellationExtension")));
 
     [Fact]
-    public async Task Other_layouts_of_the_header_are_rejected()
+    public async Task Other_layouts_of_header_and_preamble_are_rejected()
     {
         await using var silo = await StartAsync();
         var encode = GatewayCheck.FindEncoder(silo.Orleans);
@@ -55,6 +60,10 @@ public sealed class HookTests : IDisposable
             (direction, sender, target, from, to) => [.. encode(direction, sender, target, from, to), 0]));
         AssertFails("other flags", () => GatewayCheck.CheckHeaders(
             (_, sender, target, from, to) => encode("OneWay", sender, target, from, to)));
+
+        var serializer = silo.Orleans.GetRequiredService<Serializer>();
+        AssertFails("in another field", () => GatewayCheck.CheckPreamble(
+            serializer, address => serializer.SerializeToArray(Tuple.Create(address))));
     }
 
     [Fact]
