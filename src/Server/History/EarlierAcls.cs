@@ -37,17 +37,15 @@ internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place
         while (CanContinue && (_rows.HasWindow || !_paths.ContainsKey(path)))
         {
             if (await _rows.ReadAsync(cancellationToken) is { } row)
-                Read(row, changes);
+                await ReadAsync(row, changes, cancellationToken);
             else
                 _isLogExhausted = true;
-            await lease.GrowAsync(Math.Max(0, _bytes - _reserved), cancellationToken);
-            _reserved = Math.Max(_reserved, _bytes);
         }
         _rows.DropWindow();
         lease.Release(BackwardLogReader.MaxWindowBytes);
     }
 
-    private void Read(in LogRow row, RowChanges changes)
+    private async ValueTask ReadAsync(LogRow row, RowChanges changes, CancellationToken cancellationToken)
     {
         int before = row.Position == place.Position ? place.Index : int.MaxValue;
         bool hasMore;
@@ -55,12 +53,22 @@ internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place
         {
             foreach (var logged in changes.Read(row, before, out hasMore))
             {
+                await ReserveAsync(logged.Change.Path.Length + HistoryLimits.AclOverhead, cancellationToken);
                 Read(logged.Change);
                 before = logged.Cursor.Index;
             }
             _repeatedBytes += hasMore ? row.Body.Length : 0;
         }
         while (hasMore && CanContinue);
+    }
+
+    private async ValueTask ReserveAsync(long growth, CancellationToken cancellationToken)
+    {
+        long missing = _bytes + growth - _reserved;
+        if (missing <= 0)
+            return;
+        await lease.GrowAsync(missing, cancellationToken);
+        _reserved += missing;
     }
 
     private void Read(in Change change)

@@ -36,9 +36,7 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost, LogRead
         {
             await foreach (var row in log.ReadAsync(start, cancellationToken))
             {
-                long before = _bytes;
-                Read(row);
-                await lease.GrowAsync(_bytes - before, cancellationToken);
+                await ReadAsync(row, cancellationToken);
                 _isIncomplete = row.LastZxid < through;
                 if (!_isIncomplete || _cost >= maxCost || _bytes >= HistoryLimits.AclBytes)
                     return;
@@ -64,11 +62,14 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost, LogRead
 
     private bool? Answer(bool isFound) => isFound || !_isIncomplete ? isFound : null;
 
-    private void Read(in LogRow row)
+    private async ValueTask ReadAsync(LogRow row, CancellationToken cancellationToken)
     {
         var entries = new BatchReader(row.Body);
         while (entries.TryRead(out var entry))
         {
+            // Only a setACL adds a path, and a multi cannot contain one.
+            if (IsRelevantAcl(entry.Change) && !_paths.ContainsKey(entry.Change.Path.Span))
+                await lease.GrowAsync(entry.Change.Path.Length + HistoryLimits.AclOverhead, cancellationToken);
             if (entry.Change.Kind is not (EntryKind.Multi or EntryKind.CloseSession))
             {
                 Read(entry.Header.Zxid, entry.Change);
@@ -82,6 +83,9 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost, LogRead
         _cost += row.Body.Length + HistoryLimits.RowCost;
     }
 
+    private bool IsRelevantAcl(in Change change) =>
+        change.Kind == EntryKind.SetAcl && (scope.Includes(change.Path.Span) || ZnodePath.IsAtOrBelow(scope.Top, change.Path.Span));
+
     private void Read(long zxid, in Change change)
     {
         var path = change.Path.Span;
@@ -89,7 +93,7 @@ internal sealed class LaterAcls(ILog log, PastScope scope, long maxCost, LogRead
         {
             _paths[path] = deleted with { ClosedAndDeleted = deleted.LastClosed };
         }
-        else if (change.Kind == EntryKind.SetAcl && (scope.Includes(path) || ZnodePath.IsAtOrBelow(scope.Top, path)))
+        else if (IsRelevantAcl(change))
         {
             if (!_paths.TryGetValue(path, out var earlier))
                 _bytes += path.Length + HistoryLimits.AclOverhead;

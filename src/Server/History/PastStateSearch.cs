@@ -45,13 +45,12 @@ internal sealed class PastStateSearch(
                 cancellationToken.ThrowIfCancellationRequested();
                 foreach (var change in rowChanges.Read(row, before, out hasMore))
                 {
+                    await ReserveAsync(MaxGrowthBy(change.Change), cancellationToken);
                     Add(change);
                     before = change.Cursor.Index;
                 }
                 if (_bytes > limits.StateBytes)
                     return PastGaps.TooLarge;
-                await lease.GrowAsync(Math.Max(0, _bytes - _reserved), cancellationToken);
-                _reserved = Math.Max(_reserved, _bytes);
             }
             _position = row.LastZxid > zxid ? row.Position : _position;
             hasReachedZxid = row.FirstZxid - 1 <= zxid;
@@ -61,6 +60,18 @@ internal sealed class PastStateSearch(
                 return hasReachedZxid ? PastGaps.None : PastGaps.TooLarge;
         }
         return hasReachedZxid ? PastGaps.None : PastGaps.Trimmed;
+    }
+
+    private static long MaxGrowthBy(in Change change) =>
+        Math.Max(change.Path.Length + ZnodeOverhead, change.Data.Length + change.Acl.Length);
+
+    private async ValueTask ReserveAsync(long growth, CancellationToken cancellationToken)
+    {
+        long missing = _bytes + growth - _reserved;
+        if (missing <= 0)
+            return;
+        await lease.GrowAsync(missing, cancellationToken);
+        _reserved += missing;
     }
 
     private void Add(in LoggedChange logged)
