@@ -16,6 +16,7 @@ internal static class GrainServices
             .AddSingleton<GrainWriter>().AddSingleton<SubscriptionHost>().AddSingleton<IIncomingGrainCallFilter, ClientCallFilter>()
             .AddSingleton<SiloChanges>().AddSingleton<SubscriberShares>().AddSingleton<IdleZnodes>()
             .AddSingleton<AbandonedRecords>().AddSingleton<GatewayList>().AddSingleton<ResponseWindows>()
+            .AddSingleton<ActivationMemory>().AddSingleton<SessionCallRoom>()
             .AddHostedService(static provider => provider.GetRequiredService<IdleZnodes>());
     }
 

@@ -11,6 +11,8 @@ namespace Coordination.Grains;
 internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, ActivityRecorder activity)
 {
     private const int MultiHeaderLength = 9;
+    private const int MemoryPerOperation = 192;
+    private const int MemoryPerAclEntry = 64;
 
     public static CreateOperation OperationOf(byte[] path, ZnodeCreation creation) =>
         new(path, creation.Data, creation.Acl ?? [Acl.Open], (int)creation.Mode, returnsStat: true)
@@ -26,7 +28,7 @@ internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, Ac
         long length = LengthOf(operation);
         verifier.CheckLength(path, length);
         var caller = await verifier.VerifyAsync(path, ticket);
-        var reply = await writer.WriteInTurnAsync(caller, operation, path, (int)length);
+        var reply = await writer.WriteInTurnAsync(caller, operation, path, (int)length, OverheadOf(operation));
         var usage = new Usage(1, PayloadOf(operation), 0, reply.Error == ErrorCode.Ok ? 0 : 1);
         if (activity.IsSample(usage, out double gap))
             activity.Add(caller, null, SampledPath.Of(operation), usage, gap);
@@ -45,6 +47,18 @@ internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, Ac
         CheckOperation check => check.Path.Length,
         _ => ((MultiOperation)operation).Operations.Sum(PayloadOf),
     };
+
+    // The memory beside the length of the record: the objects, and the strings of the message.
+    private static long OverheadOf(WriteOperation operation) => MemoryPerOperation + operation switch
+    {
+        MultiOperation multi => multi.Operations.Sum(OverheadOf),
+        CreateOperation create => (2L * create.Path.Length) + OverheadOf(create.Acls),
+        SetAclOperation setAcl => (2L * setAcl.Path.Length) + OverheadOf(setAcl.Acls),
+        SetDataOperation set => 2L * set.Path.Length,
+        _ => 2L * PayloadOf(operation),
+    };
+
+    private static long OverheadOf(Acl[]? acl) => LengthOf(acl) + ((long)MemoryPerAclEntry * (acl?.Length ?? 0));
 
     // The length of the record in ZooKeeper's protocol.
     private static long LengthOf(WriteOperation operation) => operation switch

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Grains;
 
-/// <summary>Bounds the activations of znode grains without subscribers.</summary>
+/// <summary>Bounds and counts the activations of znode grains without subscribers.</summary>
 /// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so
 /// fill the memory with those of a queue's deleted items.</remarks>
-internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null) : BackgroundService
+internal sealed class IdleZnodes(TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null) : BackgroundService
 {
     public const int MaxCount = 2000;
 
@@ -26,6 +26,7 @@ internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null
     /// <summary>Adds a grain that has no subscribers, and is not here.</summary>
     public void Add(ZnodeGrain grain)
     {
+        activations.Add(grain.Weight);
         _oldestFirst.Enqueue(grain);
         int excess = Interlocked.Add(ref _count, grain.Weight) - (IsUnderPressure ? MaxCountUnderPressure : MaxCount);
         Check(Math.Min(excess, ChecksPerActivation * grain.Weight), static other => !other.IsBusy);
@@ -52,6 +53,7 @@ internal sealed class IdleZnodes(TimeProvider time, MemoryMonitor? memory = null
                 continue;
             }
             Interlocked.Add(ref _count, -grain.Weight);
+            activations.Add(-grain.Weight);
             grain.LeaveIfIdle();
         }
     }

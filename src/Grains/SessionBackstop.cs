@@ -41,6 +41,8 @@ internal sealed class SessionBackstop(Replica replica, SessionTracker tracker, I
             && (silos is null || Find(id)?.Silo == replica.Identity) ? session
         : null;
 
+    public bool IsOpen(long id) => Find(id) is not null;
+
     /// <summary>Notes the ping of an Orleans client.</summary>
     public void Touch(TrackedSession session)
     {

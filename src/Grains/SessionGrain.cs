@@ -15,7 +15,7 @@ namespace Coordination.Grains;
 [PreferLocalPlacement]
 internal sealed partial class SessionGrain(
     SessionWriter writer, SessionBackstop backstop, GrainOptions options, TicketVerifier verifier, SessionAdmission admission,
-    ILogger<SessionGrain> logger)
+    SessionCallRoom room, ActivationMemory activations, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
     private const string Backstop = "backstop";
@@ -33,11 +33,23 @@ internal sealed partial class SessionGrain(
 
     private long Id => this.GetPrimaryKeyLong();
 
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        activations.Add(1);
+        return Task.CompletedTask;
+    }
+
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        activations.Add(-1);
+        return Task.CompletedTask;
+    }
+
     /// <summary>Records the caller, for <see cref="IsProvedAsync"/>.</summary>
     public Task Invoke(IIncomingGrainCallContext context)
     {
         _caller.Value = context.SourceId is { } sender ? CallingClient.WithoutPeer(sender) : null;
-        return context.Invoke();
+        return SessionCallRoom.IsWrite(context) ? WriteAsync(context) : context.Invoke();
     }
 
     public async Task<SessionTicket> OpenAsync(SessionOpening opening)
@@ -98,6 +110,21 @@ internal sealed partial class SessionGrain(
         _mayHaveReminder = true;
         if (!await backstop.AdoptIfAbandonedAsync(Id))
             await EndAsync();
+    }
+
+    private async Task WriteAsync(IIncomingGrainCallContext context)
+    {
+        try
+        {
+            await room.InvokeAsync(context);
+        }
+        finally
+        {
+            // No close follows a failed opening, or the attachment of an expired session. Orleans would keep the activation for 15
+            // minutes.
+            if (_backstopTimer is null && !backstop.IsOpen(Id))
+                DeactivateOnIdle();
+        }
     }
 
     private async ValueTask<bool> IsProvedAsync(long attachZxid) =>

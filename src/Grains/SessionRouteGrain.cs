@@ -8,9 +8,13 @@ namespace Coordination.Grains;
 
 /// <inheritdoc cref="ISessionRouteGrain"/>
 [StatelessWorker(1), CollectionAgeLimit(Minutes = 2)]
-internal sealed class SessionRouteGrain(SessionWriter writer, SessionBackstop backstop, TicketVerifier verifier, Replica replica)
-    : Grain, ISessionRouteGrain
+internal sealed class SessionRouteGrain(
+    SessionWriter writer, SessionBackstop backstop, TicketVerifier verifier, Replica replica, SessionCallRoom room)
+    : Grain, ISessionRouteGrain, IIncomingGrainCallFilter
 {
+    public Task Invoke(IIncomingGrainCallContext context) =>
+        SessionCallRoom.IsWrite(context) ? room.InvokeAsync(context) : context.Invoke();
+
     public async Task<long?> PingAsync(SessionTicket ticket)
     {
         verifier.ThrowIfBlocked(ticket.SessionId);

@@ -32,7 +32,11 @@ internal static class ServerServices
         services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>().AddSingleton<ActivityRecorder>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DiskSpaceMonitor>(provider, () => store.MeasureDisk()));
         services.AddSingleton<IProcessMemory, ProcessMemory>().AddSingleton<MemoryMonitor>();
-        return services.AddSingleton(new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System) { Replica = replica });
+        return services.AddSingleton(provider => new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System)
+        {
+            Replica = replica,
+            Budget = provider.GetRequiredService<MemoryBudget>(),
+        });
     }
 
     /// <summary>Adds the services of a silo whose log other silos append to.</summary>

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using System.Runtime.InteropServices;
 using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Server.Sessions;
@@ -31,7 +32,7 @@ internal sealed class BackupMerge(
         if (isBehind)
         {
             foreach (var change in changes.Znodes)
-                _znodes.Add(change.Path.ToArray(), change);
+                _znodes.Add(ArrayOf(change.Path), change);
             foreach (var (name, next) in changes.Counters)
                 _counters.Add(name, next);
             foreach (var (id, session) in changes.Sessions)
@@ -84,6 +85,10 @@ internal sealed class BackupMerge(
     }
 
     public void Dispose() => _writer?.Dispose();
+
+    // Copies of long paths would double the memory of the changes.
+    private static byte[] ArrayOf(ReadOnlyMemory<byte> path) =>
+        MemoryMarshal.TryGetArray(path, out var segment) && segment.Array!.Length == path.Length ? segment.Array : path.ToArray();
 
     private void Write(SessionRecord session) => _writer!.Write(new BackupSession(
         session.Id, session.TimeoutMilliseconds, session.Password.Span.SequenceEqual(ZooKeeperPassword.Of(session.Id))));

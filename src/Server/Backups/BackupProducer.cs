@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Coordination.Engine.Checkpoint;
+using Coordination.Server.Memory;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 
@@ -9,6 +10,9 @@ namespace Coordination.Server.Backups;
 /// <remarks>It reads only the store. The replica's lock is not needed, so no request waits for a backup.</remarks>
 internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoint, TimeProvider time)
 {
+    // A change without its path, data and ACL, and its places in the tables of the builder and of the merge.
+    private const long MemoryPerChange = 320;
+
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How much of the log after the checkpoint may be in memory. A backup waits until the checkpoint is less far
@@ -18,6 +22,9 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     /// <summary>The replica whose writes slow the backup down; null outside a silo.</summary>
     public Replica? Replica { get; init; }
 
+    /// <summary>Counts the changes that a backup keeps until its end; null outside a silo.</summary>
+    public MemoryBudget? Budget { get; init; }
+
     /// <summary>Writes a backup that contains every write that was acknowledged before this call.</summary>
     /// <param name="destination">Receives the backup. A slow stream blocks the thread.</param>
     /// <returns>What the backup contains.</returns>
@@ -26,7 +33,8 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     public async Task<BackupCounts> WriteAsync(Stream destination, CancellationToken cancellationToken)
     {
         var tail = await log.ReadTailAsync(cancellationToken);
-        var changes = await ReadChangesAsync(tail.Position, cancellationToken);
+        using var held = new HeldMemory(Budget);
+        var changes = await ReadChangesAsync(tail.Position, held, cancellationToken);
         var pace = Replica is { } replica ? new BackupPace(() => replica.AppliedBytes, time, Thread.Sleep) : null;
         using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken);
         try
@@ -40,7 +48,7 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         return merge.Complete();
     }
 
-    private async Task<CheckpointDelta> ReadChangesAsync(long through, CancellationToken cancellationToken)
+    private async Task<CheckpointDelta> ReadChangesAsync(long through, HeldMemory held, CancellationToken cancellationToken)
     {
         CheckpointState? last = null;
         long lastAdvance = 0;
@@ -58,7 +66,7 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
                 try
                 {
                     var builder = new CheckpointBuilder(state);
-                    long read = await ReadAsync(builder, state, through, cancellationToken);
+                    long read = await ReadAsync(builder, state, through, held, cancellationToken);
                     if (read >= through)
                         return builder.ToDelta(FrozenDictionary<long, byte[]?>.Empty, applied: null);
                     firstAttempt = state.Position + through - read;
@@ -70,13 +78,14 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
                         throw;
                 }
             }
+            held.Set(0);
             await Task.Delay(_poll, time, cancellationToken);
         }
     }
 
     // Returns the position of the last row that was read, which is an earlier one if there are too many changes.
     private async Task<long> ReadAsync(
-        CheckpointBuilder builder, CheckpointState state, long through, CancellationToken cancellationToken)
+        CheckpointBuilder builder, CheckpointState state, long through, HeldMemory held, CancellationToken cancellationToken)
     {
         if (state.Position >= through)
             return state.Position;
@@ -84,11 +93,25 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         await foreach (var row in log.ReadAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
         {
             builder.Fold(row.Position, row.Checksum, row.Body);
+            held.Set(builder.Bytes + (MemoryPerChange * builder.RowCount));
             bytes += row.Body.Length;
             if (row.Position >= through || builder.RowCount > Limits.MaxRows || bytes > Limits.MaxBytes)
                 return row.Position;
         }
         throw new LogHistoryChangedException($"the log no longer contains row {through}");
+    }
+
+    private sealed class HeldMemory(MemoryBudget? budget) : IDisposable
+    {
+        private long _bytes;
+
+        public void Set(long bytes)
+        {
+            budget?.AddOverhead(bytes - _bytes);
+            _bytes = bytes;
+        }
+
+        public void Dispose() => Set(0);
     }
 }
 

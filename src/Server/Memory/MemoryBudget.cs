@@ -32,6 +32,7 @@ internal sealed class MemoryBudget
     private long _transit;
     private long _largeTransit;
     private long _unowned;
+    private long _overhead;
     private long _peak;
     private long _disconnects;
     private int _isEnforcing;
@@ -59,9 +60,9 @@ internal sealed class MemoryBudget
     /// </remarks>
     public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
 
-    /// <summary>What the open connections need in any case. No client can reduce that, so it is not part of <see cref="Used"/>.
-    /// It lowers the limit instead, like the tree.</summary>
-    public long Overhead { get; private set; }
+    /// <summary>What open connections, activations, admitted grain calls and backups need. No client should be disconnected for
+    /// that, so it is not part of <see cref="Used"/>. It lowers the limit instead, like the tree.</summary>
+    public long Overhead => Volatile.Read(ref _overhead);
 
     public LogReadRoom LogReads { get; }
 
@@ -101,6 +102,9 @@ internal sealed class MemoryBudget
     /// <summary>Counts memory that no disconnection frees, or with a negative amount stops counting it. The caller has a limit of
     /// its own.</summary>
     public void AddUnowned(long bytes) => Interlocked.Add(ref _unowned, bytes);
+
+    /// <summary>Changes <see cref="Overhead"/>. The caller has a limit of its own.</summary>
+    public void AddOverhead(long bytes) => Interlocked.Add(ref _overhead, bytes);
 
     /// <summary>Adapts the limit to the tree, and disconnects stalled clients. <see cref="DisconnectRules.CheckInterval"/> says how
     /// often it is called.</summary>
@@ -197,7 +201,7 @@ internal sealed class MemoryBudget
         lock (_lock)
         {
             _accounts.Add(account);
-            Overhead += account.Overhead;
+            AddOverhead(account.Overhead);
         }
     }
 
@@ -218,7 +222,7 @@ internal sealed class MemoryBudget
         lock (_lock)
         {
             Set(account, 0, 0, 0);
-            Overhead -= account.IsClosed ? 0 : account.Overhead;
+            AddOverhead(account.IsClosed ? 0 : -account.Overhead);
             account.IsClosed = true;
             GrantWaiting();
             return _accounts.Remove(account);

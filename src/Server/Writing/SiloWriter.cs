@@ -19,14 +19,15 @@ internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = nu
 
     /// <summary>Writes for the client of a grain, which shares the pipeline with all other clients.</summary>
     /// <inheritdoc cref="GrainAdmission.RunAsync"/>
-    public Task<WriteReply> WriteInTurnAsync(Caller caller, WriteOperation operation, string key, int length)
+    public Task<WriteReply> WriteInTurnAsync(Caller caller, WriteOperation operation, string key, int length, long overhead = 0)
     {
         // Counters have no ACL and no owner.
         var author = operation is TakeNumbersOperation ? Caller.Service : caller;
         return admission is null
             ? WriteAsync(author, operation)
             : admission.RunAsync(
-                caller, key, length, grant => WriteAsync(new PendingWrite(author, operation, audit) { Grant = grant }, default));
+                caller, key, length, grant => WriteAsync(new PendingWrite(author, operation, audit) { Grant = grant }, default),
+                overhead);
     }
 
     /// <summary>Writes as the service, unless the write is withdrawn before the leader of an ensemble has received it.</summary>

@@ -1,0 +1,49 @@
+using Coordination.Engine;
+using Coordination.Grains;
+using Coordination.Server.Memory;
+
+namespace Coordination.Server.Tests.Replicas.Memory;
+
+public sealed class GrainMemoryTests
+{
+    private const int Megabyte = 1 << 20;
+
+    private readonly MemoryBudget _budget = new(
+        new MemoryLimits(Heap: 4L << 30) { FixedClients = 100 * Megabyte },
+        new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default));
+
+    [Fact]
+    public async Task Session_calls_have_a_limit_that_spares_other_applications()
+    {
+        var room = new SessionCallRoom(_budget);
+        var committed = new TaskCompletionSource();
+        _budget.AddUnowned(_budget.Limit);
+
+        var flood = CallAsync("flood", 25);
+        var rejected = await Assert.ThrowsAsync<TimeoutException>(() => CallAsync("flood", 1));
+        var other = CallAsync("other", 25);
+        await Assert.ThrowsAsync<TimeoutException>(() => CallAsync("third", 1));
+
+        Assert.Contains("25600 of 25600 kB for flood", rejected.Message);
+        Assert.Equal(50 * Megabyte, _budget.Overhead);
+        committed.SetResult();
+        await Task.WhenAll(flood, other);
+        await CallAsync("flood", 25);
+        Assert.Equal(0, _budget.Overhead);
+
+        Task CallAsync(string principal, int megabytes) => room.RunAsync(principal, megabytes * Megabyte, () => committed.Task);
+    }
+
+    [Fact]
+    public void Activations_are_no_longer_counted_when_Orleans_has_ended()
+    {
+        var activations = new ActivationMemory(_budget);
+        activations.Add(3);
+        Assert.NotEqual(0, _budget.Overhead);
+
+        activations.Dispose();
+        activations.Add(-1);
+
+        Assert.Equal(0, _budget.Overhead);
+    }
+}
