@@ -3,6 +3,7 @@ using Coordination.Gateway.Tests.Wire;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Orleans;
+using ErrorCode = Coordination.Testing.RawProtocol.ErrorCode;
 
 namespace Coordination.Gateway.Tests.Memory;
 
@@ -26,10 +27,22 @@ internal static class WriteHoldings
     private static async Task CreateAsync(MemoryLoad load)
     {
         var clients = await GrainHoldings.ConnectAllAsync(load);
+        int count = load.Shape.CountToFill(MaxCalls);
+        load.AtEnd(() => DeleteCreatedAsync(load, count));
         await HoldAsync(
-            load, clients, load.Shape.CountToFill(MaxCalls),
-            (grains, index) => grains.GetGrain<IZnodeGrain>(load.PathOf(index)).CreateAsync(new ZnodeCreation(load.Value)),
-            created => MemoryLoad.CallAsync(load.Writer, created.Select(static znode => Frames.Delete(0, znode.Path))));
+            load, clients, count,
+            (grains, index) => grains.GetGrain<IZnodeGrain>(load.PathOf(index)).CreateAsync(new ZnodeCreation(load.Value)));
+    }
+
+    // A create whose call has timed out may have been applied or not.
+    private static async Task DeleteCreatedAsync(MemoryLoad load, int count)
+    {
+        foreach (byte[][] deletes in Enumerable.Range(0, count).Select(index => Frames.Delete(0, load.PathOf(index))).Chunk(500))
+        {
+            await load.Writer.SendAsync(deletes);
+            for (int i = 0; i < deletes.Length; i++)
+                Assert.True((await load.Writer.ReadReplyAsync()).Error is ErrorCode.Ok or ErrorCode.NoNode);
+        }
     }
 
     private static async Task CommitAsync(MemoryLoad load)
@@ -73,20 +86,19 @@ internal static class WriteHoldings
             ClientName = load.PathOf(0),
         };
         byte[] password = new byte[16];
-        await HoldAsync(load, clients, load.Shape.CountToFill(MaxCalls), async (grains, index) =>
+        await HoldAsync(load, clients, load.Shape.CountToFill(MaxCalls), (grains, index) =>
         {
             var session = grains.GetGrain<ISessionGrain>(SessionIdOf(load, index));
-            return index % 7 == 0 ? await session.OpenAsync(opening) : await session.AttachAsync(password, opening);
+            return index % 7 == 0 ? (Task)session.OpenAsync(opening) : session.AttachAsync(password, opening);
         });
     }
 
     private static long SessionIdOf(MemoryLoad load, int index) => (load.Start * MaxCalls) + index;
 
-    private static async Task HoldAsync<T>(
-        MemoryLoad load, List<IClusterClient> clients, int count, Func<IClusterClient, int, Task<T>> write,
-        Func<IEnumerable<T>, Task>? undo = null)
+    private static async Task HoldAsync(
+        MemoryLoad load, List<IClusterClient> clients, int count, Func<IClusterClient, int, Task> write)
     {
-        var calls = new List<Task<T>>();
+        var calls = new List<Task>();
         await load.Silo.WaitUntilSteadyAsync();
         load.Silo.Disk.Hang(FileCalls.Flush, "*/log.db-wal");
         var first = load.Writer.CallAsync(Frames.SetData(0, load.Root, null));
@@ -95,13 +107,10 @@ internal static class WriteHoldings
             load.Silo.Disk.Heal();
             await first;
             await Record.ExceptionAsync(() => Task.WhenAll(calls));
-            // The silo rejects a write that has found no room, or has waited for too long.
+            // A call times out if it has found no room, or the flush has hung for too long. A further one must succeed.
             foreach (var failed in calls.Where(static call => call.IsFaulted))
                 Assert.IsType<TimeoutException>(failed.Exception!.InnerException);
-            var results = await Task.WhenAll(calls.Where(static call => call.IsCompletedSuccessfully));
-            Assert.NotEmpty(results);
-            if (undo is not null)
-                await undo(results);
+            await write(clients[0], count);
         });
         await Wait.UntilAsync(() => load.Silo.Disk.Hits > 0);
         calls.AddRange(Enumerable.Range(0, count).Select(index => write(clients[index % clients.Count], index)));
