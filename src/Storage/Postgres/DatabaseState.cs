@@ -49,6 +49,20 @@ internal sealed record DatabaseState
 
     public static async ValueTask<DatabaseState> ReadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
+        try
+        {
+            return await QueryAsync(connection, cancellationToken);
+        }
+        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.LockNotAvailable)
+        {
+            if (await LogTableLock.DescribeAsync(connection, cancellationToken) is { } cause)
+                throw new LogUnavailableException($"in PostgreSQL, {cause}, which blocks all silos", failure);
+            throw;
+        }
+    }
+
+    private static async ValueTask<DatabaseState> QueryAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
         var holders = await VacuumHolders.ReadAsync(connection, cancellationToken);
         await using var command = new NpgsqlCommand(Query, connection);
         command.Parameters.Add(new NpgsqlParameter<string[]> { TypedValue = _durableTables });

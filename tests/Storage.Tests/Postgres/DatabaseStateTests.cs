@@ -89,6 +89,23 @@ public sealed class DatabaseStateTests : AdministeredDatabaseTest
         await Wait.UntilAsync(async () => await FindCauseAsync() == "the replication slot reports");
     }
 
+    [Fact]
+    public async Task Vacuum_that_waits_for_the_table_of_the_log_is_named()
+    {
+        await using var report = await HoldAsync("BEGIN; SELECT count(*) FROM cluster.log");
+        await using var administrator = await HoldAsync("SELECT 1");
+        await using var command = new NpgsqlCommand("VACUUM FULL cluster.log", administrator) { CommandTimeout = 120 };
+        var vacuum = command.ExecuteNonQueryAsync();
+        await Wait.UntilAsync(async () => await Server.QueryAsync("SELECT count(*) FROM pg_locks WHERE NOT granted") != "0");
+
+        var failure = await Assert.ThrowsAsync<LogUnavailableException>(ExamineAsync);
+
+        await report.CloseAsync();
+        await vacuum;
+        Assert.Contains($"process {administrator.ProcessID} waits for an exclusive lock", failure.Message);
+        Assert.NotEqual(0, (await ExamineAsync()).LogBytes);
+    }
+
     private async Task<DatabaseState> ExamineAsync() => await Database.ExamineAsync(default);
 
     // Each state follows a transaction, as it follows heartbeats.
