@@ -63,6 +63,8 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         Add("SET client_min_messages = warning");
         Add("SET default_transaction_isolation = 'read committed'");
         Add("SET default_transaction_deferrable = off");
+        // PausedSessions has backslashes in a literal.
+        Add("SET standard_conforming_strings = on");
         if (!waitsForStandby)
             Add("SET synchronous_commit = local");
         AddLimit("lock_timeout", string.Create(CultureInfo.InvariantCulture, $"{(int)maxLockWait.TotalMilliseconds}"));

@@ -72,7 +72,7 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
             ("client_min_messages", "error"), ("search_path", "public"), ("statement_timeout", "1min"), ("lock_timeout", "1h"),
             ("idle_session_timeout", "1min"), ("idle_in_transaction_session_timeout", "1h"), ("tcp_user_timeout", "1h"),
             ("tcp_keepalives_idle", "1h"), ("client_connection_check_interval", "1h"), ("enable_indexscan", "off"),
-            ("enable_seqscan", "on"), ("jit", "on"),
+            ("enable_seqscan", "on"), ("jit", "on"), ("standard_conforming_strings", "off"),
         ];
         if (await Server.QueryAsync("SELECT current_setting('transaction_timeout', true)") != "")
             changes = [.. changes, ("transaction_timeout", "1min")];
