@@ -164,7 +164,7 @@ public sealed class ConfigurationTests(Servers servers) : ProviderTest(servers)
         string address = HostAndPort(ServerKind.Silo) + Root;
         Credential[] login = [Credential.Digest("shop", "secret")];
         var application = Own(new Application(
-            silo => silo.Services.AddCoordination("Name=own", options => options with
+            silo => silo.UseCoordinationClustering().Services.AddCoordination("Name=own", options => options with
             {
                 ConnectionString = options.ConnectionString + move,
                 Credentials = login,
