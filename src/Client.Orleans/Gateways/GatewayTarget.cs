@@ -1,9 +1,11 @@
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Configuration;
+using Orleans.Runtime;
 
 namespace Coordination.Client.Gateways;
 
@@ -17,6 +19,8 @@ internal sealed class GatewayTarget(string text, GatewayConnectionString parsed,
     internal static void AddOrleansClient(IServiceCollection services, Func<GatewayTarget> read)
     {
         services.AddSingleton(_ => read());
+        // Orleans would use the application's clock. A test that advances it would time out the calls that carry the session.
+        services.TryAddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, TimeProvider.System);
         services.AddOrleansClient(static orleans => orleans.UseDiscovery(static provider =>
         {
             var target = provider.GetRequiredService<GatewayTarget>();

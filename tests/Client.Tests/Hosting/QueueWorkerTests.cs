@@ -21,6 +21,8 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
         using var host = await StartAsync(services => services.AddSingleton<TimeProvider>(clock));
         var client = host.Services.GetRequiredService<ICoordinationClient>();
         await using var held = await new DistributedLock(client, $"{_path}/lock").AcquireAsync();
+        int losses = 0;
+        client.StateChanged += change => Interlocked.Add(ref losses, change.State == SessionState.Disconnected ? 1 : 0);
         var began = clock.GetUtcNow();
         await Queue(host).PutAsync(new(1));
         for (int attempt = 1; attempt < 15; attempt++)
@@ -34,6 +36,7 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
         Assert.Equal("not saved ---> down", (await DeadLetterAsync(host)).Reason);
         Assert.True(clock.GetUtcNow() - began > TimeSpan.FromHours(3));
         Assert.True(held.IsHeld);
+        Assert.Equal(0, losses);
         await host.StopAsync();
     }
 
