@@ -38,7 +38,8 @@ public sealed class BackupChainTests : IDisposable
             Assert.Equal(await ReadAsync(server, "/shop"), await ReadAsync(restored.ConnectionString, "/shop"));
         var early = JsonNode.Parse((await RestoreAsync(0, "early", "--until", zxid, "--output", "json")).Text)!;
         Assert.Equal($"{zxid} 7", $"{early["zxid"]} {early["znodes"]}");
-        Assert.Contains("ends before --until", (await RestoreAsync(1, "late", "--until", "0x900000000")).Error);
+        Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(1, "late", "--until", "0x900000000")).Error);
+        Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(0, "now", "--until", "now")).Error);
 
         File.Delete(Copies("*.changes")[^2]);
         Assert.Contains("has a gap", (await RunAsync(1, "", "verify", Bucket)).Error);
@@ -47,6 +48,29 @@ public sealed class BackupChainTests : IDisposable
         Assert.Contains(": 7 znodes", (await RestoreAsync(0, "gap", "--accept-loss")).Text);
         var continued = await RestoreAsync(0, "log", "--last", Copies("*.changes")[^2], "--log", silo.DataFolder);
         Assert.Contains(": 9 znodes", continued.Text);
+    }
+
+    [Fact]
+    public async Task Gap_is_no_loss_only_if_the_log_reaches_the_last_file()
+    {
+        await using var silo = await StartAsync("--backup-changes", "1s");
+        foreach (string path in (string[])["/shop", "/shop/first", "/shop/second"])
+            await SaveAsync(silo.ConnectionString, path);
+        string missing = Copies("*.changes")[^1];
+        await silo.StopAsync();
+        string earlier = Directory.CreateDirectory(_files.Combine("earlier")).FullName;
+        foreach (string file in Directory.GetFiles(silo.DataFolder))
+            File.Copy(file, Path.Combine(earlier, Path.GetFileName(file)));
+        await silo.RestartAsync();
+        await SaveAsync(silo.ConnectionString, "/shop/third");
+        File.Delete(missing);
+
+        Assert.Contains(": 9 znodes", (await RestoreAsync(0, "bridged", "--log", silo.DataFolder)).Text);
+        // The first log ends too early, and the second has another history.
+        foreach (string log in (string[])[earlier, _files.Combine("bridged")])
+            Assert.Matches("has a gap.*--log does not continue", (await RestoreAsync(1, "gap", "--log", log)).Error);
+        Assert.False(Directory.Exists(_files.Combine("gap")));
+        Assert.Contains(": 8 znodes", (await RestoreAsync(0, "gap", "--log", earlier, "--accept-loss")).Text);
     }
 
     [Theory]

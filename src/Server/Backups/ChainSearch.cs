@@ -9,6 +9,9 @@ namespace Coordination.Server.Backups;
 /// <param name="onLoss">Receives each known loss or damage. If it returns, the search continues with what is left.</param>
 internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Action<string> onLoss)
 {
+    /// <summary>Receives each gap. By default, a gap is a loss.</summary>
+    public Action<ChainGap>? OnGap { get; init; }
+
     /// <param name="last">The name of the last file; null for the end of the only history.</param>
     /// <exception cref="InvalidBackupException">There are several histories, or no usable backup.</exception>
     public async Task<BackupChain> RunAsync(string? last, CancellationToken cancellationToken)
@@ -40,19 +43,28 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
         // Only a file that goes beyond a time shows that no write up to that time is missing.
         var last = catalog.Files.Find(file => file.To.LastZxid >= limit.Zxid || file.Time > limit.Time)
             ?? catalog.Files.LastOrDefault();
+        var end = last;
         CatalogFile? afterGap = null;
         while (last is not null)
         {
             if (FollowBack(last, out var first) is { } chain)
             {
                 if (afterGap is not null)
-                    onLoss($"the chain has a gap: no file has the writes between {last} and {afterGap.Name}");
+                    Report(new ChainGap(last, afterGap, end!));
                 return chain;
             }
             afterGap = first;
             last = catalog.Files.FindLast(file => file.To.Position < first.From.Position);
         }
         throw NoBackup($"of {catalog.Service}");
+    }
+
+    private void Report(ChainGap gap)
+    {
+        if (OnGap is null)
+            onLoss(gap.Description);
+        else
+            OnGap(gap);
     }
 
     // Returns null if no file precedes the first one, and no backup was found.

@@ -106,6 +106,8 @@ internal sealed partial class BackupCatalog
             .DistinctBy(static file => file.To).OrderByDescending(static file => file.Time);
         throw new InvalidBackupException(
             $"the files of {Service} have a fork: a copy of the service has written some, or the service has gone back in time. "
+            + "A later zxid or time does not identify the original: look for these names in the --backup-dir of its servers, or "
+            + "restore each history and compare the data. "
             + $"Choose the end of one history with --last FILE:{List(ends.Select(static file => file.ToString()))}");
     }
 

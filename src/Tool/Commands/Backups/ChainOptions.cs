@@ -8,6 +8,8 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>The options that choose a chain in a folder of backups.</summary>
 internal sealed class ChainOptions
 {
+    public const string LogAdvice = "If the original data folders or database still exist, 'restore --log' adds their writes";
+
     private readonly Option<string?> _service =
         new("--service") { Description = "in a folder with several services: use this one", HelpName = "NAME" };
 
@@ -37,9 +39,16 @@ internal sealed class ChainOptions
     }
 
     /// <exception cref="ToolException">A file is damaged or missing, and that is not accepted.</exception>
-    public Task<BackupChain> FindAsync(CommandScope scope, BackupCatalog catalog, ReplayLimit limit, bool acceptsLoss) =>
-        new ChainSearch(catalog, limit, loss => ReportLoss(loss, acceptsLoss))
-            .RunAsync(Path.GetFileName(scope.Arguments.GetValue(_last)), scope.CancellationToken);
+    public Task<BackupChain> FindAsync(
+        CommandScope scope, BackupCatalog catalog, ReplayLimit limit, bool acceptsLoss, Action<ChainGap>? onGap = null)
+    {
+        var search = new ChainSearch(
+            catalog, limit, damage => ReportLoss($"{damage}. Nothing is lost if other files or --log have its writes", acceptsLoss))
+        {
+            OnGap = onGap ?? (gap => ReportLoss($"{gap.Description}. {LogAdvice}", acceptsLoss)),
+        };
+        return search.RunAsync(Path.GetFileName(scope.Arguments.GetValue(_last)), scope.CancellationToken);
+    }
 
     /// <exception cref="ToolException">The loss is not accepted.</exception>
     public static void ReportLoss(string loss, bool isAccepted)

@@ -26,7 +26,8 @@ internal sealed class RestoreCommand
     private readonly Option<string> _logCluster = StoreOptions.CreateCluster("--log-cluster", "the name of the original cluster");
     private readonly Option<string?> _until = new("--until")
     {
-        Description = "with a folder or --log: stop after this zxid (0x...) or this time (2026-01-31T12:00:00Z, 14:05, 10m)",
+        Description = "with a folder or --log: restore up to and including this zxid (0x...) or time (2026-01-31T12:00:00Z, "
+            + "14:05, 10m); to leave a mistake out, subtract 1 from its zxid",
         HelpName = "ZXID|TIME",
     };
 
@@ -76,7 +77,9 @@ internal sealed class RestoreCommand
             throw new ToolException(ExitCode.Usage, "--pause-jobs needs --data-dir or --database");
         bool acceptsLoss = arguments.GetValue(_acceptsLoss);
         var catalog = await _chain.ReadCatalogAsync(scope, file);
-        var chain = catalog is null ? null : await _chain.FindAsync(scope, catalog, limit, acceptsLoss);
+        List<ChainGap> gaps = [];
+        Action<ChainGap>? onGap = log is null ? null : gaps.Add;
+        var chain = catalog is null ? null : await _chain.FindAsync(scope, catalog, limit, acceptsLoss, onGap);
         if (!target.IsGiven && chain?.Changes.Count > 0)
             throw new ToolException(ExitCode.Usage, $"the change files in {file} need --data-dir or --database");
         if (chain is not null && log is null)
@@ -87,6 +90,8 @@ internal sealed class RestoreCommand
             return await new ClientRestore(scope, input.Backup).RunAsync(arguments.GetValue(_resumes));
         scope.InterruptionMessage = "interrupted; repeat the command to restore the backup";
         await using var source = log is null ? null : await StoreFiles.OpenAsync(log, Messages.Warning, scope.CancellationToken);
+        foreach (var gap in gaps)
+            await CheckGapAsync(gap, source!.Log, acceptsLoss, scope.CancellationToken);
         var restoration = new Restoration(input.Backup, TimeProvider.System)
         {
             Chain = chain,
@@ -98,14 +103,23 @@ internal sealed class RestoreCommand
         return BackupSummary.ReportOmission(input.Backup);
     }
 
+    private static async Task CheckGapAsync(ChainGap gap, ILogSource log, bool acceptsLoss, CancellationToken cancellationToken)
+    {
+        bool isBridged = await gap.IsBridgedByAsync(log, cancellationToken);
+        if (isBridged)
+            Messages.Warning($"{gap.Description}. They are restored from --log");
+        else
+            ChainOptions.ReportLoss($"{gap.Description}, and --log does not continue the chain to {gap.End.Name}", acceptsLoss);
+    }
+
     private static void CheckReach(ReplayLimit limit, CatalogFile last, bool acceptsLoss)
     {
         string end = $"the chain ends before --until, with {last}";
         if (last.To.LastZxid < limit.Zxid)
-            ChainOptions.ReportLoss(end, acceptsLoss);
+            ChainOptions.ReportLoss($"{end}. {ChainOptions.LogAdvice}", acceptsLoss);
         // An idle service writes no files, so this loss is only possible.
         if (last.Time < limit.Time)
-            Messages.Warning($"{end}. Any later writes are missing");
+            Messages.Warning($"{end}. Any later writes are missing. {ChainOptions.LogAdvice}");
     }
 
     private static void CheckLimit(ReplayLimit limit, BackupHeader backup, string file)
