@@ -89,6 +89,22 @@ public sealed class CoordinatingStatusTests
         Assert.Contains($"lists {address} for 2 servers, so only the given servers are shown", run.Error);
     }
 
+    [Theory]
+    [InlineData("stopped", "waiting")]
+    [InlineData("read-only 1", "read-only")]
+    public async Task Status_shows_a_given_server_that_is_listed_without_an_address(string server, string role)
+    {
+        string address = $"127.0.0.1:{FreePort.Take()}";
+        using var unlisted = new MockServer(server);
+        using var leader = new MockServer("leader 1", at: address, diag: $$"""
+            {"findings": [], "servers": [{"id": 1, "address": "{{address}}"}, {"id": 2, "address": null}]}
+            """);
+        var run = await ToolRun.RunAsync($"{address},{unlisted.Address}", "status", "--all");
+        Assert.Matches($"{address} +leader.*\n{unlisted.Address} +{role}", run.Text);
+        Assert.DoesNotContain("shown", run.Error);
+        Assert.Contains("server 2 is not shown", (await ToolRun.RunAsync(address, "status", "--all")).Error);
+    }
+
     // The servers listen only on IPv4. Two addresses of one standalone server are no second ensemble.
     [Theory]
     [Trait("Length", "long")]

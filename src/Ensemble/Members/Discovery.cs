@@ -13,7 +13,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
 {
     // Members try to connect after little more than one election timeout, and an attempt can take longer than that.
     private const int ElectionsBeforeFoundingAlone = 8;
-    private const string NoMajority = "no leader is elected; a majority of the participants must run and reach each other";
+    private const string NoMajority = "no leader is elected; a majority of the participants must run and reach each other, "
+        + "with matching secrets or certificates";
 
     private readonly SortedDictionary<int, ProbeResponse> _responses = [];
     private readonly ProbeRounds _rounds = new(raft);
@@ -129,10 +130,20 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         if (State is not null && !IsRemoved)
             return NoMajority;
         if (members.MaxBy(static member => member.Report.Version) is { } latest)
-            return ExplainAdmission(latest);
+            return ExplainRecovery(members) + ExplainAdmission(latest);
         if (State is null && repair.FormerFolders.Count > 0)
             return "the data of this server was damaged and is in the subfolder 'damaged', but no server with data answers";
         return Kind is FolderKind.Member or FolderKind.Joining ? NoMajority : ExplainFounding();
+    }
+
+    // An old member keeps a recovered folder from founding. It has no leader, so no command could admit this server either.
+    private string ExplainRecovery(List<ProbeResponse> members)
+    {
+        var founder = _responses.Values.FirstOrDefault(static response => response.Report.Kind == FolderKind.Standalone);
+        return founder is null || Kind != FolderKind.Empty || members.Exists(static member => member.Report.HasLeader)
+            ? ""
+            : $"if the folder of server {founder.From.Server} was recovered or restored, start server {members[0].From.Server} "
+                + "with an empty one, and keep this server running. Otherwise ";
     }
 
     private string ExplainAdmission(ProbeResponse member)

@@ -35,7 +35,8 @@ internal sealed class EnsembleHealth(
 
     public override long? Elections => store.Status.Elections.Count;
 
-    public override string HowToStart => "Start it. If its data folder is lost, run coordination ensemble replace.";
+    public override string HowToStart =>
+        "Start it, or read its log if it runs. If its data folder is lost, run coordination ensemble replace.";
 
     /// <summary>A server that was removed from its ensemble is no longer expected.</summary>
     public override bool IsExpected(int silo) => FindAbsent().Any(member => member.Id == silo);

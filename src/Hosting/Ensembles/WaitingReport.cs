@@ -28,7 +28,8 @@ internal sealed class WaitingReport(Func<string?> obstacle, Func<EnsembleState?>
             state?.ClientAddressOf(server) ?? server.ClientAddress, server.FormatLevel, IsSynced: false,
             server.Id == ownId ? _secureAddress.Value : server.SecureAddress));
         var finding = new Finding(
-            $"{options.ReportedAddress} is {Text}", "Keep it running: it serves as soon as that cause has ended.",
+            $"{options.ReportedAddress} is {Text}",
+            "If that reason names a step, take it. Otherwise the server serves as soon as the cause has ended.",
             Causes.NotServing, Severities.Critical, Server: options.ReportedAddress);
         return new SiloReport([finding], ListedServers.Of([.. members], ownId)).ToJson();
     }

@@ -29,18 +29,38 @@ internal static class ServerDiscovery
             ? SiloReport.Parse((await queries.AskAsync(first.Server, "diag", token)).Text)
             : null;
         bool isSecure = queries.UsesTls && report is not null && ListsSecurePorts(report, first.Server);
-        List<ServerAddress> found = report is not null ? await ReadReportAsync(report, isSecure, queries, token)
+        List<long> unlisted = [];
+        List<ServerAddress> found = report is not null ? await ReadReportAsync(report, isSecure, queries, unlisted.Add, token)
             : first.IsWaiting ? []
             : await ReadConfigAsync(scope, first.Server);
         // An incomplete list must not hide servers that the operator has named.
-        bool mayHideGiven = isSecure ? found.Count < given.Count : first.IsWaiting;
-        string? problem = found.Count < report?.Servers.Count && mayHideGiven
+        bool mayHideGiven = unlisted.Count > 0 && (isSecure ? found.Count < given.Count : first.IsWaiting);
+        if (mayHideGiven && given.Count >= found.Count + unlisted.Count)
+            return given;
+        string? problem = mayHideGiven
             ? "does not know the addresses of all servers"
             : FindProblem(found, first.Server, usesPlainPortsForTls: queries.UsesTls && !isSecure);
         if (problem is null)
-            return [.. found.Distinct()];
+            return [.. found.Distinct(), .. FindUnlisted(unlisted, found, statuses)];
         Messages.Warning($"{first.Server} {problem}, so only the given servers are shown; name all of them with --servers");
         return given;
+    }
+
+    // A server without an advertised address is listed only while it serves. A given one that serves is not added, because it
+    // can be a listed one by another name.
+    private static List<ServerAddress> FindUnlisted(List<long> unlisted, List<ServerAddress> found, ServerStatus[] given)
+    {
+        if (unlisted.Count == 0)
+            return [];
+        var added = given.Where(static status => status.IsWaiting || status.Role == "read-only")
+            .Select(static status => status.Server)
+            .ExceptBy(found.Select(static server => $"{server}"), static server => $"{server}").ToList();
+        if (added.Count >= unlisted.Count)
+            return added;
+        string absence = added.Count == 0 ? "is not shown" : "may not be shown";
+        foreach (long id in unlisted)
+            Messages.Warning($"server {id} {absence}: it has advertised no address for clients");
+        return added;
     }
 
     private static bool ListsSecurePorts(SiloReport report, ServerAddress asked) =>
@@ -61,7 +81,7 @@ internal static class ServerDiscovery
     }
 
     private static async Task<List<ServerAddress>> ReadReportAsync(
-        SiloReport report, bool isSecure, ServerQueries queries, CancellationToken cancellationToken)
+        SiloReport report, bool isSecure, ServerQueries queries, Action<long> onNoAddress, CancellationToken cancellationToken)
     {
         var found = new List<ServerAddress>();
         foreach (var server in report.Servers)
@@ -69,7 +89,7 @@ internal static class ServerDiscovery
             string[] parts = ((isSecure ? server.SecureAddress : server.Address) ?? "").Split('/');
             if (ServerArgument.Parse(parts[0]) is not { } address)
             {
-                Messages.Warning($"server {server.Id} is not shown: it has advertised no address for clients");
+                onNoAddress(server.Id);
                 continue;
             }
             if (isSecure && server.IsAssumed)
