@@ -49,9 +49,9 @@ public sealed class BackupProgramTests : IDisposable
             Directory.Delete(Backups, recursive: true);
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
             string restore = code["sh"].Single(static block => block.Contains("rclone copy s3:"));
-            await DocumentationPage.ReadBlockAsync("docs/operate/disasters.md", restore.Split('\n')[0]);
             restore = restore.Replace("rclone", rclone);
             Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
+            await FetchAsAfterDisasterAsync(port);
 
             // The program must not try to create a bucket, which most keys may not do.
             string copy = $"cd '{_files.Path}'; : >empty; sed s/s3:backups/s3:other/ copy | sh -s empty";
@@ -137,6 +137,21 @@ public sealed class BackupProgramTests : IDisposable
 
     private string[] Find(string pattern) =>
         Directory.Exists(Backups) ? [.. Directory.GetFiles(Backups, pattern).Select(static file => Path.GetFileName(file))] : [];
+
+    // Root has no configuration of rclone, only the variables that deployment.md gives to the service.
+    private async Task FetchAsAfterDisasterAsync(int port)
+    {
+        await File.WriteAllTextAsync(_files.Combine("options.env"), $"""
+            RCLONE_S3_PROVIDER=Other
+            RCLONE_S3_ENDPOINT=http://127.0.0.1:{port}
+            RCLONE_S3_ACCESS_KEY_ID=tester
+            RCLONE_S3_SECRET_ACCESS_KEY='password'
+            """);
+        string steps = await DocumentationPage.ReadBlockAsync("docs/operate/disasters.md", "rclone copy");
+        string fetch = steps.Split('\n').Single(static line => line.Contains("rclone copy")).Replace("/etc/coordination", "..");
+        string home = Directory.CreateDirectory(_files.Combine("home")).FullName;
+        Expect(0, await ToolRun.RunShellAsync("", $"cd '{home}' && {fetch} && ls backups/*.backup"));
+    }
 
     private void WriteProgram(string script)
     {

@@ -37,7 +37,7 @@ public sealed class DrillTests(ITestOutputHelper output)
 
         // The test takes the place of systemd in the steps 1 and 5. BackupProgramTests run step 3 with S3.
         foreach (var silo in ensemble.Silos)
-            await RunAsync(site, $"{steps[1].Replace(DataFolder, silo.DataDirectory)}rm -r old-data");
+            await RunAsync(site, steps[1].Replace(DataFolder, silo.DataDirectory));
         string report = await RunAsync(site, steps[3].Replace(DataFolder, ensemble.FolderOf(1)).Replace("root:", "\"$(id -u)\""));
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.StartAgainAsync()));
         await Wait.UntilAsync(async () => (await site.RunAsync(steps[5])).ExitCode == 0, () => ensemble.Output);
