@@ -41,8 +41,8 @@ internal sealed class CreateCommand
         var options = _options.Read(scope.Arguments, scope.Arguments.GetValue(_isEphemeral));
         byte[] data = await _data.ReadAsync(scope.Arguments, scope.MaxRequestLength, scope.CancellationToken) ?? [];
         var client = await scope.ConnectAsync();
-        if (scope.Arguments.GetValue(_withParents) && Paths.Parent(path) is { } parent)
-            await client.EnsurePathAsync(parent, cancellationToken: scope.CancellationToken);
+        if (scope.Arguments.GetValue(_withParents))
+            await MissingParents.CreateAsync(client, path, options.Acl, scope.CancellationToken);
         var session = await client.ConnectedAsync(scope.CancellationToken);
         try
         {
