@@ -12,6 +12,9 @@ internal sealed class SettingsFile
     // A section Coordination with this key configures a client (Coordination.Client.Hosting).
     private const string ClientKey = "ConnectionString";
 
+    // The options of AddCoordinationClient and AddCoordinationOrleansClient.
+    private const string ClientSection = "Client";
+
     // The top-level values of .NET's hosts. All other settings of other components are in sections.
     private static readonly HashSet<string> _hostKeys = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -94,7 +97,7 @@ internal sealed class SettingsFile
         {
             if (OptionNames.Find(setting.Key) is not { } option)
             {
-                if (isOfClient)
+                if (isOfClient || (setting.Value is null && setting.Key.Equals(ClientSection, StringComparison.OrdinalIgnoreCase)))
                     continue;
                 throw new OptionException($"{_path}: {OptionNames.Unknown(setting.Path, prefix: "")}");
             }

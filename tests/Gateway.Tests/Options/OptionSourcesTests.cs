@@ -126,6 +126,15 @@ public sealed partial class OptionSourcesTests : IDisposable
     }
 
     [Fact]
+    public void Section_of_the_client_is_ignored_beside_options()
+    {
+        const string Client = """ "client": { "Sasl": { "User": "billing" }, "DefaultAcl": ["sasl:billing:cdrwa"] } """;
+        Assert.Equal("300", Read($$""" "Coordination": { {{Client}}, "TickTime": 300 } """).Configuration["tick-time"]);
+        Assert.Throws<OptionException>(() => Read($$""" "Coordination": { {{Client}}, "TickTim": 300 } """));
+        Assert.Throws<OptionException>(() => Read(""" "Coordination": { "Client": 2181 } """));
+    }
+
+    [Fact]
     public void Settings_of_other_components_are_ignored()
     {
         var sources = Read(
