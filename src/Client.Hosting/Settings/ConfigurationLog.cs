@@ -36,6 +36,9 @@ internal sealed class ConfigurationLog(string path, ILoggerFactory? loggerFactor
     internal void ReloadFailed(Exception failure) =>
         Write($"The application cannot apply a change of the configuration at {path}: {failure.Message}", failure);
 
+    internal void Merged(string[] paths) =>
+        Write($"{string.Join(" and ", paths.Take(MaxNamed))} are merged, because keys ignore case. Rename or delete one of them");
+
     /// <summary>Takes all unreadable znodes, and reports the new ones.</summary>
     internal void Denied(IEnumerable<string> paths)
     {

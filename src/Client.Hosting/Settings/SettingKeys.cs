@@ -15,8 +15,11 @@ internal sealed class SettingKeys(string root)
 
     internal bool TryGet(string key, out string? value) => _current.Values.TryGetValue(key, out value);
 
+    /// <summary>A name with several spellings has the first in ordinal order. It can become the path of a job, so it must not
+    /// depend on the process, or on the order of the changes.</summary>
     internal IEnumerable<string> ChildrenOf(string? parent) =>
-        _current.Children.Value[parent is null ? "" : parent + ConfigurationPath.KeyDelimiter];
+        _current.Children.Value[parent is null ? "" : parent + ConfigurationPath.KeyDelimiter]
+            .Order(StringComparer.Ordinal).Distinct(s_keys);
 
     internal void Set(string key, string? value)
     {
@@ -27,22 +30,23 @@ internal sealed class SettingKeys(string root)
     /// <summary>Shows the values of some znodes at once. Null removes a value.</summary>
     internal void Apply(IReadOnlyDictionary<string, string?> changes)
     {
-        int start = root == "/" ? 1 : root.Length + 1;
         lock (_gate)
         {
             var values = _current.Values.ToBuilder();
             foreach (var (path, text) in changes)
             {
-                string key = path[start..].Replace("/", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
+                string key = KeyOf(path);
                 Record(key, path, text);
+                values.Remove(key);
                 if (_znodes.TryGetValue(key, out var znodes))
-                    values[key] = znodes[^1].Value;
-                else
-                    values.Remove(key);
+                    values[znodes.Select(znode => KeyOf(znode.Path)).Min(StringComparer.Ordinal)!] = znodes[^1].Value;
             }
             _current = new Snapshot(values.ToImmutable());
         }
     }
+
+    private string KeyOf(string path) =>
+        path[(root == "/" ? 1 : root.Length + 1)..].Replace("/", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
 
     private void Record(string key, string path, string? value)
     {

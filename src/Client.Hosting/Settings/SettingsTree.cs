@@ -14,6 +14,7 @@ internal sealed class SettingsTree(
     private const double CheckedPerSecond = 20;
 
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+    private readonly SettingSpellings _spellings = new();
     private Dictionary<string, string?> _changes = new(StringComparer.Ordinal);
     private HashSet<string> _denied = [];
     private long _listedAt;
@@ -27,6 +28,7 @@ internal sealed class SettingsTree(
     internal void Publish()
     {
         log.Denied(_denied);
+        _spellings.TakeClashes().ForEach(log.Merged);
         publish(_changes);
         _changes = new(StringComparer.Ordinal);
     }
@@ -38,11 +40,14 @@ internal sealed class SettingsTree(
             return;
         if (!string.IsNullOrEmpty(text))
         {
+            if (!_values.ContainsKey(path))
+                _spellings.Add(path);
             _changes[path] = _values[path] = text;
         }
         else if (_values.ContainsKey(path))
         {
             _values.Remove(path);
+            _spellings.Remove(path);
             _changes[path] = null;
         }
     }

@@ -91,6 +91,20 @@ public sealed class LiveConfigurationTests(Servers servers) : ClientTest(servers
         Assert.Equal("0", Assert.Single(_settings.GetChildren()).Value);
     }
 
+    [Fact]
+    public async Task Names_that_differ_in_case_are_reported_and_have_one_spelling()
+    {
+        await using var client = await CreateAsync(ServerKind.Silo, "twin", "twin/a", "twin/b");
+        _settings.AddCoordination(client, _path, Soon);
+        await client.BeginTransaction().Create($"{_path}/Twin").Create($"{_path}/Twin/a", "0"u8.ToArray()).CommitAsync();
+        await Wait.UntilAsync(() => _settings.GetChildren().Single().Key == "Twin");
+        await client.DeleteRecursiveAsync($"{_path}/Twin");
+        await Wait.UntilAsync(() => _settings.GetChildren().Single().Key == "twin");
+        await client.BeginTransaction().Create($"{_path}/twin/A", "1"u8.ToArray()).Delete($"{_path}/twin/a").CommitAsync();
+        await Wait.UntilAsync(() => _settings["twin:a"] == "1");
+        Assert.StartsWith($"{_path}/Twin and {_path}/twin are", Assert.Single(_log.Warnings, line => line.Contains("merged")));
+    }
+
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.ZooKeeper)]
