@@ -36,6 +36,9 @@ internal sealed class RecurringJobService(
     internal DistributedJob Create(string path, RecurringJobRegistration job, CancellationToken replaced) =>
         new(client, path, job.Schedule, Complete(job.Options)) { Limit = _limit, Replaced = replaced };
 
+    internal Task RecordRemovalAsync(string path, CancellationToken cancellationToken) =>
+        Attempts.RunAsync(client, () => JobRemoval.RecordAsync(client, path, cancellationToken), cancellationToken);
+
     internal Task WorkAsync(Type type, JobEntry? entry, JobTick tick, CancellationToken cancellationToken) => InScopeAsync(scope =>
     {
         if (entry is not null)

@@ -9,6 +9,7 @@ namespace Coordination.Client.Hosting;
 internal sealed class JobEntry(IConfigurationSection section)
 {
     private const string Cron = "Cron";
+    private const string TimeZone = "TimeZone";
     private const string DependsOn = nameof(DistributedJobOptions.DependsOn);
 
     private static readonly string[] _timeFormats = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
@@ -44,10 +45,34 @@ internal sealed class JobEntry(IConfigurationSection section)
         .Where(static pair => Is(pair.Key, Cron) || _options.ContainsKey(Head(pair.Key)))
         .Select(static pair => (pair.Key, pair.Value!.Trim()));
 
+    // It is a parameter, but its author probably expects it to move the ticks.
+    private string? IgnoredTimeZone =>
+        Definition.Any(static pair => Is(pair.Key, Cron) && pair.Text.Contains("TZ=", StringComparison.OrdinalIgnoreCase))
+            ? null
+            : _values.Find(static pair => pair.Key.Equals(TimeZone, StringComparison.OrdinalIgnoreCase)).Value?.Trim();
+
+    /// <summary>Reads each entry as it was at one time. It is null if a reload has prevented that.</summary>
+    /// <remarks>A provider replaces its values before it reports the reload. So while a token is unchanged, the values change at
+    /// most once, and one of two reads is undisturbed.</remarks>
+    internal static IEnumerable<(string Name, JobEntry? Entry)> ReadAll(IConfiguration entries)
+    {
+        var sinceList = entries.GetReloadToken();
+        foreach (var child in entries.GetChildren().ToList())
+        {
+            var sinceRead = entries.GetReloadToken();
+            var entry = new JobEntry(child);
+            bool isWhole = entry.HasValuesOf(new JobEntry(child)) && !sinceRead.HasChanged;
+            bool mayBeRemoved = entry._values.Count == 0
+                && (entries.GetChildren().All(other => other.Key != child.Key) || sinceList.HasChanged);
+            yield return (child.Key, isWhole && !mayBeRemoved ? entry : null);
+        }
+    }
+
     internal bool HasValuesOf(JobEntry? other) => other is not null && _values.SequenceEqual(other._values);
 
     /// <summary>Whether at most the parameters differ.</summary>
-    internal bool HasDefinitionOf(JobEntry other) => Definition.SequenceEqual(other.Definition);
+    internal bool HasDefinitionOf(JobEntry other) =>
+        Definition.SequenceEqual(other.Definition) && IgnoredTimeZone == other.IgnoredTimeZone;
 
     internal ConfiguredJob ToJob() => new(section.Key, new ConfigurationBuilder().AddInMemoryCollection(_values).Build());
 
@@ -65,8 +90,18 @@ internal sealed class JobEntry(IConfigurationSection section)
             else
                 options = Apply(options, key, text);
         }
-        return new RecurringJobRegistration(type, schedule ?? throw new FormatException($"{Cron} is missing"), options);
+        if (schedule is null)
+            throw MissingCron();
+        if (IgnoredTimeZone is { Length: > 0 } zone)
+            throw new FormatException($"{TimeZone} moves no tick: begin {Cron} with CRON_TZ={SchedulingRules.Shorten(zone)}");
+        return new RecurringJobRegistration(type, schedule, options);
     }
+
+    private FormatException MissingCron() =>
+        _values.Find(static pair => Is(ConfigurationPath.GetSectionKey(pair.Key), Cron) && !Is(pair.Key, Cron)).Key is { } nested
+            ? new($"'{section.Key}:{ConfigurationPath.GetParentPath(nested)}' has a {Cron}, but the name of a job must not contain "
+                + "a colon, and entries cannot be nested")
+            : new($"{Cron} is missing");
 
     private static DistributedJobOptions Apply(DistributedJobOptions options, string key, string text)
     {

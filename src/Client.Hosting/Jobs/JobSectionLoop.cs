@@ -13,7 +13,8 @@ internal sealed class JobSectionLoop(
     private static readonly TimeSpan _restartDelay = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<string, ActiveJob> _active = [];
-    private readonly Dictionary<(JobSection Section, string Name), JobEntry> _reported = [];
+    private readonly Dictionary<string, (Task Task, CancellationTokenSource Undone)> _removals = [];
+    private readonly Dictionary<(JobSection Section, string Name), (JobEntry Entry, string? Path)> _invalid = [];
 
     // Includes the jobs that only finish their work.
     private readonly List<Task> _runs = [];
@@ -45,50 +46,60 @@ internal sealed class JobSectionLoop(
     private void Update()
     {
         _runs.RemoveAll(static run => run.IsCompletedSuccessfully);
-        var entries = sections.SelectMany(static one => one.Entries.GetChildren(), static (one, child) => (one, child)).ToList();
-        var keys = entries.Select(static entry => (entry.one, entry.child.Key)).ToHashSet();
-        foreach (var key in _reported.Keys.Except(keys).ToList())
-            _reported.Remove(key);
-        foreach (var job in _active.Values.Where(job => !job.IsRemoved && !keys.Contains((job.Section, job.Name))))
+        foreach (var (path, _) in _removals.Where(static pair => pair.Value.Task.IsCompleted).ToList())
+            _removals.Remove(path);
+        var entries = sections
+            .SelectMany(static one => JobEntry.ReadAll(one.Entries), static (one, read) => (one, read.Name, read.Entry)).ToList();
+        RemoveOthers([.. entries.Select(static entry => (entry.one, entry.Name))]);
+        foreach (var (section, name, entry) in entries)
         {
-            job.Replaced.Cancel();
-            job.Removal = RemoveAsync(job);
-            _runs.Add(job.Removal);
+            if (entry is not null)
+                Update(section, name, entry);
         }
-        foreach (var (path, _) in _active.Where(static pair => pair.Value.Removal is { IsCompleted: true }).ToList())
-            _active.Remove(path);
-        foreach (var (section, child) in entries)
-            Update(section, child);
     }
 
-    private void Update(JobSection section, IConfigurationSection child)
+    private void RemoveOthers(HashSet<(JobSection Section, string Name)> present)
     {
-        var entry = new JobEntry(child);
-        // A reload during the reads could give a mixture of two versions. It causes another update.
-        if (!entry.HasValuesOf(new JobEntry(child)))
-            return;
+        foreach (var (path, job) in _active.Where(pair => !present.Contains((pair.Value.Section, pair.Value.Name))).ToList())
+        {
+            _active.Remove(path);
+            job.Replaced.Cancel();
+            BeginRemoval(path, job.Work);
+        }
+        // Earlier instances may have run an entry that was never valid in this one.
+        foreach (var (key, (_, path)) in _invalid.Where(pair => !present.Contains(pair.Key)).ToList())
+        {
+            _invalid.Remove(key);
+            if (path is not null && !service.IsRegistered(path) && !_active.ContainsKey(path) && !_removals.ContainsKey(path))
+                BeginRemoval(path, Task.CompletedTask);
+        }
+    }
+
+    private void Update(JobSection section, string name, JobEntry entry)
+    {
+        string? path = null;
         try
         {
-            Apply(section, child.Key, entry);
-            _reported.Remove((section, child.Key));
+            if (name.Contains('/', StringComparison.Ordinal))
+                throw new FormatException("its name must not contain a slash");
+            path = SchedulingRules.CheckPath(RecurringJobServiceCollectionExtensions.PathOf(section.Parent, name));
+            Apply(section, name, path, entry);
+            _invalid.Remove((section, name));
         }
         catch (Exception exception) when (exception is FormatException or ArgumentException)
         {
-            if (!entry.HasValuesOf(_reported.GetValueOrDefault((section, child.Key))))
-                service.Log.JobEntryIsInvalid(child.Path, exception.Message);
-            _reported[(section, child.Key)] = entry;
+            if (!entry.HasValuesOf(_invalid.GetValueOrDefault((section, name)).Entry))
+                service.Log.JobEntryIsInvalid(section.Entries.GetSection(name).Path, exception.Message);
+            _invalid[(section, name)] = (entry, path);
         }
     }
 
-    private void Apply(JobSection section, string name, JobEntry entry)
+    private void Apply(JobSection section, string name, string path, JobEntry entry)
     {
-        if (name.Contains('/', StringComparison.Ordinal))
-            throw new FormatException("its name must not contain a slash");
-        string path = RecurringJobServiceCollectionExtensions.PathOf(section.Parent, name);
         var previous = _active.GetValueOrDefault(path);
-        if (service.IsRegistered(path) || (previous is { IsRemoved: false } && previous.Section != section))
+        if (service.IsRegistered(path) || (previous is not null && previous.Section != section))
             throw new FormatException($"another job has the path {path}");
-        if (previous is { IsRemoved: false } && previous.Entry.HasDefinitionOf(entry))
+        if (previous is not null && previous.Entry.HasDefinitionOf(entry))
         {
             previous.Entry = entry;
             return;
@@ -97,7 +108,7 @@ internal sealed class JobSectionLoop(
         var recipe = service.Create(path, entry.Parse(section.Type, section.Defaults), replaced.Token);
         var job = new ActiveJob(section, name, recipe, replaced) { Entry = entry };
         previous?.Replaced.Cancel();
-        var run = RunAsync(job, previous?.Removal ?? Task.CompletedTask);
+        var run = RunAsync(job, UndoRemovalAsync(path));
         job.Work = Task.WhenAll(run, previous?.Work ?? Task.CompletedTask);
         _active[path] = job;
         _runs.Add(run);
@@ -128,23 +139,43 @@ internal sealed class JobSectionLoop(
         Task WorkAsync(JobTick tick, CancellationToken token) => service.WorkAsync(job.Section.Type, job.Entry, tick, token);
     }
 
-    private async Task RemoveAsync(ActiveJob job)
+    private void BeginRemoval(string path, Task work)
     {
-        await job.Work.ConfigureAwait(false);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, cancelled);
+        var undone = new CancellationTokenSource();
+        var removal = RemoveAsync(path, work, undone.Token);
+        _removals[path] = (removal, undone);
+        _runs.Add(removal);
+    }
+
+    // A removal that is recorded after the entry has returned would drop the ticks that are due by then.
+    private Task UndoRemovalAsync(string path)
+    {
+        if (!_removals.TryGetValue(path, out var removal))
+            return Task.CompletedTask;
+        removal.Undone.Cancel();
+        return removal.Task;
+    }
+
+    private async Task RemoveAsync(string path, Task work, CancellationToken undone)
+    {
+        using var any = CancellationTokenSource.CreateLinkedTokenSource(stopping, cancelled, undone);
+        bool isRecorded = false;
         try
         {
-            await Attempts.RunAsync(job.Recipe.Client, () => job.Recipe.Store.RemoveScheduleAsync(either.Token), either.Token)
-                .ConfigureAwait(false);
+            await service.RecordRemovalAsync(path, any.Token).ConfigureAwait(false);
+            isRecorded = true;
+            // A claim that was on its way can have restored the schedule.
+            await work.WaitAsync(any.Token).ConfigureAwait(false);
+            await service.RecordRemovalAsync(path, any.Token).ConfigureAwait(false);
         }
-        catch (NoNodeException)
+        catch (OperationCanceledException) when (isRecorded || undone.IsCancellationRequested)
         {
-            // An operator has deleted the job, too.
+            // The application stops, or the entry has returned.
         }
         catch (Exception exception) when (
             exception is CoordinationException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
-            service.Log.JobNotRemoved(job.Recipe.Path, exception.Message);
+            service.Log.JobNotRemoved(path, exception.Message);
         }
     }
 
@@ -153,11 +184,7 @@ internal sealed class JobSectionLoop(
         /// <summary>The last valid entry.</summary>
         public required JobEntry Entry { get; set; }
 
-        /// <summary>Ends when this definition and all earlier ones have finished their runs.</summary>
+        /// <summary>Ends when this definition and those that it has replaced have finished their runs.</summary>
         public Task Work { get; set; } = Task.CompletedTask;
-
-        public Task? Removal { get; set; }
-
-        public bool IsRemoved => Removal is not null;
     }
 }

@@ -107,4 +107,9 @@ internal sealed partial class SchedulingLog(ILogger? logger)
 
     [LoggerMessage(44, LogLevel.Warning, "Job {Path}: cannot record its removal, so it can become overdue. {Reason}")]
     internal partial void JobNotRemoved(string path, string reason);
+
+    [LoggerMessage(
+        45, LogLevel.Warning,
+        "Job {Path}: dropped the ticks from {From:u} until {Until:u}, because {Reason}. Their dependents wait for an operator")]
+    internal partial void TicksDropped(string path, DateTimeOffset from, DateTimeOffset until, string reason);
 }

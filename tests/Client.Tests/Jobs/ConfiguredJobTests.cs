@@ -53,6 +53,126 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         await Task.WhenAll(one.StopAsync(), two.StopAsync());
     }
 
+    [Fact]
+    public async Task Entry_that_returns_during_its_run_loses_no_later_tick()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var defaults = new DistributedJobOptions { MissedTicks = MissedTickPolicy.RunAll };
+        using var one = await StartHostAsync(client, defaults);
+        await AddAsync(client, "job", "01:00");
+        Clock.Set("01:00");
+        var first = await NextAsync();
+        await RemoveAsync(client, "job");
+        Clock.Set("02:30");
+        await AddAsync(client, "job", "03:00");
+        using var two = await StartHostAsync(client, defaults);
+        Clock.Set("04:30");
+        first.End.SetResult();
+        (await NextAsync()).End.SetResult();
+        (await NextAsync()).End.SetResult();
+        await ExpectAsync(client, "01:00 Succeeded", "03:00 Succeeded", "04:00 Succeeded");
+        Assert.Contains("02:00:00Z until 2026-01-01 03:00:00Z, because the job was removed", DroppedWarning());
+        await Task.WhenAll(one.StopAsync(), two.StopAsync());
+    }
+
+    [Theory]
+    [InlineData("retry")]
+    [InlineData("retry of a rerun")]
+    [InlineData("takeover")]
+    public async Task Open_tick_of_a_removed_job_raises_no_alert_and_can_be_cancelled(string awaited)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartHostAsync(client, new() { Retries = 1, RetryDelay = TimeSpan.FromMinutes(30) });
+        var job = new DistributedJobController(client, JobPath);
+        await AddAsync(client, "job", "01:00");
+        Clock.Set("01:00");
+        string[] earlier = awaited == "retry of a rerun" ? ["01:00 Succeeded"] : [];
+        if (earlier.Length > 0)
+        {
+            (await NextAsync()).End.SetResult();
+            await ExpectAsync(client, earlier);
+            await job.RunAgainAsync(At("01:00"));
+        }
+        var call = await NextAsync();
+        await RemoveAsync(client, "job");
+        if (awaited == "takeover")
+            await client.DeleteAsync(call.Tick.Path);
+        call.End.SetException(new IOException("down"));
+        await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ Owner: null }]);
+        await host.StopAsync();
+        var snapshot = await new JobZnodes(client, JobPath).ReadAsync(null, default);
+        Assert.False(JobEvaluator.StatusOf(JobPath, snapshot!, DateTimeOffset.UtcNow.AddDays(1)).NeedsAttention);
+
+        await using var dependent = await StartOtherAsync(
+            client, "report", Named("other") with { DependsOn = ["job"] }, null, CronSchedule.Parse("20 * * * *"));
+        Clock.Set("01:20");
+        var report = new DistributedJobController(client, Sibling("report"));
+        await Wait.UntilAsync(async () => (await report.GetStatusAsync()).Waits is [{ IsStuck: true }]);
+
+        await job.CancelAsync();
+        await ExpectAsync(client, [.. earlier, "01:00 Failed"]);
+        Assert.True(await job.GetStatusAsync() is { NeedsAttention: false, Running: [], Periods: [{ State: TickState.Failed }] });
+        await job.MarkSucceededAsync(At("01:00"));
+        await Wait.UntilAsync(async () => (await report.GetStatusAsync()).Last is { Outcome: JobOutcome.Succeeded });
+    }
+
+    [Fact]
+    public async Task Removed_job_takes_no_request()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await using var extract = await StartOtherAsync(client, "extract", Named("other"));
+        using var host = await StartHostAsync(client, new() { DependsOn = ["extract"] });
+        await AddAsync(client, "job", "01:00");
+        Clock.Set("01:00");
+        (await NextAsync()).End.SetResult();
+        await ExpectAsync(client, "01:00 Succeeded");
+        await RemoveAsync(client, "job");
+        var (job, tick) = (new DistributedJobController(client, JobPath), At("01:00"));
+        Func<Task>[] commands =
+        [
+            () => job.RunNowAsync(), () => job.RunAgainAsync(tick), () => job.FillAsync(tick, tick),
+            () => job.RunWithoutDependenciesAsync(tick),
+        ];
+        foreach (var command in commands)
+            Assert.Contains("was removed", (await Assert.ThrowsAsync<InvalidOperationException>(command)).Message);
+        var source = new DistributedJobController(client, Sibling("extract"));
+        Assert.Single(await source.RunAgainWithDependentsAsync(tick, Sibling("").TrimEnd('/')));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Removal_of_an_entry_that_was_never_valid_ends_only_its_own_job()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await (await StartAsync(client, Named("earlier"))).DisposeAsync();
+        await SetAsync(client, "job/cron", "oops");
+        await SetAsync(client, "fixed/cron", "@daily");
+        using var host = await StartHostAsync(client);
+        await Wait.UntilAsync(() => _log.Warnings.Count == 2);
+        await NextTickAsync(client, "fixed", "2027-01-01");
+        await client.DeleteRecursiveAsync($"{_settings}/jobs/fixed");
+        await RemoveAsync(client, "job");
+        await host.StopAsync();
+        await NextTickAsync(client, "fixed", "2027-01-01");
+    }
+
+    [Fact]
+    public async Task Tick_that_a_new_schedule_drops_is_logged_once()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        await (await StartAsync(client, Named("earlier"))).DisposeAsync();
+        Clock.Set("01:10");
+        await SetAsync(client, "job/cron", "CRON_TZ=Asia/Tokyo 30 * * * *");
+        await SetAsync(client, "job/timeZone", "Asia/Tokyo");
+        using var host = await StartHostAsync(client);
+        await NextTickAsync(client, "job", "01:30");
+        Clock.Set("01:30");
+        (await NextAsync()).End.SetResult();
+        await ExpectAsync(client, "01:30 Succeeded");
+        await host.StopAsync();
+        Assert.Contains("01:00:00Z until 2026-01-01 01:30:00Z, because the schedule has changed", DroppedWarning());
+    }
+
     [Theory]
     [InlineData("job/cron", "daily", "'daily' is not a cron expression")]
     [InlineData("job/timeLimit", "30", "timeLimit is '30': it needs a duration")]
@@ -60,6 +180,8 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
     [InlineData("job/overlap", "1", "it needs one of Wait, Skip, Allow")]
     [InlineData("job/dependsOn/0", "job", "depends on itself")]
     [InlineData("other/table", "orders", "Cron is missing")]
+    [InlineData("team:x/cron", "@daily", "'team:x' has a Cron, but the name of a job must not contain a colon")]
+    [InlineData("job/timeZone", "Asia/Tokyo", "begin Cron with CRON_TZ=Asia/Tokyo")]
     [InlineData("fixed/cron", "@daily", "another job has the path")]
     [InlineData("foreign/cron", "@daily", "foreign cannot run")]
     public async Task Invalid_entry_is_reported_and_stops_no_job(string key, string value, string message)
@@ -89,10 +211,7 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         defaults = defaults with { Slots = hasSlots ? NewPath() : null };
         using var one = await StartHostAsync(client, defaults, limit: 2);
         foreach (string name in names)
-        {
-            await SetAsync(client, $"{name}/cron", "@hourly");
-            await NextTickAsync(client, name, "01:00");
-        }
+            await AddAsync(client, name, "01:00");
         Clock.Set("01:00");
         var running = new Queue<Call>([await NextAsync(), await NextAsync()]);
         foreach (string name in names.Except(running.Select(static call => call.Job.Name)))
@@ -176,13 +295,27 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         await client.SetDataAsync($"{_settings}/jobs/{key}", value);
     }
 
+    private async Task AddAsync(CoordinationClient client, string name, string firstTick)
+    {
+        await SetAsync(client, $"{name}/cron", "@hourly");
+        await NextTickAsync(client, name, firstTick);
+    }
+
+    private async Task RemoveAsync(CoordinationClient client, string name)
+    {
+        await client.DeleteRecursiveAsync($"{_settings}/jobs/{name}");
+        await NextTickAsync(client, name, null);
+    }
+
+    private string DroppedWarning() => Assert.Single(_log.Warnings, static line => line.Contains("dropped"));
+
     private Task NextTickAsync(ICoordinationClient client, string name, string? time) => Wait.UntilAsync(async () =>
         await OptionalRead.DataAsync(client, Sibling(name), default) is { } znode && JobState.TryParse(znode.Data.Span) is { } state
         && state.Next == (time is null ? (DateTimeOffset?)null : At(time)));
 
     private Task<Call> NextAsync() => Wait.ForAsync(_calls.Reader.ReadAsync().AsTask());
 
-    private sealed record Call(ConfiguredJob Job)
+    private sealed record Call(ConfiguredJob Job, JobTick Tick)
     {
         public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
@@ -191,7 +324,7 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
     {
         public Task RunAsync(JobTick tick, CancellationToken cancellationToken)
         {
-            var call = new Call(job);
+            var call = new Call(job, tick);
             calls.Writer.TryWrite(call);
             return call.End.Task.WaitAsync(cancellationToken);
         }

@@ -31,7 +31,8 @@ internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool foll
     }
 
     private static JobResult[] Overlapped(DistributedJob job, JobState state, OpenRun run, DateTimeOffset now) =>
-        job.Options.Overlap == OverlapPolicy.Skip && run.Number == 0 && job.Schedule.Next(state.Cursor) is { } first && first <= now
+        job.Options.Overlap == OverlapPolicy.Skip && run.Number == 0 && !state.IsRemoved
+        && job.Schedule.Next(state.Cursor) is { } first && first <= now
             ? [JobPlanner.Skipped(first, job.Schedule.Latest(first, now), now, "an earlier tick was running")]
             : [];
 }

@@ -137,8 +137,8 @@ public sealed class DistributedJobController
     /// is skipped, and a request is withdrawn.</summary>
     /// <param name="tick">The tick; null for all runs. The other ticks of a requested range remain.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) =>
-        ChangeAsync("cancel", Invariant($"{tick:O}"), job => job.Cancel(tick), cancellationToken);
+    public Task CancelAsync(DateTimeOffset? tick = null, CancellationToken cancellationToken = default) => ChangeAsync(
+        "cancel", Invariant($"{tick:O}"), job => JobRemoval.EndCancelled(job.Job, job.Cancel(tick), Now), cancellationToken);
 
     /// <returns>The marked time.</returns>
     internal async Task<JobPeriod> MarkAsync(DateTimeOffset tick, DateTimeOffset? until, CancellationToken cancellationToken)

@@ -35,7 +35,8 @@ public sealed class DistributedJobStatus
         // Requests have no time of their own, but each command and each start changes the znode.
         var changed = DateTimeOffset.FromUnixTimeMilliseconds(job.Znode.Stat.Mtime);
         bool isIdle = changed < late && Running.All(static run => run.Owner is null);
-        IsOverdue = !IsPaused && (HasDroppedTick || waits.Exists(static wait => wait.IsStuck)
+        HasFailed = !state.IsRemoved && Last is { Outcome: not JobOutcome.Succeeded };
+        IsOverdue = !IsPaused && !state.IsRemoved && (HasDroppedTick || waits.Exists(static wait => wait.IsStuck)
             || (Next < late && !IsHanging && !MayWait(Next.Value, Next.Value))
             || Running.Any(run => run is { Owner: null, Run: 0 } && run.Tick < late && (run.RetryAt is not null || isIdle))
             || (isIdle && Running.Any(run => !(run.RetryAt >= late) && !MayWait(run.Tick, changed)))
@@ -83,14 +84,15 @@ public sealed class DistributedJobStatus
     public bool IsPaused { get; }
 
     /// <summary>Whether a tick was dropped, waits for an operator, or is a minute late and not running. That includes a scheduled
-    /// tick that waits for a retry. A wait for a dependency or a slot counts after one period.</summary>
+    /// tick that waits for a retry. A wait for a dependency or a slot counts after one period. A removed job is never
+    /// overdue.</summary>
     public bool IsOverdue { get; }
 
     /// <summary>Whether a run of at least a minute delays the next tick, or exceeds its time limit, by a minute.</summary>
     public bool IsHanging { get; }
 
-    /// <summary>Whether the latest tick that has run has not succeeded.</summary>
-    public bool HasFailed => Last is { Outcome: not JobOutcome.Succeeded };
+    /// <summary>Whether the latest tick that has run has not succeeded. It is false for a removed job.</summary>
+    public bool HasFailed { get; }
 
     /// <summary>Whether the job has failed, hangs or is overdue. A pause shows that an operator knows about it.</summary>
     public bool NeedsAttention => !IsPaused && (HasFailed || IsHanging || IsOverdue);

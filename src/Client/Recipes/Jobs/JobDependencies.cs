@@ -52,7 +52,7 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs, Cycl
         if (other.Control.Requests.FirstOrDefault(one => one.First <= time && time < other.EndOf(one)) is { } request)
         {
             // Otherwise a forgotten request would stop the schedules of all dependents.
-            bool isStuck = other.Control.WaitOf(request.First) is { IsStuck: true };
+            bool isStuck = other.State.IsRemoved || other.Control.WaitOf(request.First) is { IsStuck: true };
             return new Obstacle($"a requested run of {path}{(isStuck ? ", which waits for an operator" : "")}", isStuck)
             {
                 Until = other.EndOf(request),
@@ -61,7 +61,11 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs, Cycl
         var range = other.Record.At(time);
         var until = range?.Until ?? other.Record.AtOrAfter(time)?.From ?? DateTimeOffset.MaxValue;
         if ((range?.Owner ?? other.UnboundedRunAt(time)) is { } run)
-            return new Obstacle(Invariant($"tick {run.Tick:u} of {path}")) { Until = until };
+        {
+            return other.State.IsRemoved && !other.State.Running.Any(entry => entry.Tick == run.Tick && other.IsClaimed(entry))
+                ? Stuck(Invariant($"tick {run.Tick:u} of {path}, which was removed"))
+                : new Obstacle(Invariant($"tick {run.Tick:u} of {path}")) { Until = until };
+        }
         if (range is null)
         {
             var unknown = Stuck(Invariant($"{path}, which has no result for its last tick up to {time:u}"));

@@ -15,6 +15,10 @@ internal sealed record JobState(
     string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last)
 {
     private const string TypeName = "job";
+    private const string RemovedSchedule = "removed";
+
+    /// <summary>Whether no instance follows the job any more; see <see cref="JobRemoval"/>.</summary>
+    internal bool IsRemoved => Schedule == RemovedSchedule && Next is null;
 
     /// <summary>The end of the time that the claimed and skipped ticks cover.</summary>
     internal DateTimeOffset Frontier => Next ?? DateTimeOffset.MaxValue;
@@ -44,6 +48,8 @@ internal sealed record JobState(
         : Without(result.Tick) with { Last = Last?.Tick > result.Tick ? Last : result };
 
     internal JobState Without(DateTimeOffset tick) => this with { Running = [.. Running.Where(entry => entry.Tick != tick)] };
+
+    internal JobState AsRemoved() => this with { Schedule = RemovedSchedule, Next = null };
 
     internal JobState AdvancedTo(DateTimeOffset time) => time > Cursor ? this with { Cursor = time } : this;
 }

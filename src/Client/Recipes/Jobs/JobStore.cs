@@ -29,7 +29,8 @@ internal sealed class JobStore(DistributedJob job)
     }
 
     /// <summary>Builds the transaction for a change. Its first operation sets the state, if that is still the snapshot's.</summary>
-    internal async Task<Transaction> PrepareAsync(JobSnapshot snapshot, JobStep.Write write, CancellationToken cancellationToken)
+    internal async Task<(Transaction Transaction, JobChange Change)> PrepareAsync(
+        JobSnapshot snapshot, JobStep.Write write, CancellationToken cancellationToken)
     {
         var change = TickRecorder.Apply(job, snapshot, write, job.Time.GetUtcNow());
         if (change.Results.Count > 0 && snapshot.Children is null)
@@ -41,55 +42,43 @@ internal sealed class JobStore(DistributedJob job)
         var transaction = job.Client.BeginTransaction();
         job.Znodes.Write(transaction, snapshot, change, readOnly);
         if (change.Results.Count == 0)
-            return transaction;
+            return (transaction, change);
         var names = ResultName.Sort(snapshot.Children!)
             .Union(change.Results.Select(static one => new ResultName(one.Tick, one.Run)));
         var surplus = names.OrderBy(static name => (name.Run, name.Tick)).GroupBy(static name => name.Run == 0)
             .SelectMany(kind => kind.SkipLast(Math.Max(job.Options.KeptResults, kind.Key ? 0 : MinKeptRuns)));
         foreach (var name in surplus.Take(MaxDeletions))
             transaction.Delete($"{job.Path}/{name}");
-        return transaction;
-    }
-
-    /// <summary>Records that the job has no further tick, so that it does not become overdue. The time from the next tick on
-    /// stays unknown, so no dependent runs with an old success. An instance that still has the job restores its schedule.</summary>
-    internal async Task RemoveScheduleAsync(CancellationToken cancellationToken)
-    {
-        for (int conflicts = 0; conflicts < Retry.MaxContradictions; conflicts++)
-        {
-            await Retry.DelayAsync(job.Client, conflicts, cancellationToken).ConfigureAwait(false);
-            if (await job.Znodes.ReadAsync(null, cancellationToken).ConfigureAwait(false) is not { } snapshot)
-                continue;
-            if (snapshot.State is not { Next: not null } stored)
-                return;
-            var state = stored with { Schedule = "removed", Next = null };
-            var control = snapshot.Control with { Waits = [] };
-            var change = new JobChange(state, control, snapshot.Record.For(state, control), []);
-            var readOnly = await DerivedAcl.ForInstanceAsync(job.Client, job.Path, cancellationToken).ConfigureAwait(false);
-            var transaction = job.Client.BeginTransaction();
-            job.Znodes.Write(transaction, snapshot, change, readOnly);
-            try
-            {
-                await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
-                return;
-            }
-            catch (TransactionFailedException failure) when (failure.Reason is BadVersionException)
-            {
-                // Another instance was faster.
-            }
-        }
-        throw new CoordinationException(Protocol.ErrorCode.BadVersion, "multi", job.Path);
+        return (transaction, change);
     }
 
     /// <summary>Counts the results of a committed transaction, and logs those of ticks that have not run to their end.</summary>
-    internal void Report(IReadOnlyList<JobResult> results)
+    internal void Report(JobSnapshot before, JobChange change)
     {
         // The firings of a trigger can arrive in any order, so one that was passed over may still run.
-        foreach (var result in results.Where(result => result.Outcome != JobOutcome.Skipped || job.TriggerName is null))
+        foreach (var result in change.Results.Where(result => result.Outcome != JobOutcome.Skipped || job.TriggerName is null))
         {
             ClientDiagnostics.JobEnded(job.MetricName, result.Outcome.ToString().ToLowerInvariant());
             if (result.FencingToken == 0)
                 job.Log.TicksNotRun(job.Path, result.FirstTick, result.Tick, result.Outcome, result.Message);
         }
+        if (job.TriggerName is null)
+            ReportGaps(before, change);
+    }
+
+    private void ReportGaps(JobSnapshot before, JobChange change)
+    {
+        foreach (var range in change.Record.Ranges.Where(static range => range.State == TickState.Dropped))
+        {
+            if (!WasDropped(range.From) || !WasDropped(range.Until.AddTicks(-1)))
+                job.Log.TicksDropped(job.Path, range.From, range.Until, "the schedule has changed");
+        }
+        if (before is { State.IsRemoved: true, Record.Ranges: [.., var last] }
+            && last.Until < change.State.Next && change.Record.At(last.Until) is null)
+        {
+            job.Log.TicksDropped(job.Path, last.Until, change.State.Frontier, "the job was removed");
+        }
+
+        bool WasDropped(DateTimeOffset time) => before.Record.At(time)?.State == TickState.Dropped;
     }
 }

@@ -133,7 +133,7 @@ internal sealed class TickClaimer : IDisposable
     private async Task<JobTick?> WriteAsync(
         JobSnapshot snapshot, JobStep.Write write, ClientSession session, CancellationToken cancellationToken)
     {
-        var transaction = await _job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
+        var (transaction, change) = await _job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
         JobTick? tick = null;
         if (write.Claim is not null)
         {
@@ -155,7 +155,7 @@ internal sealed class TickClaimer : IDisposable
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
         }
         Confirm(write);
-        _job.Store.Report(write.Results);
+        _job.Store.Report(snapshot, change);
         return tick;
     }
 

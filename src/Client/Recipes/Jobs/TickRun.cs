@@ -137,12 +137,12 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             var inputs = new JobInputs(job.Path, snapshot);
             var write = (JobStep.Write)JobEvaluator.Evaluate(inputs, instance, job.Time.GetUtcNow()).Step;
             IsRetried = write.RetryAt is not null;
-            var transaction = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
+            var (transaction, change) = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
             if (isClaimed)
                 transaction.Delete(tick.Path);
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
             tick.Claim.MarkDeleted();
-            job.Store.Report(write.Results);
+            job.Store.Report(snapshot, change);
             if (IsRetried)
             {
                 job.Log.TickIsRetried(job.Path, tick.Time, write.RetryAt!.Value);

@@ -67,11 +67,12 @@ internal sealed class DependentRuns(
         }
     }
 
-    /// <returns>Null if the job has no past tick in the period. The request has an end only if its ticks are known.</returns>
+    /// <returns>Null if the job is removed, or has no past tick in the period. The request has an end only if its ticks are
+    /// known.</returns>
     private RunRequest? TicksIn(OperatorCommands job, DateTimeOffset from, DateTimeOffset until)
     {
         var state = job.Job.State!;
-        if (job.Job.Record.AtOrAfter(from) is not { } known)
+        if (state.IsRemoved || job.Job.Record.AtOrAfter(from) is not { } known)
             return null;
         // The job may be younger than its dependency.
         var first = known.From > from ? known.From : from;

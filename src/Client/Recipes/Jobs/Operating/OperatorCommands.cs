@@ -173,7 +173,8 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
     }
 
     private JobControl Add(JobControl control, RunRequest request) =>
-        control.Requests.Any(other => other.Repeats(request)) ? control
+        State.IsRemoved ? throw new InvalidOperationException($"{path} was removed, so no instance runs it; add its entry again")
+        : control.Requests.Any(other => other.Repeats(request)) ? control
         : control.Requests.Count < JobControl.MaxEntries ? control with { Requests = [.. control.Requests, request] }
         : throw new InvalidOperationException(
             Invariant($"{path} has {JobControl.MaxEntries} requests that have not started; cancel them, or start an instance"));

@@ -26,8 +26,10 @@ internal sealed class TickRecorder
     {
         var results = _write.Results.Select(Finish).ToList();
         var state = results.Aggregate(_write.State, static (earlier, result) => earlier.With(result));
+        // Work that outlasts the removal of its job must not give it a next tick again.
+        bool setsNext = _job.TriggerName is null && !(state.IsRemoved && _job.Replaced.IsCancellationRequested);
         // During an upgrade, the stored schedule can be another one. Its next tick stays as long as it is ahead.
-        if (_job.TriggerName is null && (state.Schedule == _job.Schedule.ToString() || !(state.Next > state.Cursor)))
+        if (setsNext && (state.Schedule == _job.Schedule.ToString() || !(state.Next > state.Cursor)))
             state = state with { Next = _job.Schedule.Next(state.Cursor) };
         var control = _write.Control;
         ResultName? claimed = _write.Claim is { } claim ? new(claim.Tick, control.RunOf(claim.Tick).Number) : null;
@@ -71,7 +73,7 @@ internal sealed class TickRecorder
     /// <returns>Whether the write skips or starts ticks of the schedule.</returns>
     private bool TryAddScheduled(JobState old, JobState state, ResultName? started)
     {
-        var end = state.Frontier > state.Cursor ? state.Frontier : _job.Schedule.EndOf(state.Cursor);
+        var end = state.Frontier > state.Cursor && !state.IsRemoved ? state.Frontier : _job.Schedule.EndOf(state.Cursor);
         var added = _write.Results.Where(result => result is { Outcome: JobOutcome.Skipped, Run: 0 } && result.Tick > old.Cursor)
             .Select(one => new TickRange(one.FirstTick, end, TickState.Skipped, null, _write.Replacement, _write.PrematureJobs))
             .ToList();
