@@ -54,6 +54,8 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
                 interval = new Interval(number);
             while (interval.Samples.Count == SamplesPerInterval)
                 ThinOut(interval);
+            if (remote is null && caller.Identities.Length > 0)
+                sample = sample with { Caller = ShareIdentities(caller, interval) };
             interval.Samples.Add(sample);
         }
     }
@@ -78,6 +80,13 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
     private static long NumberAt(double seconds) => (long)(seconds / IntervalSeconds);
 
     private static double ProbabilityOf(in Usage usage, double gap) => gap == 0 ? 1 : 1 - Math.Exp(-usage.Cost / gap);
+
+    // Each call of a grain has its own copy of the ticket's identities, which can take 128 kB.
+    private static Caller ShareIdentities(Caller caller, Interval interval)
+    {
+        var earlier = interval.Samples.FindLast(other => other.Caller.SessionId == caller.SessionId).Caller?.Identities;
+        return earlier is not null && earlier.SequenceEqual(caller.Identities) ? caller with { Identities = earlier } : caller;
+    }
 
     private void ThinOut(Interval interval)
     {
