@@ -29,6 +29,15 @@ public sealed partial class DeploymentTests
     }
 
     [Fact]
+    public void Unit_waits_for_the_disks_that_the_manual_mounts()
+    {
+        string page = File.ReadAllText(Path.Combine(s_folder, "..", "docs", "operate", "deployment.md"));
+        var disks = page.Split('`').Where(static text => text.StartsWith("/var/lib/private/", StringComparison.Ordinal)).Distinct();
+        string[] unit = File.ReadAllLines(Path.Combine(s_folder, "systemd", "coordination.service"));
+        Assert.Contains($"RequiresMountsFor={string.Join(' ', disks)}", unit);
+    }
+
+    [Fact]
     public void Kubernetes_objects_refer_to_each_other()
     {
         foreach (string manifest in s_manifests)
