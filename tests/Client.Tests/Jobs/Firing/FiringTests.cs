@@ -154,7 +154,7 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
     [InlineData(true)]
     public async Task Waiting_firing_of_a_paused_or_deleted_job_is_passed_on(bool isDeleted)
     {
-        var (instances, key) = (await StartAsync(2), new JobKey("a"));
+        var (instances, key) = (await StartAsync(2, threads: 1), new JobKey("a"));
         instances[0].Work = static context => Task.Delay(Timeout.Infinite, context.CancellationToken);
         foreach (var instance in instances)
         {
@@ -162,6 +162,9 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
             await instance.Scheduler.ScheduleJob(Job("a"), Trigger("a", _past, hourly));
             await Wait.UntilAsync(async () => Runs.Count == 1 && await instance.NextFiringAsync("a") > _past);
         }
+        // A firing frees the only thread when it begins to wait. Until then it would run despite a pause, as in plain Quartz.NET.
+        await instances[1].Scheduler.ScheduleJob(Job("next"), Trigger("next", _past));
+        await Wait.UntilAsync(() => Runs.Count == 2);
         if (isDeleted)
             await instances[1].Scheduler.DeleteJob(key);
         else
@@ -169,7 +172,7 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
         await instances[0].Client.DisposeAsync();
         var job = new DistributedJobController(instances[1].Client, Runs[0].GetJobTick().JobPath);
         await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ Attempt: 2, Owner: null }]);
-        Assert.Single(Runs);
+        Assert.Equal(["a", "next"], Runs.Select(static run => run.JobDetail.Key.Name));
         Assert.Equal(isDeleted, await instances[1].Scheduler.GetJobDetail(key) is null);
     }
 
