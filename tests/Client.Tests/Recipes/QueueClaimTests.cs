@@ -77,6 +77,8 @@ public sealed class QueueClaimTests(Servers servers) : ClientTest(servers)
     {
         const int Taken = 500;
         await using var client = await ConnectAsync(Options(ServerKind.Silo, _path));
+        // As a container, the silo could remove it between two takes, and the next take would create it again.
+        await client.EnsurePathAsync($"{_path}/claims");
         await Queue(client).PutAllAsync(new ReadOnlyMemory<byte>[2 * Taken], client.BeginTransaction());
         var (counted, requests) = (FaultyClient.Around(client), 0);
         counted.Choose = request =>
