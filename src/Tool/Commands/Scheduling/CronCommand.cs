@@ -68,8 +68,11 @@ internal sealed class CronCommand
         };
         int exitCode = await new GuardedProgram(program.Name, () => program.Start(variables), grace)
             .RunAsync(tick.Interrupted, cancellationToken) ?? throw new OperationCanceledException(tick.Interrupted);
-        if (exitCode != 0)
-            throw new ToolException(exitCode, FormattableString.Invariant($"exit code {exitCode}"));
+        if (exitCode == 0)
+            return;
+        // A program that this command has stopped has not failed.
+        cancellationToken.ThrowIfCancellationRequested();
+        throw new ToolException(exitCode, FormattableString.Invariant($"exit code {exitCode}"));
     }
 
     // The servers can start after this command, as after a power failure.
