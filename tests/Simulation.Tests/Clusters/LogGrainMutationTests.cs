@@ -25,7 +25,7 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
 
     /// <remarks>The search begins with a seed that detects the defect, to save time.</remarks>
     [Theory]
-    [InlineData(typeof(WritesBeforeTheTermEnds), 15)]
+    [InlineData(typeof(WritesBeforeTheTermEnds), 27)]
     [InlineData(typeof(PublishesEarly), 1)]
     [InlineData(typeof(OmitsRejections), 1)]
     public void Broken_rule_is_detected(Type rules, int firstSeed) =>

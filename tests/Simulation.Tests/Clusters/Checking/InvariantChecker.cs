@@ -91,8 +91,11 @@ internal sealed class InvariantChecker(Simulator simulator, TimeSpan syncLimit)
         foreach (var (id, session) in History.Sessions)
         {
             session.MayBeClosed = true;
-            if (before.Sessions.TryGetValue(id, out var earlier))
-                session.EarlierContact = earlier.LastContact;
+            if (!before.Sessions.TryGetValue(id, out var earlier))
+                continue;
+            session.EarlierContact = earlier.LastContact;
+            // A silo that has not detected the restore yet still has the sessions that lost rows have attached to it.
+            session.Silos.UnionWith(earlier.Silos);
         }
         Floor = Math.Min(Floor, History.State.LastZxid);
     }
