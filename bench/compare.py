@@ -11,8 +11,9 @@ import tempfile
 
 from comparison.loads import CLIENT, DEFAULT_LOADS, Series, group_by_servers, parse_loads
 from comparison.machine import PROFILES, ROOT, Failure, Machine, compile_tools
-from comparison.report import ZOOKEEPER, Result, print_report
-from comparison.servers import JARS, SERVER_COUNTS, SILO, Silos, ZooKeepers, find_other_zookeeper, find_postgres
+from comparison.report import WITHOUT_VALUE_FILES, ZOOKEEPER, Result, print_report
+from comparison.servers import (JARS, SERVER_COUNTS, SILO, Silos, ZooKeepers, can_use_value_files, find_other_zookeeper,
+                                find_postgres, knows_value_files)
 
 
 def list_of(choices):
@@ -44,6 +45,8 @@ def parse_options():
     parser.add_argument("--seconds", type=positive, default=4, help="the measured time of a load; default: 4")
     parser.add_argument("--quick", action="store_true", help="one run of 2 s, one round of warm-up, and no wait for idle servers")
     parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="a built checkout instead of this one; can be repeated")
+    parser.add_argument("--value-files", choices=("true", "false", "both"), default="true",
+                        help="for the modes and checkouts that have this option; default: true")
     parser.add_argument("--zookeeper", type=other_zookeeper, action="append", default=[], metavar="FOLDER",
                         help="the libraries of a further ZooKeeper; ratios refer to the fastest")
     parser.add_argument("--no-zookeeper", action="store_true", help="ratios then refer to the first --silo")
@@ -74,6 +77,18 @@ def record(options, line):
         print(json.dumps(line), file=options.record, flush=True)
 
 
+def silos_of(options, mode):
+    """Returns the assembly and the value of --value-files for each name in the report."""
+    silos = {}
+    for name, assembly in options.silos.items():
+        has_option = can_use_value_files(mode, assembly)
+        if options.value_files != "false" or not has_option:
+            silos[name] = assembly, has_option
+        if options.value_files != "true" and has_option:
+            silos[name + WITHOUT_VALUE_FILES] = assembly, False
+    return silos
+
+
 def measure_series(options, tools, mode, profile, name, loads):
     """Starts new servers, and yields the row, the transport and the figures of each measurement. None stands for a failure."""
     remaining = [*loads]
@@ -82,7 +97,7 @@ def measure_series(options, tools, mode, profile, name, loads):
             is_measuring = False
             try:
                 servers = (ZooKeepers(machine, mode, loads[0].znodes, options.zookeepers[name]) if name in options.zookeepers
-                           else Silos(machine, mode, options.silos[name]))
+                           else Silos(machine, mode, *silos_of(options, mode)[name]))
                 servers.start()
                 servers.wait_for_log_grain()
                 series = Series(servers, options)
@@ -106,7 +121,7 @@ def plan_run(options, group):
     for mode in options.modes:
         for name in () if group[0].is_orleans else options.zookeepers:
             plan.setdefault(("ensemble" if mode == "postgres" else mode, name), []).append(mode)
-        for name in options.silos:
+        for name in silos_of(options, mode):
             plan[mode, name] = [mode]
     return [*plan.items()]
 
@@ -136,6 +151,9 @@ def compare(options, tools, profile):
 def main():
     options = parse_options()
     check_prerequisites(options)
+    for name, assembly in options.silos.items():
+        if not knows_value_files(assembly):
+            print(f"{name}: this build has no --value-files", file=sys.stderr)
     # An exception stops the servers and removes their data.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))

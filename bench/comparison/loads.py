@@ -14,12 +14,12 @@ CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
 DEFAULT_LOADS = """idle 20, get 1x1, get 50x1, get 50x16, set 1x1, set 1x1 leader, set 3x1, set 50x1, set 50x16, mix 50x1,
     mix 50x16, locks 1x50, handoff 50x1, queue 10x1, register 8x1, register 50x1, multi 50x1, missing 50x1, duplicate 50x1,
-    fanout 1000, set 50x4 10kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
-    orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000"""
+    fanout 1000, set 50x4 10kB, set 1x1 100kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
+    orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000, kill 10x2 100kB"""
 NUMBER = "[1-9][0-9]*"
 FORMS = (
     rf"(get|exists|children|set|mix|create|delete|missing|duplicate|multi|locks|queue) ({NUMBER})x({NUMBER})( leader)?",
-    rf"(get|set|create) ({NUMBER})x({NUMBER})() ({NUMBER})kB(?: json)?",
+    rf"(get|set|create|kill) ({NUMBER})x({NUMBER})() ({NUMBER})kB(?: json)?",
     rf"(handoff|register) ({NUMBER})x(1)( leader)?",
     rf"(orleans-get|orleans-set|orleans-lock) ({NUMBER})x({NUMBER})()",
     rf"(fanout|idle|restart|crash) ({NUMBER})()()",
@@ -46,6 +46,15 @@ class Load(collections.namedtuple("Load", "name kind size depth is_at_leader val
     def znodes(self):
         return self.size if self.kind in ("restart", "crash") else 0
 
+    @property
+    def restarts(self):
+        return self.kind in ("restart", "crash", "kill")
+
+    @property
+    def keys(self):
+        """The znodes of each session, if the load has its own size of values."""
+        return max(1, min(100, VALUES_BYTES // (self.size * self.value_bytes)))
+
 
 def parse_loads(text):
     loads = []
@@ -60,8 +69,8 @@ def parse_loads(text):
 
 def group_by_servers(loads):
     """Returns lists of loads that run on the same servers."""
-    shared = [load for load in loads if not load.is_orleans and not load.znodes]
-    return [*filter(None, [shared, [load for load in loads if load.is_orleans]]), *([load] for load in loads if load.znodes)]
+    shared = [load for load in loads if not load.is_orleans and not load.restarts]
+    return [*filter(None, [shared, [load for load in loads if load.is_orleans]]), *([load] for load in loads if load.restarts)]
 
 
 class Series:
@@ -75,7 +84,7 @@ class Series:
         """Lets both runtimes compile the code of the loads. Returns the rates of the rounds of each kind."""
         # `delete` runs the code of creates without growing the tree.
         kinds = {"delete" if load.kind == "create" or load.znodes else load.kind for load in loads if not load.is_orleans}
-        rates = {kind: self.warm_with(kind, 50, 4) for kind in ("set", *sorted(kinds - {"set", "idle"}))}
+        rates = {kind: self.warm_with(kind, 50, 4) for kind in ("set", *sorted(kinds - {"set", "idle", "kill"}))}
         for kind in sorted({"get" if load.kind == "get" else "set" for load in loads if load.value_bytes}):
             rates[f"large {kind}"] = self.warm_with(kind, 10, 2, "-s", 100_000, "-k", 1)
         if not self.options.quick:
@@ -100,6 +109,8 @@ class Series:
                 yield load.name, transport, self.measure_operations([*command, "json"])
         elif load.znodes:
             yield from self.measure_restart(load)
+        elif load.kind == "kill":
+            yield load.name, "", self.measure_kill(load)
         elif load.kind == "idle":
             yield load.name, "", self.measure_idle(load.size)
         elif load.kind == "fanout":
@@ -141,19 +152,21 @@ class Series:
         busy = {"idle after s": self.servers.wait_until_idle()} if waits or not self.options.quick else {}
         return {**figures, "CPU us/op": 1e6 * (self.servers.cpu_seconds() - cpu) / result["all_ops"], **busy}
 
+    def zkload_of_values(self, kind, load, *extent):
+        return self.zkload(kind, load.size, load.depth, load.name.replace(" ", "-"), "-s", load.value_bytes, "-k", load.keys,
+                           *extent, *(["-j"] if load.name.endswith(" json") else []))
+
     def measure_values(self, load):
-        keys = max(1, min(100, VALUES_BYTES // (load.size * load.value_bytes)))
         is_create = load.kind == "create"
         extent = ("-n", max(1, CREATED_BYTES // load.value_bytes)) if is_create else ("-w", 0, "-t", self.options.seconds)
-        command = self.zkload(load.kind, load.size, load.depth, load.name.replace(" ", "-"), "-s", load.value_bytes, "-k", keys,
-                              *extent, *(["-j"] if load.name.endswith(" json") else []))
+        command = self.zkload_of_values(load.kind, load, *extent)
         before = self.servers.usages()
         result, cpu = self.run(command)
         figures = self.figures_of(result, cpu, waits=True)
         if load.kind == "get":
             return figures
         written = max(new.written_bytes - old.written_bytes for old, new in zip(before, self.servers.usages()))
-        values = result["all_ops"] + (0 if is_create else load.size * keys)
+        values = result["all_ops"] + (0 if is_create else load.size * load.keys)
         return {**figures, "disk B/B": written / (values * load.value_bytes)}
 
     def measure_fanout(self, sessions):
@@ -180,6 +193,20 @@ class Series:
             yield f"create {load.znodes}", "", self.measure_operations(fill, extra_seconds, waits=True)
         else:
             self.run(fill, extra_seconds)
+        yield load.name, "", self.kill_and_restart(expected)
+
+    def measure_kill(self, load):
+        expected = max(self.servers.znode_counts()) + load.size * load.keys
+        command = self.zkload_of_values("set", load, "-w", 0, "-t", self.options.seconds + MAX_EXTRA_SECONDS)
+        # It ends by itself when it loses its connections.
+        writer = self.servers.machine.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        first_line = writer.stdout.readline()
+        time.sleep(self.options.seconds)
+        if writer.poll() is not None:
+            raise Failure(f"the load ended before the kill: {first_line}{writer.stdout.read()}".strip())
+        return self.kill_and_restart(expected)
+
+    def kill_and_restart(self, expected):
         self.servers.kill()
         began = time.monotonic()
         self.servers.start()
@@ -188,4 +215,4 @@ class Series:
         seconds = time.monotonic() - began
         if min(self.servers.znode_counts()) < expected:
             raise Failure(f"the servers have {self.servers.znode_counts()} znodes after the restart, instead of {expected}")
-        yield load.name, "", {"serves after s": seconds}
+        return {"serves after s": seconds}

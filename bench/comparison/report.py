@@ -8,6 +8,7 @@ Result = collections.namedtuple("Result", "row servers run figures")
 # It includes a fixed wait.
 WITHOUT_RATIO = "idle after s"
 ZOOKEEPER = "ZooKeeper"
+WITHOUT_VALUE_FILES = " without value files"
 RATE = "per second"
 
 

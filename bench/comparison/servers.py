@@ -1,4 +1,5 @@
 """Starts ZooKeeper servers or silos, and observes them."""
+import functools
 import os
 import pathlib
 import re
@@ -40,6 +41,16 @@ def find_postgres():
     debian = sorted(pathlib.Path("/usr/lib/postgresql").glob("*/bin/initdb"), key=lambda path: float(path.parts[-3]))
     program = debian[-1] if debian else shutil.which("initdb")
     return program and pathlib.Path(program).resolve().parent
+
+
+@functools.cache
+def knows_value_files(assembly):
+    usage = subprocess.run(["dotnet", assembly, "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
+    return "\n  --value-files " in usage
+
+
+def can_use_value_files(mode, assembly):
+    return mode != "postgres" and knows_value_files(assembly)
 
 
 def status_of(port):
@@ -161,12 +172,14 @@ class ZooKeepers(Servers):
 
 
 class Silos(Servers):
-    def __init__(self, machine, mode, assembly):
+    def __init__(self, machine, mode, assembly, value_files=True):
         super().__init__(machine, mode)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")
         shared = ["--http-port", 0]
+        if can_use_value_files(mode, assembly):
+            shared += ["--value-files", "true" if value_files else "false"]
         if mode == "postgres":
             shared += ["--database", self.start_database()]
             machine.callback(self.report_terms)
