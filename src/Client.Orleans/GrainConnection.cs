@@ -22,6 +22,7 @@ internal sealed class GrainConnection : ITransportConnection
     private static readonly TimeSpan s_maxWaitForLastBytes = TimeSpan.FromSeconds(1);
 
     private readonly IConnectionGrain _grain;
+    private readonly CancellationTokenSource _closing = new();
     private readonly ChunkOrder _order = new();
     private readonly SemaphoreSlim _calls = new(MaxConcurrentCalls);
     private readonly Pipe _input = new(new PipeOptions(
@@ -116,7 +117,7 @@ internal sealed class GrainConnection : ITransportConnection
                     return;
                 // A send can bring them, too, as with a rejected login. It then closes the connection during this wait.
                 if (chunk == ConnectionChunk.Gone && Volatile.Read(ref _pendingSends) > 0)
-                    await Task.Delay(s_maxWaitForLastBytes).ConfigureAwait(false);
+                    await Task.Delay(s_maxWaitForLastBytes, _closing.Token).ConfigureAwait(false);
                 bool isBulk =
                     chunk.Bytes?.Length >= ConnectionChunk.MostBytes / 4 && Stopwatch.GetElapsedTime(began) < s_maxRoundTrip;
                 await DeliverAsync(chunk).ConfigureAwait(false);
@@ -211,17 +212,19 @@ internal sealed class GrainConnection : ITransportConnection
 
     private void TryClose(Exception? failure)
     {
+        bool isDelivering;
         lock (_order)
         {
             if (_isClosed)
                 return;
             _failure = failure;
             Volatile.Write(ref _isClosed, true);
-            // The thread that writes to the pipe completes it.
-            if (_isDelivering)
-                return;
+            isDelivering = _isDelivering;
         }
-        _input.Writer.Complete(failure);
+        _closing.Cancel();
+        // The thread that writes to the pipe completes it.
+        if (!isDelivering)
+            _input.Writer.Complete(failure);
     }
 }
 
