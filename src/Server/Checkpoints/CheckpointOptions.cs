@@ -7,7 +7,7 @@ internal sealed record CheckpointOptions
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How many bytes of log the checkpoint may be behind: a restart has to apply them. With large znodes, it is up to
-    /// eight times as many.</summary>
+    /// twelve times as many: see <see cref="CheckpointLag"/>.</summary>
     public long MaxLagBytes { get; init; } = 16 << 20;
 
     /// <summary>From how many bytes of log behind on the checkpoint advances without pauses, which slows down writes.</summary>

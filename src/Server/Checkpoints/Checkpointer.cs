@@ -28,15 +28,12 @@ internal sealed partial class Checkpointer(
     private const int MaxRows = 8192;
     private const int MaxSpareRows = 32 << 10;
     private const long MaxBytes = 16 << 20;
-    // The checkpoint writes each byte twice, and so does the log. So a step waits for this many times the bytes that it writes: a
-    // large znode that is set all the time then costs the disk little more than its log. Few large entries are quickly applied at a
-    // restart.
-    private const int LogPerWrittenByte = 8;
     private const long MinRetention = 1 << 20;
     private const long NoStep = long.MinValue;
 
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
+    private readonly CheckpointLag _allowedLag = new(options, isShared: log is { IsShared: true, LeaderLink: null });
     // The empty builder of the previous step.
     private CheckpointBuilder? _spare;
     private CheckpointState? _state;
@@ -49,7 +46,6 @@ internal sealed partial class Checkpointer(
     // When the checkpoint began the step that it has not completed, including failed attempts; NoStep if there is none.
     private long _stepStarted = NoStep;
     private long _foldedBytes;
-    private long _lastStepBytes;
     private long _lastTrim;
     private int _pollsUntilShrink = PollsPerShrink;
     // So that the first check after a start trims what the previous incarnation has left.
@@ -66,11 +62,6 @@ internal sealed partial class Checkpointer(
 
     /// <summary>Where the log begins, if a lack of disk space has caused its latest trim.</summary>
     public HistoryReach? ShortenedReach => _shortenedReach;
-
-    // Only the owner knows the size of its steps, so other silos assume the largest.
-    private long MaxLagBytes => Math.Max(
-        options.MaxLagBytes,
-        LogPerWrittenByte * (cluster.OwnsCheckpoint ? Math.Min(_lastStepBytes, options.MaxLagBytes) : options.MaxLagBytes));
 
     private bool IsDiskAlmostFull => disk?.Latest is { IsAlmostFull: true };
 
@@ -153,8 +144,11 @@ internal sealed partial class Checkpointer(
         if (Retention < _retentionAtTrim && _trim.Cause is null)
             await TrimAsync(cancellationToken);
         int factor = cluster.OwnsCheckpoint ? 1 : 2;
+        bool isLazy = !IsDiskAlmostFull && _allowedLag.IsLazy(target.LastZxid - state.Zxid);
         // Only rows that the checkpoint contains can be trimmed.
-        long maxLag = IsDiskAlmostFull ? Math.Min(options.MaxLagBytes, Retention / 4) : MaxLagBytes;
+        long maxLag = IsDiskAlmostFull
+            ? Math.Min(options.MaxLagBytes, Retention / 4)
+            : _allowedLag.FindMaxBytes(cluster.OwnsCheckpoint, isLazy);
         bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * maxLag;
         bool isQuiet = cluster.OwnsCheckpoint && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
         // After a failure, the checkpoint remains due.
@@ -173,7 +167,7 @@ internal sealed partial class Checkpointer(
             if (state.Position > previous.Position || cluster.Role == SiloRole.Observer)
                 return true;
         }
-        _state = await CatchUpAsync(state, target, cancellationToken);
+        _state = await CatchUpAsync(state, target, isLazy, cancellationToken);
         _lastAdvance = time.GetTimestamp();
         await TrimAsync(cancellationToken);
         return true;
@@ -193,7 +187,7 @@ internal sealed partial class Checkpointer(
         {
             var state = await checkpoint.ReadStateAsync(stopping.Token);
             while (state.Position < replica.Tail.Position)
-                state = await AdvanceOrFollowAsync(state, replica.Tail.Position, stopping.Token);
+                state = await AdvanceOrFollowAsync(state, replica.Tail.Position, MaxBytes, stopping.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -212,7 +206,7 @@ internal sealed partial class Checkpointer(
         * Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
 
     private async Task<CheckpointState> CatchUpAsync(
-        CheckpointState state, LogTail target, CancellationToken cancellationToken)
+        CheckpointState state, LogTail target, bool isLazy, CancellationToken cancellationToken)
     {
         long applied = replica.AppliedBytes;
         while (state.Position < target.Position)
@@ -220,25 +214,28 @@ internal sealed partial class Checkpointer(
             long started = time.GetTimestamp();
             var (appliedBefore, foldedBefore) = (replica.AppliedBytes, _foldedBytes);
             Interlocked.CompareExchange(ref _stepStarted, started, NoStep);
-            state = await AdvanceOrFollowAsync(state, target.Position, cancellationToken);
+            long stepBytes = isLazy ? options.MaxThrottledLagBytes : MaxBytes;
+            state = await AdvanceOrFollowAsync(state, target.Position, stepBytes, cancellationToken);
             Volatile.Write(ref _stepStarted, NoStep);
             Volatile.Write(ref _position, state.Position);
             Volatile.Write(ref _lag, Math.Max(0, replica.Tail.Position - state.Position));
             double pausePerWork = PausePerWork(replica.AppliedBytes - appliedBefore, _foldedBytes - foldedBefore);
             var pause = time.GetElapsedTime(started) * pausePerWork;
-            if (pause > TimeSpan.Zero && !IsDiskAlmostFull)
+            // The wait before a lazy step was its pause. One in proportion to its length would multiply the lag.
+            if (pause > TimeSpan.Zero && !IsDiskAlmostFull && !isLazy)
                 await Task.Delay(pause, time, cancellationToken);
+            isLazy = false;
         }
         _foldedBytes = applied;
         return state;
     }
 
     private async Task<CheckpointState> AdvanceOrFollowAsync(
-        CheckpointState state, long through, CancellationToken cancellationToken)
+        CheckpointState state, long through, long stepBytes, CancellationToken cancellationToken)
     {
         try
         {
-            return await AdvanceAsync(state, through, cancellationToken);
+            return await AdvanceAsync(state, through, stepBytes, cancellationToken);
         }
         catch (LogHistoryChangedException)
         {
@@ -252,24 +249,25 @@ internal sealed partial class Checkpointer(
 
     // Never beyond the replica, which has to provide the responses for the same rows.
     private async Task<CheckpointState> AdvanceAsync(
-        CheckpointState state, long through, CancellationToken cancellationToken)
+        CheckpointState state, long through, long stepBytes, CancellationToken cancellationToken)
     {
         var builder = _spare ?? new CheckpointBuilder(state);
         _spare = null;
         builder.Reset(state);
         int maxCreated = checkpoint.CreatesPerAdvance;
         long bytes = 0;
+        bool isFull = false;
         await foreach (var row in log.ScanAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
         {
             builder.Fold(row.Position, row.Checksum, row.Body);
             bytes += row.Body.Length;
             int created = builder.CreatedCount;
-            bool isFull = builder.RowCount - created >= MaxRows || created >= maxCreated || builder.Bytes >= MaxBytes;
-            if (row.Position >= through || isFull || bytes >= Math.Max(MaxBytes, LogPerWrittenByte * builder.Bytes))
+            isFull = builder.RowCount - created >= MaxRows || created >= maxCreated || builder.Bytes >= MaxBytes;
+            if (row.Position >= through || isFull || bytes >= Math.Max(stepBytes, CheckpointLag.LogPerWrittenByte * builder.Bytes))
                 break;
         }
         _foldedBytes += bytes;
-        _lastStepBytes = builder.Bytes;
+        _allowedLag.Stepped(bytes, builder.Bytes, isFull);
         // Read before the tail, so that the log up to the tail contains the entry that raised the level.
         int formatLevel = ReadFormatLevel();
         var applied = replica.Tail;
