@@ -59,6 +59,8 @@ internal sealed partial class Forwarder(
         Send();
         var news = link.Poll(replica.Tail);
         (_route, _isInTransit) = (news.Route, news.IsInTransit);
+        if (news.Committed.Rows is [.., var last])
+            _writer?.Committed(last.Position);
         // Before applying, so that the disks and the network work meanwhile.
         bool isWriterPaused = Write(news.Leading);
         foreach (var row in news.Committed.Rows)
@@ -74,6 +76,8 @@ internal sealed partial class Forwarder(
         // A paused writer may have waited for these rows.
         if (!news.Committed.ReachesTail || isWriterDue || (isWriterPaused && news.Committed.Rows.Count > 0))
             return TimeSpan.Zero;
+        if (_writer?.Delay is { } delay)
+            return delay;
         return _stream.Count > 0 || _writer is { HasRequests: true } ? _poll : Timeout.InfiniteTimeSpan;
     }
 

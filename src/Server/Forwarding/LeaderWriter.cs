@@ -23,6 +23,7 @@ internal sealed partial class LeaderWriter(
     private readonly RequestCodec _codec = new();
     private readonly BatchWriter _row = new();
     private readonly DecisionWriter _decisions = new();
+    private readonly LeaderPacing _pacing = new(time);
     // The requests of the open row, and those after them.
     private readonly List<Request> _open = [];
     private Queue<Request> _waiting = [];
@@ -39,9 +40,15 @@ internal sealed partial class LeaderWriter(
     /// <summary>Whether requests are in no row yet.</summary>
     public bool HasRequests => _open.Count + _waiting.Count > 0;
 
+    /// <summary>When to call <see cref="Advance"/> again, if its last call has left a row open for more requests.</summary>
+    public TimeSpan? Delay { get; private set; }
+
     private bool IsRowFull =>
         rules.IsRowFull(_row.Length + (_decisions.Runs.Count * MaxRunBytes))
         || _open.Count + (_mark is null ? 0 : 1) == DecisionReader.MaxDecisions;
+
+    /// <summary>Call it before <see cref="Receive"/> gets the messages of the same poll.</summary>
+    public void Committed(long position) => _pacing.Committed(position, _open.Count + _waiting.Count);
 
     public void Receive(byte[] encoded)
     {
@@ -75,6 +82,7 @@ internal sealed partial class LeaderWriter(
     /// <param name="hasRoomToGrow">Whether the leader's own silo is below its memory limit.</param>
     public void Advance(LogTail last, bool hasRoomToGrow)
     {
+        Delay = null;
         // The ensemble has appended a row of its own, which has taken the next zxid.
         if (_tail is { } expected && expected != last)
             Pause();
@@ -87,12 +95,14 @@ internal sealed partial class LeaderWriter(
         }
         validator.Applied(replica.LastZxid);
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        while (!IsPaused)
+        while (!IsPaused && Delay is null)
         {
             if (!IsRowFull && !rules.IsEpochExhausted(validator.LastZxid) && _waiting.TryDequeue(out var request))
                 Validate(request, hasRoomToGrow, now);
-            else if (_open.Count > 0 && (IsRowFull || (_hashing.Count == 0 && link.IsRowDue())))
+            else if (_open.Count > 0 && IsRowFull)
                 CloseRow(now);
+            else if (_open.Count > 0 && _hashing.Count == 0 && link.IsRowDue())
+                CloseOrDelayRow(now);
             else
                 return;
         }
@@ -102,7 +112,7 @@ internal sealed partial class LeaderWriter(
     public bool AppendHashedRows()
     {
         bool hasRows = _hashing.Count > 0;
-        while (_hashing.TryPeek(out var first) && TryAppend(first.Row))
+        while (_hashing.TryPeek(out var first) && TryAppend(first.Row, first.Requests.Length))
             _hashing.Dequeue();
         return hasRows;
     }
@@ -157,6 +167,13 @@ internal sealed partial class LeaderWriter(
         Pause();
     }
 
+    private void CloseOrDelayRow(long now)
+    {
+        Delay = _pacing.FindDelay(_open.Count);
+        if (Delay is null)
+            CloseRow(now);
+    }
+
     private void CloseRow(long now)
     {
         if (_row.Count == 0 && rules.TakesZxidForRejections)
@@ -169,12 +186,12 @@ internal sealed partial class LeaderWriter(
         if (row.TryHashInBackground() || _hashing.Count > 0)
             _hashing.Enqueue((row, [.. _open]));
         else
-            TryAppend(row);
+            TryAppend(row, _open.Count);
         ClearRow();
     }
 
     // Pauses the writer if the log rejects the row.
-    private bool TryAppend(UnchainedRow unchained)
+    private bool TryAppend(UnchainedRow unchained, int requests)
     {
         var tail = _tail!.Value;
         var row = unchained.After(tail);
@@ -184,6 +201,7 @@ internal sealed partial class LeaderWriter(
             return false;
         }
         _tail = row.AsTail();
+        _pacing.Appended(row.Position, requests, row.Body.Length);
         return true;
     }
 

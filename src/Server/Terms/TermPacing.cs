@@ -1,5 +1,4 @@
 using Coordination.Server.Writing;
-using Coordination.Storage;
 
 namespace Coordination.Server.Terms;
 
@@ -7,8 +6,6 @@ namespace Coordination.Server.Terms;
 /// reason of <see cref="CommitPacing"/>. The writer holds no lock meanwhile.</summary>
 internal sealed class TermPacing(RequestInbox inbox, TimeProvider time)
 {
-    private const int MaxWaitMilliseconds = 4;
-
     private readonly CommitPacing _pacing = new();
     // The requests since the last append, those that it has answered, and those that had missed it.
     private int _taken;
@@ -18,9 +15,7 @@ internal sealed class TermPacing(RequestInbox inbox, TimeProvider time)
     private TimeSpan _wait;
 
     /// <summary>The rest of the wait, in the whole milliseconds that a thread can wait; null if there is no wait.</summary>
-    public TimeSpan? Left => _wait == TimeSpan.Zero
-        ? null
-        : TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_wait - time.GetElapsedTime(_committedAt)).TotalMilliseconds)));
+    public TimeSpan? Left => _wait == TimeSpan.Zero ? null : CommitPacing.RoundUp(_wait - time.GetElapsedTime(_committedAt));
 
     /// <summary>Call it before the clients are answered.</summary>
     /// <param name="unsent">The requests of this silo that are not in the inbox yet.</param>
@@ -30,12 +25,7 @@ internal sealed class TermPacing(RequestInbox inbox, TimeProvider time)
         _taken = 0;
         _missed = inbox.ReadyRequests + unsent;
         _committedAt = time.GetTimestamp();
-        // The time of a large append is that of its bytes, which a shared flush does not save.
-        var usual = bytes < LogRow.FullBodyLength / 2 ? _pacing.FindWait(append) : TimeSpan.Zero;
-        // The clients of other silos also need a round trip between the silos.
-        _wait = usual == TimeSpan.Zero
-            ? TimeSpan.Zero
-            : TimeSpan.FromMilliseconds(Math.Min(MaxWaitMilliseconds, append.TotalMilliseconds * 3 / 4));
+        _wait = _pacing.FindWaitAcrossSilos(append, bytes);
     }
 
     public IReadOnlyList<byte[]> TakeIfDue()

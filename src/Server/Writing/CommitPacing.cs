@@ -1,3 +1,5 @@
+using Coordination.Storage;
+
 namespace Coordination.Server.Writing;
 
 /// <summary>Decides how long the next batch waits for the clients that the last batch has answered.</summary>
@@ -5,7 +7,8 @@ namespace Coordination.Server.Writing;
 /// arrive a moment too late, so each write takes two flushes. After a short wait both share one flush. The wait only adds latency
 /// for clients that write at their own pace, so it becomes rarer each time that it is useless. One late client must not end it:
 /// the two groups would stay apart until the next wait.</remarks>
-internal sealed class CommitPacing
+/// <param name="maxSkipped">How many waits in a row are left out at most.</param>
+internal sealed class CommitPacing(int maxSkipped = CommitPacing.MaxBatchesWithoutWait)
 {
     public const int MaxBatchesWithoutWait = 16;
 
@@ -16,6 +19,19 @@ internal sealed class CommitPacing
     private int _batchesToSkip;
     // What the next useless wait sets _batchesToSkip to.
     private int _penalty;
+
+    /// <summary>Rounds the rest of a wait up to the whole milliseconds that a thread can wait.</summary>
+    public static TimeSpan RoundUp(TimeSpan rest) => TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling(rest.TotalMilliseconds)));
+
+    /// <summary>Like <see cref="FindWait"/>, for a writer whose clients also need a round trip between the silos.</summary>
+    public TimeSpan FindWaitAcrossSilos(TimeSpan commit, long bytes)
+    {
+        // The time of a large append is that of its bytes, which a shared flush does not save.
+        var usual = bytes < LogRow.FullBodyLength / 2 ? FindWait(commit) : TimeSpan.Zero;
+        return usual == TimeSpan.Zero
+            ? TimeSpan.Zero
+            : TimeSpan.FromMilliseconds(Math.Min(MaxWaitMilliseconds, commit.TotalMilliseconds * 3 / 4));
+    }
 
     /// <summary>Returns the longest wait after a flush; zero for none.</summary>
     public TimeSpan FindWait(TimeSpan flush)
@@ -38,7 +54,7 @@ internal sealed class CommitPacing
             return;
         }
         _batchesToSkip = _penalty;
-        _penalty = Math.Clamp(_penalty * 2, 1, MaxBatchesWithoutWait);
+        _penalty = Math.Clamp(_penalty * 2, 1, maxSkipped);
     }
 }
 

@@ -54,6 +54,31 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Row_waits_a_limited_time_for_the_answered_clients(bool returns)
+    {
+        _commit = 1;
+        var first = _writer.WriteAsync(Caller.Service, Create("/a"));
+        var second = Write(Create("/b"));
+        _time.Advance(TimeSpan.FromMilliseconds(4));
+        _commit = null;
+        Run();
+        await Task.WhenAll(first, second);
+
+        var next = Write(Create("/c"));
+        Assert.Equal(TimeSpan.FromMilliseconds(3), _forwarder.Step());
+        Assert.Equal(2, _log.Count);
+        if (returns)
+            await Write(Create("/d"));
+        else
+            _time.Advance(TimeSpan.FromMilliseconds(3));
+        Run();
+        Assert.Equal(ErrorCode.Ok, (await next).Error);
+        Assert.Equal(3, _log.Count);
+    }
+
+    [Theory]
     [InlineData(null)]
     [InlineData(3)]
     [InlineData(4)]
