@@ -129,7 +129,7 @@ public sealed partial class CronSchedule : JobSchedule
         var parts = Interval().Match(text.ToLowerInvariant()).Groups;
         double milliseconds = parts["number"].Captures.Zip(parts["unit"].Captures).Sum(static part =>
             double.Parse(part.First.Value, CultureInfo.InvariantCulture)
-            * part.Second.Value switch { "ms" => 1, "s" => 1e3, "m" => 60e3, "h" => 3600e3, _ => 86_400e3 });
+            * part.Second.Value switch { "ms" => 1, "s" => 1e3, "m" => 60e3, "h" => 3600e3, "d" => 86_400e3, _ => 604_800e3 });
         return milliseconds is >= 1 and <= 36_500 * 86_400e3
             ? TimeSpan.FromMilliseconds(Math.Round(milliseconds))
             : throw new FormatException("@every needs a duration from 1ms to 100 years, such as 90s or 1h30m");
@@ -139,6 +139,6 @@ public sealed partial class CronSchedule : JobSchedule
     [GeneratedRegex("""^\s*(((CRON_)?TZ=("(?<zone>[^"]*)"|(?<zone>\S*))|(?<dialect>[a-z]+):)\s*){0,2}""", RegexOptions.IgnoreCase)]
     private static partial Regex Prefixes();
 
-    [GeneratedRegex(@"^((?<number>[0-9]{1,15}(\.[0-9]+)?)(?<unit>ms|[smhd]))+$")]
+    [GeneratedRegex(@"^((?<number>[0-9]{1,15}(\.[0-9]+)?)(?<unit>ms|[smhdw]))+$")]
     private static partial Regex Interval();
 }

@@ -32,6 +32,8 @@ public sealed class CronDialectTests
     [InlineData("0 0/60 * * * ?", "01:00", "02:00")]
     [InlineData("0 23 ? * FRI *", "2026-01-02 23:00")]
     [InlineData("@every 1h 30m", "01:30", "03:00")]
+    [InlineData("@every 1d", "2026-01-02 00:00", "2026-01-03 00:00")]
+    [InlineData("@every 1w", "2026-01-08 00:00", "2026-01-15 00:00")]
     [InlineData("CRON_TZ=Asia/Tokyo 0 2 * * *", "17:00")]
     [InlineData("quartz: TZ=\"Tokyo Standard Time\" 0 0 2 * * ?", "17:00")]
     public void Expression_has_the_ticks_of_its_origin(string cron, params string[] ticks)
