@@ -5,45 +5,18 @@ Prints the medians of nine starts. The silo of another build takes turns with th
 """
 import pathlib
 import re
-import socket
 import statistics
-import struct
-import subprocess
 import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
 
+from comparison import wire
+from comparison.machine import PROFILES, ROOT, Machine
+from comparison.servers import SILO, Silos
+
 ROUNDS = 9
-THIS = pathlib.Path(__file__).resolve().parent.parent / "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
-
-
-def exchange(connection, request):
-    connection.sendall(struct.pack(">i", len(request)) + request)
-    (length,) = struct.unpack(">i", connection.recv(4, socket.MSG_WAITALL))
-    return connection.recv(length, socket.MSG_WAITALL)
-
-
-def create_first_znode(port):
-    for _ in range(10_000):
-        try:
-            connection = socket.create_connection(("127.0.0.1", port))
-            break
-        except ConnectionRefusedError:
-            time.sleep(0.003)
-    else:
-        sys.exit("the silo does not start")
-    with connection:
-        exchange(connection, struct.pack(">iqiqi16s", 0, 0, 10_000, 0, 16, b""))
-        create = struct.pack(">iii2siiii5si6si", 1, 1, 2, b"/a", 0, 1, 31, 5, b"world", 6, b"anyone", 0)
-        if exchange(connection, create)[12:16] != bytes(4):
-            sys.exit("the create has failed")
 
 
 def load_page(port):
@@ -54,32 +27,28 @@ def load_page(port):
 
 
 def measure(assembly):
-    client, http = free_port(), free_port()
-    with tempfile.TemporaryDirectory() as folder:
+    with Machine(tempfile.gettempdir(), PROFILES["local"]) as machine:
+        [http] = machine.take_ports(1)
+        silos = Silos(machine, "standalone", assembly, http_port=http)
         started = time.monotonic()
-        command = ["dotnet", assembly, "--client-port", str(client), "--http-port", str(http)]
-        silo = subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True)
+        silos.start()
+        if wire.Session(silos.ports[0]).call(wire.create("/a")):
+            sys.exit("the create has failed")
+        figures = {"first create, ms": 1000 * (time.monotonic() - started)}
+        silos.wait_until(lambda: "Started version" in silos.read_logs()[0])
+        time.sleep(1)
+        figures["peak memory, MiB"] = silos.peak_megabytes()
+        started = time.monotonic()
         try:
-            create_first_znode(client)
-            figures = {"first create, ms": 1000 * (time.monotonic() - started)}
-            next(line for line in silo.stdout if "Started version" in line)
-            time.sleep(1)
-            status = pathlib.Path(f"/proc/{silo.pid}/status")
-            figures["resident, MiB"] = int(re.search(r"VmRSS:\s+(\d+)", status.read_text())[1]) / 1024
-            started = time.monotonic()
-            try:
-                load_page(http)
-            except urllib.error.HTTPError:
-                return figures  # a build without the console
-            figures["first page, ms"] = 1000 * (time.monotonic() - started)
-            figures["resident after it, MiB"] = int(re.search(r"VmRSS:\s+(\d+)", status.read_text())[1]) / 1024
-            return figures
-        finally:
-            silo.kill()
-            silo.wait()
+            load_page(http)
+        except urllib.error.HTTPError:
+            return figures  # a build without the console
+        figures["first page, ms"] = 1000 * (time.monotonic() - started)
+        figures["peak memory after it, MiB"] = silos.peak_megabytes()
+        return figures
 
 
-assemblies = [THIS, *(pathlib.Path(argument).resolve() for argument in sys.argv[1:])]
+assemblies = [ROOT / SILO, *(pathlib.Path(argument).resolve() for argument in sys.argv[1:])]
 rounds = [[measure(assembly) for assembly in assemblies] for _ in range(ROUNDS)]
 for assembly, results in zip(assemblies, zip(*rounds)):
     print(assembly)

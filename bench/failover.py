@@ -1,218 +1,122 @@
 #!/usr/bin/env python3
-"""Measures how long the clients of the other silos wait when one of three silos fails.
-
-    bench/failover.py [ROUNDS] [FAULT...]
-
-The silos are an ensemble. That needs root: each server has a network namespace of its own. If the variable DATABASE has a
-connection string, they use PostgreSQL instead, run on 127.0.0.1, and cannot be disconnected. Their leader is then the silo of
-the log grain.
-
-The tree has 100,000 znodes. During each fault, 20 sessions with 4 sets in flight load the other two silos, and one more client of
-each sends one set after the other. The result of a round is the longest time without a response to these two. On PostgreSQL, 10
-such sessions also load the silo that fails. A term that ends soon delays the next, so a round can take a minute.
-"""
-import contextlib
-import os
+"""Measures how long the clients of the other silos wait when one of three silos fails. See bench/README.md."""
+import argparse
 import pathlib
 import re
 import signal
-import socket
 import statistics
-import struct
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-SILO = ROOT / "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
-NAME = f"fo{os.getpid() % 100000}"
-# The range for benchmarks of networks, RFC 2544.
-NETWORK = "198.18.77"
-SERVERS = (1, 2, 3)
-FAULTS = ("follower-killed", "leader-killed", "leader-frozen", "leader-disconnected")
-DATABASE = os.environ.get("DATABASE")
-if DATABASE:
-    FAULTS = FAULTS[:3]
-CLUSTER = f"benchmark_{int(time.time())}"
+from comparison import wire
+from comparison.machine import PROFILES, ROOT, Failure, Machine, compile_tools
+from comparison.servers import SILO, Silos
 
-
-def address_of(server):
-    return ("127.0.0.1", 22910 + server) if DATABASE else (f"{NETWORK}.{server}", 2181)
+FAULTS = ("follower-killed", "leader-killed", "leader-frozen")
+ZNODES = 100_000
+# Before the fault, and after it.
+LOAD_SECONDS = 1.5
+# A term of the log grain that fails soon delays the next one by up to a minute.
+MAX_TERM_WAIT_SECONDS = 120
 
 
-def hosts_of(servers):
-    return ",".join("%s:%d" % address_of(server) for server in servers)
+def start_load(silos: Silos, ports: list[int], options: str) -> subprocess.Popen[bytes]:
+    command = [silos.machine.tools / "zkload", "-h", ",".join(f"127.0.0.1:{port}" for port in ports), *options.split()]
+    load: subprocess.Popen[bytes] = silos.machine.start(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    return load
 
 
-def ip(command, check=True):
-    subprocess.run(["ip", *command.split()], check=check)
+def probe(port: int, seconds: float) -> list[float]:
+    """Sends one set after the other, and returns the times of the start and of each response."""
+    times = [time.monotonic()]
+    session = wire.Session(port)
+    while times[-1] < times[0] + seconds:
+        if code := session.call(wire.put("/", b"")):
+            raise Failure(f"a set at a silo that did not fail has returned {code}")
+        times.append(time.monotonic())
+    session.call(wire.close_session())
+    return times
 
 
-@contextlib.contextmanager
-def networks():
-    try:
-        ip(f"link add {NAME} type bridge")
-        ip(f"address add {NETWORK}.254/24 dev {NAME}")
-        ip(f"link set {NAME} up")
-        for server in SERVERS:
-            name = f"{NAME}s{server}"
-            ip(f"netns add {name}")
-            ip(f"link add {name} type veth peer name wire netns {name}")
-            ip(f"link set {name} master {NAME} up")
-            ip(f"-n {name} address add {NETWORK}.{server}/24 dev wire")
-            ip(f"-n {name} link set wire up")
-            ip(f"-n {name} link set lo up")
-        yield
-    finally:
-        for server in SERVERS:
-            ip(f"netns delete {NAME}s{server}", check=False)
-        ip(f"link delete {NAME}", check=False)
+def log_of(silos: Silos, index: int) -> pathlib.Path:
+    return pathlib.Path(silos.machine.folder, f"server{index + 1}.log")
 
 
-def check_ports():
-    """Otherwise the load would go to the server that has the port."""
-    for server in SERVERS:
-        try:
-            socket.create_server(address_of(server)).close()
-        except OSError:
-            sys.exit(f"Port {address_of(server)[1]} is in use")
-
-
-def start(work, server):
-    host, port = address_of(server)
-    command = ["dotnet", SILO, "--http-port", "0", "--client-address", host, "--client-port", str(port)]
-    if DATABASE:
-        command += ["--database", DATABASE, "--cluster", CLUSTER, "--forward-writes", "true"]
-    else:
-        ensemble = ",".join(f"{each}={NETWORK}.{each}:2888" for each in SERVERS)
-        command = ["ip", "netns", "exec", f"{NAME}s{server}", *command, "--data-dir", work / str(server), "--ensemble", ensemble,
-                   "--server-id", str(server), "--ensemble-secret-file", work / "secret"]
-    with open(work / f"{server}.log", "w") as log:
-        return subprocess.Popen(command, stdout=log, stderr=log)
-
-
-def start_load(work, servers):
-    return subprocess.Popen([work / "zkload", "-h", hosts_of(servers), *f"-o set -c {10 * len(servers)} -d 4 -t 60 -w 0".split()],
-                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL if len(servers) == 1 else None)
-
-
-def mode_of(server):
-    try:
-        with socket.create_connection(address_of(server), timeout=2) as connection:
-            connection.sendall(b"srvr")
-            return connection.makefile().read().partition("Mode: ")[2].partition("\n")[0]
-    except OSError:
-        return ""
-
-
-def wait_for_leader():
-    for _ in range(600):
-        modes = [mode_of(server) for server in SERVERS]
-        if sorted(modes) == ["follower", "follower", "leader"]:
-            return SERVERS[modes.index("leader")]
-        time.sleep(0.1)
-    sys.exit(f"The silos do not serve: {modes}")
-
-
-def wait_for_log_grain(work):
-    """Returns the silo that writes for all. A term begins after a write."""
-    for _ in range(120):
-        Probe(1).longest_wait(0, after=0.5)
-        states = [re.findall("log grain on (this|another) silo|Taking turns", (work / f"{server}.log").read_text())[-1:]
-                  for server in SERVERS]
+def find_writer(silos: Silos) -> int:
+    """Returns the index of the leader, or on PostgreSQL that of the log grain's silo."""
+    roles = silos.wait_until(silos.roles)
+    if not silos.databases:
+        return [*roles.values()].index("leader")
+    deadline = time.monotonic() + MAX_TERM_WAIT_SECONDS
+    while time.monotonic() < deadline:
+        # A term needs writes of several silos.
+        for port in silos.ports:
+            probe(port, 0.05)
+        logs = [log_of(silos, index).read_text(errors="replace") for index in range(len(silos.ports))]
+        states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in logs]
         if sorted(states) == [["another"], ["another"], ["this"]]:
-            return SERVERS[states.index(["this"])]
+            return states.index(["this"])
         time.sleep(0.5)
-    sys.exit(f"The silos do not forward: {states}")
+    raise Failure(f"the silos do not forward after {MAX_TERM_WAIT_SECONDS} s{silos.machine.end_of_logs()}")
 
 
-class Probe(threading.Thread):
-    """Sets the data of the root, and records when each response arrives."""
-
-    def __init__(self, server):
-        super().__init__(daemon=True)
-        self.connection = socket.create_connection(address_of(server), timeout=10)
-        self.responses = self.connection.makefile("rb")
-        self.call(struct.pack(">iqiqi16s", 0, 0, 10000, 0, 16, b""))
-        self.times = []
-        self.is_stopping = self.is_complete = False
-        self.start()
-
-    def call(self, request):
-        self.connection.sendall(struct.pack(">i", len(request)) + request)
-        return self.responses.read(struct.unpack(">i", self.responses.read(4))[0])
-
-    def run(self):
-        while not self.is_stopping:
-            error = struct.unpack_from(">iqi", self.call(struct.pack(">iii1sii", 1, 5, 1, b"/", 0, -1)))[2]
-            assert error == 0, f"a set failed with {error}"
-            self.times.append(time.monotonic())
-        self.call(struct.pack(">ii", 2, -11))
-        self.is_complete = True
-
-    def longest_wait(self, since, after=0.0):
-        time.sleep(after)
-        self.is_stopping = True
-        self.join()
-        if not self.is_complete:
-            sys.exit("A client of a silo that did not fail has lost its connection or a write")
-        return max(end - begin for begin, end in zip(self.times, self.times[1:]) if end > since)
-
-
-def measure(work, processes, fault):
-    leader = wait_for_leader()
-    if DATABASE:
-        leader = wait_for_log_grain(work)
-    victim = leader % 3 + 1 if fault == "follower-killed" else leader
-    others = [server for server in SERVERS if server != victim]
-    loads = [start_load(work, servers) for servers in ([others, [victim]] if DATABASE else [others])]
-    try:
-        probes = [Probe(server) for server in others]
-        time.sleep(1.5)
-        since = time.monotonic()
-        if fault == "leader-disconnected":
-            ip(f"link set {NAME}s{victim} down")
-        else:
-            processes[victim].send_signal(signal.SIGSTOP if fault == "leader-frozen" else signal.SIGKILL)
-        time.sleep(1.5)
-        result = max(probe.longest_wait(since) for probe in probes)
-    finally:
-        for load in loads:
-            load.kill()
-            load.wait()
-    if fault.endswith("killed"):
-        processes[victim].wait()
-        processes[victim] = start(work, victim)
-    elif fault == "leader-frozen":
-        processes[victim].send_signal(signal.SIGCONT)
+def measure_round(silos: Silos, fault: str) -> float:
+    """Returns the longest wait in ms."""
+    writer = find_writer(silos)
+    victim = (writer + 1) % len(silos.ports) if fault == "follower-killed" else writer
+    process = silos.processes[victim]
+    others = [port for port in silos.ports if port != silos.ports[victim]]
+    loaded = [others, [silos.ports[victim]]] if silos.databases else [others]
+    loads = [start_load(silos, ports, f"-o set -c {10 * len(ports)} -d 4 -t 60 -w 0") for ports in loaded]
+    with ThreadPoolExecutor() as pool:
+        probes = [pool.submit(probe, port, 2 * LOAD_SECONDS) for port in others]
+        time.sleep(LOAD_SECONDS)
+        failed = time.monotonic()
+        process.send_signal(signal.SIGSTOP if fault == "leader-frozen" else signal.SIGKILL)
+    responses = [one.result() for one in probes]
+    if loads[0].poll() is not None:
+        raise Failure("the load on the silos that did not fail has ended")
+    for load in loads:
+        load.kill()
+    if fault == "leader-frozen":
+        process.send_signal(signal.SIGCONT)
     else:
-        ip(f"link set {NAME}s{victim} up")
-    return 1000 * result
+        process.wait()
+        log_of(silos, victim).unlink()
+        silos.processes[victim] = silos.machine.start_server(f"server{victim + 1}", silos.commands[victim])
+    return 1000 * max(end - begin for times in responses for begin, end in zip(times, times[1:]) if end > failed)
 
 
-def main(rounds="10", *faults):
-    if not set(faults) <= set(FAULTS):
-        sys.exit(f"The faults are {', '.join(FAULTS)}")
-    if DATABASE:
-        check_ports()
-    with tempfile.TemporaryDirectory() as folder, contextlib.nullcontext() if DATABASE else networks():
-        work = pathlib.Path(folder)
-        (work / "secret").write_text(os.urandom(16).hex())
-        subprocess.run(["gcc", "-O2", "-o", work / "zkload", ROOT / "bench/zkload.c"], check=True)
-        processes = {server: start(work, server) for server in SERVERS}
-        try:
-            leader = wait_for_leader()
-            subprocess.run([work / "zkload", "-h", hosts_of([leader]), *"-o create -n 100000 -R tree".split()],
-                           check=True, stdout=subprocess.DEVNULL)
-            for fault in faults or FAULTS:
-                waits = [measure(work, processes, fault) for _ in range(int(rounds))]
-                print(f"{fault:<20} median {statistics.median(waits):5.0f} ms   all:", *(f"{wait:.0f}" for wait in waits), flush=True)
-        finally:
-            for process in processes.values():
-                process.kill()
-                process.wait()
+def measure(options: argparse.Namespace, silos: Silos) -> None:
+    silos.start()
+    silos.wait_for_log_grain()
+    if start_load(silos, silos.ports, f"-o create -c 50 -n {ZNODES} -R tree").wait():
+        raise Failure("the znodes cannot be created")
+    for fault in options.faults or FAULTS:
+        waits = [measure_round(silos, fault) for _ in range(options.rounds)]
+        print(f"{fault}: median {statistics.median(waits):.0f} ms, maximum {max(waits):.0f} ms", flush=True)
 
 
-main(*sys.argv[1:])
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("rounds", nargs="?", type=int, default=10, help="default: 10")
+    parser.add_argument("faults", nargs="*", metavar="FAULT", help=f"default: all of {', '.join(FAULTS)}")
+    parser.add_argument("--mode", choices=("ensemble", "postgres"), default="ensemble")
+    options = parser.parse_args()
+    if options.rounds < 1 or not set(options.faults) <= set(FAULTS):
+        parser.error(f"it needs at least one round, and the faults are {', '.join(FAULTS)}")
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
+    with tempfile.TemporaryDirectory(prefix="coordination-bench-") as folder:
+        compile_tools(pathlib.Path(folder))
+        with Machine(pathlib.Path(folder), PROFILES["local"]) as machine:
+            try:
+                measure(options, Silos(machine, options.mode, ROOT / SILO))
+            except (Failure, OSError) as failure:
+                sys.exit(f"failed: {failure}")
+
+
+if __name__ == "__main__":
+    main()

@@ -83,11 +83,6 @@ def epoch_of(port: int) -> int:
     return int(status_of(port).get("Zxid", "0"), 16) >> 32
 
 
-def peak_megabytes(servers: Servers) -> int:
-    texts = (pathlib.Path(f"/proc/{process.pid}/status").read_text() for process in servers.processes if process.poll() is None)
-    return max((int(text.partition("VmHWM:")[2].split()[0]) >> 10 for text in texts), default=0)
-
-
 def measure_case(options: argparse.Namespace, servers: Servers, port: int, case: str) -> bool:
     """Prints a row, and returns whether the quiet clients were unharmed."""
     reader, writer = wire.Session(port, QUIET_TIMEOUT_MS), wire.Session(port, QUIET_TIMEOUT_MS)
@@ -104,7 +99,7 @@ def measure_case(options: argparse.Namespace, servers: Servers, port: int, case:
     harm = {gets[2], sets[2], "no lock for a new session" * (not is_locked),
             "a server has ended" * any(process.poll() is not None for process in servers.processes),
             "an election" * (options.mode == "ensemble" and epoch_of(port) != epoch)} - {""}
-    print(f"{case:<20}{gets[0]:>8.1f}{gets[1]:>7.0f}{sets[0]:>9.1f}{sets[1]:>7.0f}{peak_megabytes(servers):>9}  "
+    print(f"{case:<20}{gets[0]:>8.1f}{gets[1]:>7.0f}{sets[0]:>9.1f}{sets[1]:>7.0f}{servers.peak_megabytes():>9}  "
           f"{'HARM: ' * bool(harm)}{', '.join(sorted(harm))}", flush=True)
     return not harm
 

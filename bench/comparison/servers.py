@@ -134,6 +134,10 @@ class Servers:
             raise Failure("cannot read the servers' files stat, io and children in /proc")
         return usages
 
+    def peak_megabytes(self):
+        texts = (pathlib.Path(f"/proc/{process.pid}/status").read_text() for process in self.processes if process.poll() is None)
+        return max((int(text.partition("VmHWM:")[2].split()[0]) >> 10 for text in texts), default=0)
+
     def cpu_seconds(self):
         return sum(usage.cpu_seconds for usage in self.usages())
 
@@ -172,12 +176,12 @@ class ZooKeepers(Servers):
 
 
 class Silos(Servers):
-    def __init__(self, machine, mode, assembly, value_files=True):
+    def __init__(self, machine, mode, assembly, value_files=True, http_port=0):
         super().__init__(machine, mode)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")
-        shared = ["--http-port", 0]
+        shared = ["--http-port", http_port]
         if can_use_value_files(mode, assembly):
             shared += ["--value-files", "true" if value_files else "false"]
         if mode == "postgres":

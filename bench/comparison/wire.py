@@ -47,6 +47,10 @@ def sync(path: str) -> bytes:
     return frame(9, blob(path.encode()))
 
 
+def close_session() -> bytes:
+    return frame(-11)
+
+
 def count_descendants(path: str) -> bytes:
     return frame(104, blob(path.encode()))
 
