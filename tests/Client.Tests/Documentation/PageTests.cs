@@ -51,6 +51,7 @@ public sealed partial class PageTests
 
     [Theory]
     [InlineData("CONTRIBUTING.md")]
+    [InlineData("src/Grains/README.md")]
     [InlineData("docs/internals/architecture.md")]
     [InlineData("docs/internals/clustering.md")]
     [InlineData("docs/reference/guarantees.md")]

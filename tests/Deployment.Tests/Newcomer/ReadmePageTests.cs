@@ -27,17 +27,19 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         server.Start(main[0]);
         await server.ExpectAsync(Started, BareMachine.Timeout);
         await TestAsync(shell, main[1]);
+        // ReadmeTests in Client.Tests compare the scheduler's lines and the Compose commands with pages that other tests run.
+        _page.Next("csharp");
+        Assert.All(_page.NextCommands(5), static command => Assert.StartsWith("docker compose ", command));
+        _page.Next("mermaid");
+        Assert.Equal("run 0\n", await RunProgramAsync(shell, "csharp", _page.Inline("first.cs"), commands: 1));
+
         Assert.Contains("zookeeper", await shell.RunAsync(_page.NextCommands(4)));
 
         await machine.CopyAsync(Path.Combine(zooKeeper.DataDirectory, "zoo.cfg"), $"{BareMachine.Clone}/zoo.cfg");
         await machine.CopyAsync(zooKeeper.DataDirectory, $"{BareMachine.Clone}/zookeeper");
         Assert.StartsWith("imported up to zxid", await shell.RunAsync(_page.NextCommands(2)));
 
-        await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2);
-        await RunProgramAsync(shell, "csharp", _page.Inline("first.cs"), commands: 1);
-        // Short_examples_are_lines_that_other_tests_run in Client.Tests checks these fragments.
-        for (int fragment = 0; fragment < 3; fragment++)
-            _page.Next("csharp");
+        Assert.Equal("running\n", await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2));
 
         await server.InterruptAsync();
         server.Start(_page.NextCommands(1)[0]);
@@ -47,7 +49,7 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
 
         // The options that the text names.
         await server.InterruptAsync();
-        server.Start($"{main[0]} {_page.Inline("-- --client-address")} {_page.Inline("--data-dir")}");
+        server.Start($"{main[0]} -- {_page.Inline("--client-address")} {_page.Inline("--data-dir")}");
         await server.ExpectAsync(Started, BareMachine.Timeout);
         Assert.Equal("from ZooKeeper", (await shell.RunAsync("coordination get /old --servers 127.0.0.2:2181")).Trim());
     }
@@ -81,10 +83,10 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         Assert.Equal(files, await shell.RunAsync(ListSilo));
     }
 
-    private async Task RunProgramAsync(Terminal shell, string language, string file, int commands)
+    private async Task<string> RunProgramAsync(Terminal shell, string language, string file, int commands)
     {
         await shell.SaveAsync(file, _page.Next(language));
-        Assert.Equal("running\n", await shell.RunAsync(_page.NextCommands(commands)));
+        return await shell.RunAsync(_page.NextCommands(commands));
     }
 
     private async Task OperateAsync(Terminal shell)
