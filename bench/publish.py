@@ -1,37 +1,64 @@
 #!/usr/bin/env python3
-"""Writes the tables and the chart of the page about performance from bench/published.json. With --check, it only compares."""
+"""Writes the figures of the page about performance and of the READMEs from bench/published.json. With --check, it only compares."""
 import json
 import re
 import statistics
 import sys
-from collections.abc import Iterator
+import textwrap
 
 from comparison.chart import draw_ratios
 from comparison.machine import ROOT
-from comparison.report import RATE, ZOOKEEPER, find_baseline, format_number, format_ratio
+from comparison.report import RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, find_baseline, format_number, format_ratio
+from comparison.steps import IDLE, PASSES, ZNODES, Line
 
 RECORD = ROOT / "bench/published.json"
 PAGE = ROOT / "docs/reference/performance.md"
 CHART = ROOT / "docs/pictures/throughput.svg"
+READMES = (ROOT / "README.md", ROOT / "README.zh-CN.md")
 MODES = {"standalone": "standalone", "ensemble": "ensemble", "postgres": "PostgreSQL"}
-# A table follows a comment that names its profile and its figure.
-TABLE = re.compile(r"(<!-- bench/publish.py: (\w+), (.+) -->\n\n)(\|.*\n)+")
+BLOCK = re.compile(r"(<!-- bench/publish.py: ([^\n]+) -->\n\n)(.*?)(\n\n<!-- end -->)", re.DOTALL)
+BOLD_NUMBER = re.compile(r"\*\*[\d,.]+\*\*")
+LINE_LENGTH = 132
+# The tables that compare no modes, each with the heading of its first column and its caption.
+TABLES = {
+    "regions": ("servers", "The median time in ms, after a short warm-up. The client uses a follower or the observer, unless the "
+                "load names the leader. With an observer, the three voters are close to each other."),
+    "failover": ("fault", "Disks and links have no added delay."),
+    "orleans": ("load", f"Operations per second, as the median of {PASSES} passes after a short warm-up:"),
+    "tree": ("server", "One run without a warm-up. Memory is the maximum resident size, and ZooKeeper has a heap of 2 GB."),
+    "neighbours": ("the neighbour sends", "The p99 in ms, from one run:"),
+    "queues": ("queue", "One run without a warm-up:"),
+    "backup": ("command", f"One run, directly after the creation of {ZNODES:,} znodes:"),
+    "migration": ("step of `migrate`", f"One run with {ZNODES:,} znodes:"),
+}
 
 Runs = list[dict[str, float]]
 # By the load, the mode and the servers.
 Results = dict[str, dict[str, dict[str, Runs]]]
 
 
-def read_results(profile: str) -> Results:
+def read_results(record: list[Line], profile: str) -> Results:
+    """Silos without value files get a row of their own, after that with them."""
+    measured: Results = {}
+    for line in record:
+        if "row" in line and line.get("profile") == profile:
+            series = measured.setdefault(line["row"], {}).setdefault(line["mode"], {})
+            series.setdefault(line["servers"], []).append(line["figures"])
     results: Results = {}
-    for line in json.loads(RECORD.read_text()):
-        if "row" not in line or line["profile"] != profile:
-            continue
-        if line["figures"] is None:
-            sys.exit(f"{RECORD.name} has a failed measurement: {line}")
-        series = results.setdefault(line["row"], {}).setdefault(line["mode"], {})
-        series.setdefault(line["servers"], []).append(line["figures"])
+    for load, modes in measured.items():
+        results[load] = modes
+        for mode, series in modes.items():
+            if runs := series.get("silos" + WITHOUT_VALUE_FILES):
+                results.setdefault(load + WITHOUT_VALUE_FILES, {})[mode] = {**series, "silos": runs}
     return results
+
+
+def rounded(number: float) -> str:
+    return str(format_number(float(f"{number:.3g}")))
+
+
+def median_of(runs: Runs, figure: str) -> str:
+    return rounded(statistics.median(run[figure] for run in runs))
 
 
 def ratio_of(series: dict[str, Runs], figure: str) -> str:
@@ -40,38 +67,101 @@ def ratio_of(series: dict[str, Runs], figure: str) -> str:
     return str(format_ratio(series["silos"], find_baseline(series), figure))
 
 
-def cell_of(series: dict[str, Runs], figure: str) -> str:
-    if figure not in series["silos"][0]:
-        return ""
-    median = statistics.median(run[figure] for run in series["silos"])
-    return f"{format_number(float(f'{median:.3g}'))} ({ratio_of(series, figure)})"
+def read_ratios(record: list[Line], profile: str) -> dict[str, dict[str, float]]:
+    return {load: {MODES[mode]: float(ratio_of(series, RATE)) for mode, series in modes.items()}
+            for load, modes in read_results(record, profile).items() if load != IDLE}
 
 
-def rows_of(results: Results, figure: str) -> Iterator[str]:
-    cells = {(load, mode): cell_of(series, figure) for load, modes in results.items() for mode, series in modes.items()}
-    columns = [mode for mode in MODES if any(cells.get((load, mode)) for load in results)]
-    yield f"| load | {' | '.join(MODES[mode] for mode in columns)} |\n"
-    yield "|---" * (1 + len(columns)) + "|\n"
-    for load in results:
-        row = [cells.get((load, mode), "") for mode in columns]
-        if any(row):
-            yield f"| {load} | {' | '.join(row)} |\n"
+def format_table(heading: str, rows: dict[str, dict[str, str]]) -> str:
+    columns = [*dict.fromkeys(column for cells in rows.values() for column in cells)]
+    lines = [f"| {name} | {' | '.join(cells.get(column, '') for column in columns)} |" for name, cells in rows.items() if cells]
+    return "\n".join([f"| {heading} | {' | '.join(columns)} |", "|---" * (1 + len(columns)) + "|", *lines]) if lines else ""
 
 
-def main() -> None:
-    if sys.argv[1:] not in ([], ["--check"]):
-        sys.exit("usage: bench/publish.py [--check]")
-    ratios = {
-        load: {MODES[mode]: float(ratio_of(series, RATE)) for mode, series in modes.items() if RATE in series["silos"][0]}
-        for load, modes in read_results("zones").items()}
-    page = TABLE.sub(lambda table: table[1] + "".join(rows_of(read_results(table[2]), table[3])), PAGE.read_text())
-    chart = draw_ratios({load: bars for load, bars in ratios.items() if bars}, [*MODES.values()])
-    for file, text in ((PAGE, page), (CHART, chart)):
-        if "--check" not in sys.argv:
-            file.write_text(text)
-        elif file.read_text() != text:
+def format_modes(record: list[Line], profile: str, figure: str) -> str:
+    return format_table("load", {
+        load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure)})"
+               for mode, series in modes.items() if figure in series["silos"][0]}
+        for load, modes in read_results(record, profile).items()})
+
+
+def format_losses(record: list[Line]) -> str:
+    rows = {}
+    for profile, suffix in (("zones", ""), ("local", ", on a fast disk")):
+        for load, ratios in read_ratios(record, profile).items():
+            if modes := [mode for mode, ratio in ratios.items() if ratio < 1]:
+                rows[load + suffix] = {"modes that are slower than ZooKeeper": ", ".join(modes)}
+    return format_table("load", rows) or "No mode has less throughput than ZooKeeper."
+
+
+def format_idle(record: list[Line]) -> str:
+    modes = read_results(record, "zones")[IDLE]
+    servers = {**{MODES[mode]: series["silos"] for mode, series in modes.items()}, ZOOKEEPER: find_baseline(modes["ensemble"])}
+    return format_table(
+        "three servers", {name: {"% of a core": median_of(runs, "% of a core, busiest")} for name, runs in servers.items()})
+
+
+def format_run(run: Line) -> str:
+    return textwrap.fill(
+        f"All figures are from one run of version {run['version']}, on {run['cores']} cores of this processor: {run['processor']}. "
+        f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
+        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, a cell is the median of {PASSES} "
+        f"passes on the same servers, but creates are measured once. Later sections compare with ZooKeeper {run[ZOOKEEPER][0]}.",
+        LINE_LENGTH, break_on_hyphens=False)
+
+
+def format_figures(record: list[Line], table: str) -> str:
+    rows: dict[str, dict[str, str]] = {}
+    for line in record:
+        if line.get("table") == table:
+            cells = {column: value if isinstance(value, str) else rounded(value) for column, value in line["figures"].items()}
+            rows.setdefault(line["row"], {}).update(cells)
+    heading, caption = TABLES[table]
+    return f"{textwrap.fill(caption, LINE_LENGTH)}\n\n{format_table(heading, rows)}" if rows else ""
+
+
+def format_block(record: list[Line], name: str, current: str) -> str:
+    # A record of compare.py has only the comparison of the modes. The other blocks then keep their text, which names its source.
+    if "build" not in record[0] and name in ("run", *TABLES):
+        return current
+    if name == "run":
+        return format_run(record[0])
+    if name == "losses":
+        return format_losses(record)
+    if name == "idle":
+        return format_idle(record)
+    profile, _, figure = name.partition(", ")
+    text = format_figures(record, name) if name in TABLES else format_modes(record, profile, figure)
+    if not text:
+        sys.exit(f"{RECORD.name} has no figures for '{name}'")
+    return text
+
+
+def format_readme(record: list[Line], text: str) -> str:
+    """Its bold numbers are the reads and the writes of an ensemble, and then their ratios."""
+    loads = [read_results(record, "zones")[load]["ensemble"] for load in ("get 50x16", "set 50x16")]
+    numbers = [median_of(series["silos"], RATE) for series in loads] + [f"{float(ratio_of(series, RATE)):.1f}" for series in loads]
+    if len(BOLD_NUMBER.findall(text)) != len(numbers):
+        sys.exit(f"A README has the bold numbers {BOLD_NUMBER.findall(text)}, but needs {len(numbers)}")
+    return BOLD_NUMBER.sub(lambda _: f"**{numbers.pop(0)}**", text)
+
+
+def publish(only_check: bool) -> None:
+    record = json.loads(RECORD.read_text())
+    if failed := [line for line in record if "row" in line and line["figures"] is None]:
+        sys.exit(f"{RECORD.name} has a failed measurement: {failed[0]}")
+    texts = {
+        PAGE: BLOCK.sub(lambda block: block[1] + format_block(record, block[2], block[3]) + block[4], PAGE.read_text("utf-8")),
+        CHART: draw_ratios(read_ratios(record, "zones"), [*MODES.values()]),
+        **{readme: format_readme(record, readme.read_text("utf-8")) for readme in READMES}}
+    for file, text in texts.items():
+        if not only_check:
+            file.write_text(text, "utf-8")
+        elif file.read_text("utf-8") != text:
             sys.exit(f"{file.relative_to(ROOT)} differs from {RECORD.name}: run bench/publish.py")
 
 
 if __name__ == "__main__":
-    main()
+    if sys.argv[1:] not in ([], ["--check"]):
+        sys.exit("usage: bench/publish.py [--check]")
+    publish(only_check="--check" in sys.argv)

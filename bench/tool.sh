@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|verify|copy|migration
 # backup and verify take the absolute path of a data folder, which they fill if it is missing, and keep for the next run.
+# The variable ZNODES replaces the size of the tree.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tool=src/Tool/bin/Release/net10.0/coordination
@@ -23,7 +24,7 @@ connect() { "$tool" ls / --servers "$1" --timeout 120 >/dev/null; }
 fill() { "$work/zkload" -h "$1" -o create -c 50 -s 100 -n "$2" >/dev/null; }
 write() { exec "$work/zkload" -h $silo -o set -c 50 -R writes -w 0 -t "$1" >"$work/writes"; }
 report() { echo "$1: $(grep -o '"\(ops_per_s\|p999_ms\|max_ms\)":[0-9.]*' "$work/writes" | xargs)"; }
-since() { echo "$1: $(((${EPOCHREALTIME//[.,]/} - ${2//[.,]/}) / 1000)) ms"; }
+since() { LC_ALL=C printf '%s: %.2f s\n' "$1" "$((${EPOCHREALTIME//[.,]/} - ${2//[.,]/}))e-6"; }
 resident() { awk "/$1/ { print \$2 }" "/proc/$silo_process/status"; }
 start_silo() {
   "$tool" "$@" "${silo_options[@]}" >>"$work/silo.log" &
@@ -34,7 +35,7 @@ start_silo() {
 start_large_silo() { # FOLDER
   [[ -e $1 ]] && is_new=false || is_new=true
   start_silo serve --data-dir "$1"
-  ! $is_new || fill $silo 5000000
+  ! $is_new || fill $silo "${ZNODES:-5000000}"
   # It waits until the checkpoint has caught up.
   measure "backup without writes" backup "$work/backup" "${superuser[@]}"
 }
@@ -71,20 +72,20 @@ verify)
   ;;
 copy)
   start_silo serve --data-dir "$work/data"
-  fill $silo 1000000
+  fill $silo "${ZNODES:-1000000}"
   measure export export /zkload "$work/tree.json"
   measure mirror mirror /zkload /mirrored --yes
   "$tool" create /imported >/dev/null
   measure import import "$work/tree.json" --servers $silo/imported
   ;;
 migration)
-  for znodes in 10000 1000000; do
+  for znodes in ${ZNODES:-10000 1000000}; do
     rm -rf "$work"/{zookeeper?,followed,imported,back}
     servers=()
     for id in 1 2 3; do
       start_zookeeper $id --server-id $id --ensemble "$(printf 'server.%s=127.0.0.1:2388%s:2389%s\n' 1 1 1 2 2 2 3 3 3)"
     done
-    connect $zookeeper && fill $zookeeper $znodes
+    connect $zookeeper && fill $zookeeper "$znodes"
     echo "$znodes znodes"
     start_silo migrate follow $zookeeper --data-dir "$work/followed"
     measure verify migrate verify $zookeeper

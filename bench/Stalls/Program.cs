@@ -1,4 +1,4 @@
-// Measures the latency of small requests during large operations, for the table in docs/reference/performance.md.
+// Measures the latency of small requests during large operations.
 using System.Globalization;
 using Coordination.Stalls.Benchmark;
 

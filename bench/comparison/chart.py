@@ -3,9 +3,9 @@ import math
 
 # They stay distinct for readers with a colour deficiency.
 COLOURS = ("#0072b2", "#e69f00", "#009e73")
-WIDTH = 640
-LEFT = 160
-RIGHT = 600
+WIDTH = 720
+LEFT = 240
+RIGHT = 680
 TOP = 76
 BAR = 13
 

@@ -79,6 +79,7 @@ class Series:
     def __init__(self, servers, options):
         self.servers = servers
         self.options = options
+        self.loads_with_keys = set()
 
     def warm_up(self, loads):
         """Lets both runtimes compile the code of the loads. Returns the rates of the rounds of each kind."""
@@ -166,7 +167,8 @@ class Series:
         if load.kind == "get":
             return figures
         written = max(new.written_bytes - old.written_bytes for old, new in zip(before, self.servers.usages()))
-        values = result["all_ops"] + (0 if is_create else load.size * load.keys)
+        values = result["all_ops"] + (0 if is_create or load in self.loads_with_keys else load.size * load.keys)
+        self.loads_with_keys.add(load)
         return {**figures, "disk B/B": written / (values * load.value_bytes)}
 
     def measure_fanout(self, sessions):
