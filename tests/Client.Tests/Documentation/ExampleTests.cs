@@ -11,6 +11,7 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
     [
         .. "adapters client hosting jobs locks partitions protecting queues recipes watching".Split(' ')
             .Select(static name => $"{name}.md"),
+        "../reference/grains.md",
     ];
 
     private readonly Servers _servers = servers;
@@ -26,6 +27,8 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
             static match => match.Groups[1].Value, static match => Unindent(match.Groups[2].Value));
         var there = Fenced().Matches(document).ToDictionary(
             static match => match.Groups[1].Value, static match => match.Groups[2].Value.TrimEnd());
+        // Server.Tests has this example.
+        Assert.True(there.Remove("session"));
         Assert.Equal(here.Keys.Order(StringComparer.Ordinal), there.Keys.Order(StringComparer.Ordinal));
         foreach (var (name, example) in here)
             Assert.Equal(example, there[name]);

@@ -42,7 +42,7 @@ public sealed class ReadmeTests(PackedLibraries packages)
     public async Task Fragments_compile_with_the_packages_that_their_pages_name()
     {
         string[] fragments = await Task.WhenAll(
-            DocumentationPage.ReadBlockAsync("docs/develop/orleans.md", "UseAdoNetClustering"),
+            DocumentationPage.ReadBlockAsync("docs/reference/grains.md", "UseAdoNetClustering"),
             DocumentationPage.ReadBlockAsync("docs/develop/providers.md", "zoo3:2181\");"),
             DocumentationPage.ReadBlockAsync("docs/operate/security.md", "UseTls"),
             DocumentationPage.ReadBlockAsync("src/Orleans.Local/README.md", "AddLocalOrleans"));
