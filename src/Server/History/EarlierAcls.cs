@@ -13,9 +13,9 @@ internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place
     private readonly Dictionary<byte[], bool?>.AlternateLookup<ReadOnlySpan<byte>> _paths =
         new Dictionary<byte[], bool?>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private readonly BackwardLogReader _rows = new(log, place.Position);
+    private readonly GrowingReservation _reservation = new(lease);
     private long _repeatedBytes;
     private long _bytes;
-    private long _reserved;
     private bool _isLogExhausted;
 
     private bool CanContinue => !_isLogExhausted && _rows.Cost + _repeatedBytes < maxCost && _bytes < HistoryLimits.AclBytes;
@@ -53,22 +53,13 @@ internal sealed class EarlierAcls(ILog log, PastScope scope, HistoryCursor place
         {
             foreach (var logged in changes.Read(row, before, out hasMore))
             {
-                await ReserveAsync(logged.Change.Path.Length + HistoryLimits.AclOverhead, cancellationToken);
+                await _reservation.GrowToAsync(_bytes + logged.Change.Path.Length + HistoryLimits.AclOverhead, cancellationToken);
                 Read(logged.Change);
                 before = logged.Cursor.Index;
             }
             _repeatedBytes += hasMore ? row.Body.Length : 0;
         }
         while (hasMore && CanContinue);
-    }
-
-    private async ValueTask ReserveAsync(long growth, CancellationToken cancellationToken)
-    {
-        long missing = _bytes + growth - _reserved;
-        if (missing <= 0)
-            return;
-        await lease.GrowAsync(missing, cancellationToken);
-        _reserved += missing;
     }
 
     private void Read(in Change change)

@@ -17,8 +17,8 @@ internal sealed class PastStateSearch(
     private readonly Dictionary<byte[], PastZnodeDraft>.AlternateLookup<ReadOnlySpan<byte>> _drafts =
         new Dictionary<byte[], PastZnodeDraft>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost, lease);
+    private readonly GrowingReservation _reservation = new(lease);
     private long _bytes;
-    private long _reserved;
     private int _incomplete;
 
     // The position of the oldest row with an entry after the zxid.
@@ -45,7 +45,7 @@ internal sealed class PastStateSearch(
                 cancellationToken.ThrowIfCancellationRequested();
                 foreach (var change in rowChanges.Read(row, before, out hasMore))
                 {
-                    await ReserveAsync(MaxGrowthBy(change.Change), cancellationToken);
+                    await _reservation.GrowToAsync(_bytes + MaxGrowthBy(change.Change), cancellationToken);
                     Add(change);
                     before = change.Cursor.Index;
                 }
@@ -64,15 +64,6 @@ internal sealed class PastStateSearch(
 
     private static long MaxGrowthBy(in Change change) =>
         Math.Max(change.Path.Length + ZnodeOverhead, change.Data.Length + change.Acl.Length);
-
-    private async ValueTask ReserveAsync(long growth, CancellationToken cancellationToken)
-    {
-        long missing = _bytes + growth - _reserved;
-        if (missing <= 0)
-            return;
-        await lease.GrowAsync(missing, cancellationToken);
-        _reserved += missing;
-    }
 
     private void Add(in LoggedChange logged)
     {
