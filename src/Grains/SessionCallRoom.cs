@@ -21,13 +21,14 @@ internal sealed class SessionCallRoom(MemoryBudget budget)
     public static bool IsWrite(IIncomingGrainCallContext call) => call.MethodName is nameof(ISessionGrain.OpenAsync)
         or nameof(ISessionGrain.AttachAsync) or nameof(ISessionGrain.CloseAsync) or nameof(ISessionGrain.ExpireAsync);
 
+    /// <summary>Counts a call for as long as <paramref name="invoke"/> runs.</summary>
     /// <inheritdoc cref="RunAsync" path="/exception"/>
-    public Task InvokeAsync(IIncomingGrainCallContext call)
+    public Task InvokeAsync(IIncomingGrainCallContext call, Func<Task> invoke)
     {
         if (!ClientCallFilter.IsClient(call.SourceId))
-            return call.Invoke();
+            return invoke();
         long arguments = Enumerable.Range(0, call.Request.GetArgumentCount()).Sum(index => SizeOf(call.Request.GetArgument(index)));
-        return RunAsync(Principal.Of(CallingClient.Peer), GrainAdmission.MemoryPerCall + arguments, call.Invoke);
+        return RunAsync(Principal.Of(CallingClient.Peer), GrainAdmission.MemoryPerCall + arguments, invoke);
     }
 
     /// <exception cref="TimeoutException">Too many calls wait, and this one is never applied.</exception>

@@ -5,17 +5,19 @@ using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;
 using Orleans;
+using Orleans.Concurrency;
 using Orleans.Placement;
 using Orleans.Runtime;
 
 namespace Coordination.Grains;
 
 /// <inheritdoc cref="ISessionGrain"/>
-/// <remarks>Placed on the silo that calls it first, to which the client is connected.</remarks>
-[PreferLocalPlacement]
+/// <remarks>Placed on the silo that calls it first, to which the client is connected. It is reentrant only because calls
+/// in Orleans' queue cannot be counted. Everything except pings runs through <see cref="SessionCallQueue"/>.</remarks>
+[PreferLocalPlacement, Reentrant]
 internal sealed partial class SessionGrain(
     SessionWriter writer, SessionBackstop backstop, GrainOptions options, TicketVerifier verifier, SessionAdmission admission,
-    SessionCallRoom room, ActivationMemory activations, ILogger<SessionGrain> logger)
+    SessionCallRoom room, ActivationMemory activations, TimeProvider time, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
     private const string Backstop = "backstop";
@@ -23,6 +25,7 @@ internal sealed partial class SessionGrain(
     private static readonly TimeSpan _admissionTimeout = TimeSpan.FromSeconds(10);
     private static readonly AsyncLocal<GrainId?> _caller = new();
 
+    private readonly SessionCallQueue _queue = new(time);
     // The client that received the last ticket. Released clients prove a session only by its attachment, which others can guess.
     // The id of an Orleans client is random, and known to silos only.
     private (GrainId? Client, long AttachZxid) _owner;
@@ -49,7 +52,9 @@ internal sealed partial class SessionGrain(
     public Task Invoke(IIncomingGrainCallContext context)
     {
         _caller.Value = context.SourceId is { } sender ? CallingClient.WithoutPeer(sender) : null;
-        return SessionCallRoom.IsWrite(context) ? WriteAsync(context) : context.Invoke();
+        return SessionCallRoom.IsWrite(context)
+            ? LeaveIfUnusedAfterAsync(room.InvokeAsync(context, () => _queue.RunAsync(context.Invoke)))
+            : context.Invoke();
     }
 
     public async Task<SessionTicket> OpenAsync(SessionOpening opening)
@@ -105,24 +110,27 @@ internal sealed partial class SessionGrain(
     }
 
     /// <summary>Takes over the session if no silo owns it.</summary>
-    public async Task ReceiveReminder(string reminderName, TickStatus status)
+    public Task ReceiveReminder(string reminderName, TickStatus status) =>
+        LeaveIfUnusedAfterAsync(_queue.RunAsync(AdoptOrEndAsync));
+
+    private async Task AdoptOrEndAsync()
     {
         _mayHaveReminder = true;
         if (!await backstop.AdoptIfAbandonedAsync(Id))
             await EndAsync();
     }
 
-    private async Task WriteAsync(IIncomingGrainCallContext context)
+    private async Task LeaveIfUnusedAfterAsync(Task call)
     {
         try
         {
-            await room.InvokeAsync(context);
+            await call;
         }
         finally
         {
-            // No close follows a failed opening, or the attachment of an expired session. Orleans would keep the activation for 15
-            // minutes.
-            if (_backstopTimer is null && !backstop.IsOpen(Id))
+            // Also after a failed opening, or the attachment of an expired session: Orleans would keep the activation for 15
+            // minutes. Only the last call decides, because Orleans queues the new calls of a leaving grain until all have ended.
+            if (_queue.IsEmpty && _backstopTimer is null && !backstop.IsOpen(Id))
                 DeactivateOnIdle();
         }
     }
@@ -144,13 +152,18 @@ internal sealed partial class SessionGrain(
     // Sessions that are opened for a single operation are closed before the first period ends, and need no reminder. The timer
     // repeats a failed registration.
     private void RegisterBackstopLater() => _backstopTimer ??= this.RegisterGrainTimer(
-        async _ =>
-        {
-            _mayHaveReminder = true;
-            await this.RegisterOrUpdateReminder(Backstop, options.SessionReminderPeriod, options.SessionReminderPeriod);
-            _backstopTimer?.Dispose();
-        },
+        timerDisposed => LeaveIfUnusedAfterAsync(_queue.RunAsync(() => RegisterBackstopAsync(timerDisposed))),
         new GrainTimerCreationOptions { DueTime = options.SessionReminderPeriod, Period = options.SessionReminderPeriod });
+
+    private async Task RegisterBackstopAsync(CancellationToken timerDisposed)
+    {
+        // The tick may have waited for the close of its session.
+        if (timerDisposed.IsCancellationRequested)
+            return;
+        _mayHaveReminder = true;
+        await this.RegisterOrUpdateReminder(Backstop, options.SessionReminderPeriod, options.SessionReminderPeriod);
+        _backstopTimer?.Dispose();
+    }
 
     private async Task EndAsync()
     {
@@ -165,7 +178,10 @@ internal sealed partial class SessionGrain(
             // Reminder tables throw exceptions of any type. The session is closed, so the call succeeds.
             LogReminderKept(e, Id);
         }
-        DeactivateOnIdle();
+        // A waiting call can open the session again, and must find the state of a new activation.
+        _backstopTimer = null;
+        _owner = default;
+        _mayHaveReminder = true;
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot remove the reminder of the closed session 0x{Id:x}; it removes itself when it is due")]

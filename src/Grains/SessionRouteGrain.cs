@@ -13,7 +13,7 @@ internal sealed class SessionRouteGrain(
     : Grain, ISessionRouteGrain, IIncomingGrainCallFilter
 {
     public Task Invoke(IIncomingGrainCallContext context) =>
-        SessionCallRoom.IsWrite(context) ? room.InvokeAsync(context) : context.Invoke();
+        SessionCallRoom.IsWrite(context) ? room.InvokeAsync(context, context.Invoke) : context.Invoke();
 
     public async Task<long?> PingAsync(SessionTicket ticket)
     {

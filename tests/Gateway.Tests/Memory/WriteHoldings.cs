@@ -22,6 +22,7 @@ internal static class WriteHoldings
         ["waiting multis"] = CommitAsync,
         ["waiting numbers"] = TakeNumbersAsync,
         ["waiting sessions"] = OpenAndAttachAsync,
+        ["queued calls of a session"] = AttachOneSessionAsync,
     };
 
     private static async Task CreateAsync(MemoryLoad load)
@@ -81,10 +82,7 @@ internal static class WriteHoldings
     private static async Task OpenAndAttachAsync(MemoryLoad load)
     {
         var clients = await GrainHoldings.ConnectAllAsync(load);
-        var opening = new SessionOpening(TimeoutMilliseconds: 1, Credentials: [new("digest", [.. "user:"u8, .. load.Value])])
-        {
-            ClientName = load.PathOf(0),
-        };
+        var opening = OpeningOf(load);
         byte[] password = new byte[16];
         await HoldAsync(load, clients, load.Shape.CountToFill(MaxCalls), (grains, index) =>
         {
@@ -92,6 +90,19 @@ internal static class WriteHoldings
             return index % 7 == 0 ? (Task)session.OpenAsync(opening) : session.AttachAsync(password, opening);
         });
     }
+
+    // Only the first call waits for the log. The others wait for that one.
+    private static async Task AttachOneSessionAsync(MemoryLoad load)
+    {
+        var clients = await GrainHoldings.ConnectAllAsync(load);
+        var opening = OpeningOf(load);
+        await HoldAsync(
+            load, clients, load.Shape.CountToFill(MaxCalls),
+            (grains, _) => grains.GetGrain<ISessionGrain>(SessionIdOf(load, 0)).AttachAsync(new byte[16], opening));
+    }
+
+    private static SessionOpening OpeningOf(MemoryLoad load) =>
+        new(TimeoutMilliseconds: 1, Credentials: [new("digest", [.. "user:"u8, .. load.Value])]) { ClientName = load.PathOf(0) };
 
     private static long SessionIdOf(MemoryLoad load, int index) => (load.Start * MaxCalls) + index;
 

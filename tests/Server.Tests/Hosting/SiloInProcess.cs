@@ -44,6 +44,8 @@ internal sealed class SiloInProcess : IAsyncDisposable
 
     public ActivityRecorder Activity => Get<ActivityRecorder>();
 
+    public MemoryBudget Memory => Get<MemoryBudget>();
+
     public SessionCalls Sessions => Get<SessionCalls>();
 
     public GrainReadiness Readiness => Get<GrainReadiness>();

@@ -1,6 +1,8 @@
 using Coordination.Engine;
 using Coordination.Grains;
 using Coordination.Server.Memory;
+using Orleans;
+using Orleans.Concurrency;
 
 namespace Coordination.Server.Tests.Replicas.Memory;
 
@@ -32,6 +34,21 @@ public sealed class GrainMemoryTests
         Assert.Equal(0, _budget.Overhead);
 
         Task CallAsync(string principal, int megabytes) => room.RunAsync(principal, megabytes * Megabyte, () => committed.Task);
+    }
+
+    [Fact]
+    public void No_call_waits_for_another_in_the_uncounted_queue_of_Orleans()
+    {
+        var exclusive = typeof(SessionGrain).Assembly.GetTypes()
+            .Where(static type => type.IsSubclassOf(typeof(Grain)) && !type.IsDefined(typeof(ReentrantAttribute), inherit: false))
+            .SelectMany(static grain => grain.GetInterfaces()).Where(typeof(IGrain).IsAssignableFrom)
+            .SelectMany(static contract => contract.GetMethods())
+            .Where(static method => !method.IsDefined(typeof(AlwaysInterleaveAttribute), inherit: false));
+
+        // These complete in their first turn.
+        Assert.Equal(
+            ["ILogGrain.SubscribeAsync", "ILogGrain.UnsubscribeAsync"],
+            exclusive.Select(static method => $"{method.DeclaringType!.Name}.{method.Name}").Order());
     }
 
     [Fact]
