@@ -35,7 +35,7 @@ internal static class ServerServices
         return services.AddSingleton(provider => new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System)
         {
             Replica = replica,
-            Budget = provider.GetRequiredService<MemoryBudget>(),
+            Room = provider.GetRequiredService<MemoryBudget>().Backups,
         });
     }
 

@@ -58,6 +58,9 @@ public sealed class FaultInjection : IDisposable
     /// <summary>Makes writes to the log fail, because the disk quota is exceeded.</summary>
     public void ExceedQuota() => Control(FileCalls.Write, QuotaExceeded, Log, All, 0);
 
+    /// <summary>Makes writes to the matching files fail, because no space is left.</summary>
+    public void FillDiskOf(string pattern) => Control(FileCalls.Write, NoSpaceLeft, pattern, All, 0);
+
     /// <summary>Makes flushes of the log fail.</summary>
     public void FailFlushes(int count = All) => Fail(FileCalls.Flush, Log, count);
 

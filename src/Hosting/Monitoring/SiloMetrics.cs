@@ -67,7 +67,7 @@ internal sealed class SiloMetrics(
             Gauge("write_window_bytes", admission.WindowSize),
             Gauge("writers_waiting", admission.WaitingWrites),
             Gauge("connection_memory_bytes", memory.Used),
-            Gauge("connection_overhead_bytes", memory.Overhead),
+            Gauge("connection_overhead_bytes", memory.Overhead + memory.Backups.Bytes),
             Gauge("connection_memory_limit_bytes", memory.Limit),
             Counter("connection_memory_disconnects_total", memory.Disconnects),
         ];

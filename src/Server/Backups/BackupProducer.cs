@@ -22,8 +22,8 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     /// <summary>The replica whose writes slow the backup down; null outside a silo.</summary>
     public Replica? Replica { get; init; }
 
-    /// <summary>Counts the changes that a backup keeps until its end; null outside a silo.</summary>
-    public MemoryBudget? Budget { get; init; }
+    /// <summary>The room for the changes that backups keep until their end. It has no limit outside a silo.</summary>
+    public BackupRoom Room { get; init; } = new(long.MaxValue);
 
     /// <summary>Writes a backup that contains every write that was acknowledged before this call.</summary>
     /// <param name="destination">Receives the backup. A slow stream blocks the thread.</param>
@@ -33,7 +33,7 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
     public async Task<BackupCounts> WriteAsync(Stream destination, CancellationToken cancellationToken)
     {
         var tail = await log.ReadTailAsync(cancellationToken);
-        using var held = new HeldMemory(Budget);
+        using var held = new BackupRoom.Lease(Room);
         var changes = await ReadChangesAsync(tail.Position, held, cancellationToken);
         var pace = Replica is { } replica ? new BackupPace(() => replica.AppliedBytes, time, Thread.Sleep) : null;
         using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken);
@@ -48,7 +48,7 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         return merge.Complete();
     }
 
-    private async Task<CheckpointDelta> ReadChangesAsync(long through, HeldMemory held, CancellationToken cancellationToken)
+    private async Task<CheckpointDelta> ReadChangesAsync(long through, BackupRoom.Lease held, CancellationToken cancellationToken)
     {
         CheckpointState? last = null;
         long lastAdvance = 0;
@@ -60,7 +60,7 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
             if (state != last)
                 (last, lastAdvance) = (state, time.GetTimestamp());
             else if (time.GetElapsedTime(lastAdvance) >= Limits.MaxWait)
-                throw new LogUnavailableException("the checkpoint is far behind the log and does not advance, so a backup cannot begin");
+                throw CheckpointIsBehind(through - state.Position);
             if (state.Position >= firstAttempt)
             {
                 try
@@ -78,40 +78,40 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
                         throw;
                 }
             }
-            held.Set(0);
+            held.Release();
             await Task.Delay(_poll, time, cancellationToken);
         }
     }
 
-    // Returns the position of the last row that was read, which is an earlier one if there are too many changes.
+    private LogUnavailableException CheckpointIsBehind(long rows) => new(
+        $"the checkpoint is far behind the log and does not advance, so a backup cannot begin: the last {rows} rows exceed "
+        + $"{Limits.MaxRows} changes, {Limits.MaxBytes >> 20} MB of log, or {(Room.Limit - Room.Bytes) >> 20} MB of memory");
+
+    private static long MemoryOf(CheckpointBuilder builder) => builder.Bytes + (MemoryPerChange * builder.RowCount);
+
+    // Returns the position of the last row that has room, which is an earlier one if there are too many changes.
     private async Task<long> ReadAsync(
-        CheckpointBuilder builder, CheckpointState state, long through, HeldMemory held, CancellationToken cancellationToken)
+        CheckpointBuilder builder, CheckpointState state, long through, BackupRoom.Lease held, CancellationToken cancellationToken)
     {
         if (state.Position >= through)
             return state.Position;
         long bytes = 0;
         await foreach (var row in log.ReadAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
         {
-            builder.Fold(row.Position, row.Checksum, row.Body);
-            held.Set(builder.Bytes + (MemoryPerChange * builder.RowCount));
+            bool hasRoom = held.TryResize(MemoryOf(builder) + row.Body.Length);
+            if (hasRoom)
+            {
+                builder.Fold(row.Position, row.Checksum, row.Body);
+                // The number of the row's changes is known only now.
+                hasRoom = held.TryResize(MemoryOf(builder));
+            }
+            if (!hasRoom)
+                return row.Position - 1;
             bytes += row.Body.Length;
             if (row.Position >= through || builder.RowCount > Limits.MaxRows || bytes > Limits.MaxBytes)
                 return row.Position;
         }
         throw new LogHistoryChangedException($"the log no longer contains row {through}");
-    }
-
-    private sealed class HeldMemory(MemoryBudget? budget) : IDisposable
-    {
-        private long _bytes;
-
-        public void Set(long bytes)
-        {
-            budget?.AddOverhead(bytes - _bytes);
-            _bytes = bytes;
-        }
-
-        public void Dispose() => Set(0);
     }
 }
 

@@ -45,6 +45,7 @@ internal sealed class MemoryBudget
         _events = replica.State.Watches.Events;
         _limit = limits.ClientsBeside(limits.Base);
         LogReads = new LogReadRoom(() => Limit);
+        Backups = new BackupRoom(limits.Backups);
         replica.State.UpdateSubscribers.MeasureRoom = () => RoomForUpdates;
     }
 
@@ -60,11 +61,14 @@ internal sealed class MemoryBudget
     /// </remarks>
     public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
 
-    /// <summary>What open connections, activations, admitted grain calls and backups need. No client should be disconnected for
+    /// <summary>What open connections, activations and admitted grain calls need. No client should be disconnected for
     /// that, so it is not part of <see cref="Used"/>. It lowers the limit instead, like the tree.</summary>
     public long Overhead => Volatile.Read(ref _overhead);
 
     public LogReadRoom LogReads { get; }
+
+    /// <summary>Changes neither <see cref="Used"/> nor <see cref="Limit"/>, so a backup disconnects no client.</summary>
+    public BackupRoom Backups { get; }
 
     /// <summary>The part of <see cref="Used"/> that disconnections can free.</summary>
     public long Owned => Volatile.Read(ref _accounted) + _events.Bytes + Values.Bytes;

@@ -53,8 +53,12 @@ internal sealed record MemoryLimits(long Heap)
     /// <summary>The large blocks with which the sockets of clients receive and send.</summary>
     public long Sockets => Math.Min(Heap / 128, 6 * Megabyte);
 
-    /// <summary>The most that all limits together admit to the heap. <see cref="Base"/> is outside it.</summary>
+    /// <summary>The most that the limits above together admit to the heap. <see cref="Base"/> is outside it.</summary>
     public long Total => Hard - Base + Reserve + MinClients + Log + Sockets;
+
+    /// <summary>The room of all backups: half of what the other limits leave. The other half is for the silo's own work.</summary>
+    /// <remarks>A slow backup keeps its memory for an hour, so it cannot borrow from the tree or from the clients.</remarks>
+    public long Backups => Math.Max(8 * Megabyte, (Heap - Total) / 2);
 
     /// <summary>Returns what clients may hold: their own part, and half of what the tree leaves unused. The other half lets the
     /// tree grow without taking memory back from clients at once.</summary>

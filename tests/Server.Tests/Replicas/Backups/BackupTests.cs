@@ -5,6 +5,7 @@ using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
+using Coordination.Server.Memory;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
@@ -88,6 +89,37 @@ public sealed class BackupTests : IAsyncLifetime
         await RestartAsync(s_eager);
         producer = new BackupProducer(_silo.Log, _silo.Checkpoint, TimeProvider.System) { Limits = limits };
         Assert.True((await producer.WriteAsync(Stream.Null, default)).Znodes > 50);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20_000)]
+    [InlineData(120_000)]
+    public async Task Backup_without_room_waits_for_the_checkpoint_and_is_complete(int free)
+    {
+        for (int i = 0; i < 3; i++)
+            await SetAsync($"/n{i}", new string('x', 50_000));
+        var room = _silo.Memory.Backups;
+        var producer = new BackupProducer(_silo.Log, _silo.Checkpoint, TimeProvider.System) { Room = room };
+        // With room, it needs no checkpoint.
+        await producer.WriteAsync(Stream.Null, default);
+        using var other = new BackupRoom.Lease(room);
+        Assert.True(other.TryResize(room.Limit - free));
+        using var backup = new MemoryStream();
+
+        var writing = producer.WriteAsync(backup, default);
+        await Wait.AssertPendingAsync(writing);
+        await Wait.UntilAsync(async () =>
+        {
+            await _silo.Checkpointer.FinishAsync(default);
+            return writing.IsCompleted;
+        });
+
+        await writing;
+        using var reader = await OpenAsync(backup.ToArray());
+        using TreeDigest digest = await DigestAsync(reader), expected = TreeDigest.Of(_silo.Replica.State.Tree);
+        Assert.True(expected.IsEqualTo(digest));
+        Assert.Equal(room.Limit - free, room.Bytes);
     }
 
     [Fact]

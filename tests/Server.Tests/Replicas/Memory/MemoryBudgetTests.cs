@@ -25,7 +25,7 @@ public sealed class MemoryBudgetTests
         var limits = new MemoryLimits(megabytes * Megabyte);
         for (long tree = limits.Base; tree <= limits.Hard; tree += limits.Hard / 10)
             Assert.InRange(tree - limits.Base + limits.Reserve + limits.ClientsBeside(tree) + limits.Log, 0, limits.Heap);
-        Assert.InRange(limits.Total, limits.Heap / 2, limits.Heap);
+        Assert.InRange(limits.Total + limits.Backups, limits.Heap / 2, limits.Heap);
     }
 
     [Fact]
@@ -34,6 +34,23 @@ public sealed class MemoryBudgetTests
         var limits = new MemoryLimits(768 * Megabyte);
         Assert.Equal((371 * Megabyte, 115 * Megabyte), (limits.ClientsBeside(limits.Base), limits.ClientsBeside(limits.Hard)));
         Assert.Equal(8 * Megabyte, (limits with { FixedClients = 8 * Megabyte }).ClientsBeside(limits.Base));
+    }
+
+    [Theory]
+    [InlineData(64, 371)]
+    [InlineData(576, 115)]
+    public void Backups_have_their_room_beside_any_tree_and_disconnect_no_client(int tree, int clients)
+    {
+        _budget = new MemoryBudget(new MemoryLimits(768 * Megabyte), _replica);
+        _budget.Check(tree * Megabyte);
+        Open("healthy", clients);
+        using BackupRoom.Lease first = new(_budget.Backups), second = new(_budget.Backups);
+
+        Assert.True(first.TryResize(39 * Megabyte));
+        Assert.False(second.TryResize(Megabyte));
+
+        _budget.Check(tree * Megabyte);
+        Assert.Empty(_disconnected);
     }
 
     [Fact]
