@@ -21,8 +21,7 @@ internal sealed class SiloTop(ActivityRecorder recorder, Replica replica, string
 {
     // More than a report shows, since a path that is busy on the whole need not be among the first on each silo.
     private const int MaxRows = 3 * TopQuery.MaxLimit;
-    private const int MaxIdentities = 4;
-    private const int MaxIdentityLength = 200;
+    private const int MaxIdentityLength = SampledCaller.MaxIdentityLength;
 
     public TopReport Read(SiloTopQuery query)
     {
@@ -65,7 +64,7 @@ internal sealed class SiloTop(ActivityRecorder recorder, Replica replica, string
         if (sample.Remote is IInProcessEndPoint)
             return new TopClient(null, null, "console and HTTP API", [], server);
         var caller = sample.Caller;
-        var identities = SiloReporter.NamesOf(caller.SharingIdentities).Take(MaxIdentities)
+        var identities = SiloReporter.NamesOf(caller.SharingIdentities).Take(SampledCaller.MaxIdentities)
             .Select(static name => name.Length > MaxIdentityLength ? $"{name[..MaxIdentityLength]}…" : name);
         string peer = caller.Peer is [var ip, ..] ? ip.Id : "through Orleans";
         return new TopClient(

@@ -1,17 +1,18 @@
 using System.Net;
 using System.Runtime.InteropServices;
 using Coordination.Engine.Requests;
+using Coordination.Server.Memory;
 
 namespace Coordination.Server.Activity;
 
-/// <summary>Keeps a random sample of the requests of the last minute, in bounded memory and without a timer.</summary>
+/// <summary>Keeps a random sample of the requests of the last minute, in bounded memory.</summary>
 /// <remarks>
 /// <para>The costs of a connection's requests form a line, on which points lie at random with a mean distance, the gap. A request
 /// that contains a point is a sample. So requests are chosen independently, and a periodic client cannot evade that.</para>
 /// <para>Each interval begins with a gap of 0, which samples everything. When it is full, the gap doubles, and the samples are
 /// thinned out as if it had applied to them. The sums of the samples, each divided by its probability, are unbiased.</para>
 /// </remarks>
-internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
+internal sealed class ActivityRecorder
 {
     public const int Intervals = 12;
     public const int SamplesPerInterval = 1024;
@@ -19,13 +20,25 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
     private const int IntervalSeconds = 5;
 
     private readonly Lock _lock = new();
-    private readonly long _started = time.GetTimestamp();
+    private readonly Replica _replica;
+    private readonly MemoryBudget _budget;
+    private readonly TimeProvider _time;
+    private readonly long _started;
     private readonly Interval?[] _intervals = new Interval[Intervals];
+
+    public ActivityRecorder(Replica replica, MemoryBudget budget, TimeProvider time)
+    {
+        _replica = replica;
+        _budget = budget;
+        _time = time;
+        _started = time.GetTimestamp();
+        budget.Checking += DropExpired;
+    }
 
     /// <summary>Several threads use it at once.</summary>
     public Random Random { get; init; } = Random.Shared;
 
-    private double Seconds => time.GetElapsedTime(_started).TotalSeconds;
+    private double Seconds => _time.GetElapsedTime(_started).TotalSeconds;
 
     /// <summary>Returns the present gap, and the cost that passes before the next sample. Takes no lock.</summary>
     public (double Gap, long Distance) Draw()
@@ -45,17 +58,20 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
     /// <summary>Adds a request that was chosen with a gap.</summary>
     public void Add(Caller caller, EndPoint? remote, SampledPath znode, in Usage usage, double gap)
     {
-        var sample = new ActivitySample(caller, remote, znode, usage, replica.LastZxid, ProbabilityOf(usage, gap));
+        var (kept, bytes) = SampledCaller.Of(caller);
+        var sample = new ActivitySample(kept, remote, znode, usage, _replica.LastZxid, ProbabilityOf(usage, gap), bytes);
         lock (_lock)
         {
             long number = NumberAt(Seconds);
             ref var interval = ref _intervals[number % Intervals];
             if (interval?.Number != number)
+            {
+                DropThrough(number - Intervals);
                 interval = new Interval(number);
+            }
             while (interval.Samples.Count == SamplesPerInterval)
                 ThinOut(interval);
-            if (remote is null && caller.Identities.Length > 0)
-                sample = sample with { Caller = ShareIdentities(caller, interval) };
+            _budget.AddOverhead(bytes);
             interval.Samples.Add(sample);
         }
     }
@@ -81,11 +97,21 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
 
     private static double ProbabilityOf(in Usage usage, double gap) => gap == 0 ? 1 : 1 - Math.Exp(-usage.Cost / gap);
 
-    // Each call of a grain has its own copy of the ticket's identities, which can take 128 kB.
-    private static Caller ShareIdentities(Caller caller, Interval interval)
+    private void DropExpired()
     {
-        var earlier = interval.Samples.FindLast(other => other.Caller.SessionId == caller.SessionId).Caller?.Identities;
-        return earlier is not null && earlier.SequenceEqual(caller.Identities) ? caller with { Identities = earlier } : caller;
+        lock (_lock)
+            DropThrough(NumberAt(Seconds) - Intervals);
+    }
+
+    private void DropThrough(long number)
+    {
+        foreach (ref var interval in _intervals.AsSpan())
+        {
+            if (interval is null || interval.Number > number)
+                continue;
+            _budget.AddOverhead(-interval.Samples.Sum(static sample => sample.CountedBytes));
+            interval = null;
+        }
     }
 
     private void ThinOut(Interval interval)
@@ -98,6 +124,8 @@ internal sealed class ActivityRecorder(Replica replica, TimeProvider time)
             double probability = Math.Min(sample.Probability, ProbabilityOf(sample.Usage, gap));
             if (Random.NextDouble() * sample.Probability < probability)
                 samples[kept++] = sample with { Probability = probability };
+            else
+                _budget.AddOverhead(-sample.CountedBytes);
         }
         interval.Samples.RemoveRange(kept, samples.Length - kept);
     }

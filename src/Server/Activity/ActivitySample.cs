@@ -60,5 +60,6 @@ internal readonly record struct SampledPath(byte[]? Path, bool IsBelow)
 /// <param name="Usage">What the sample itself has used.</param>
 /// <param name="Zxid">The last zxid that was applied.</param>
 /// <param name="Probability">How likely it was to be kept. It represents the inverse of this many requests.</param>
+/// <param name="CountedBytes">From <see cref="SampledCaller.Of"/>.</param>
 internal readonly record struct ActivitySample(
-    Caller Caller, EndPoint? Remote, SampledPath Znode, Usage Usage, long Zxid, double Probability);
+    Caller Caller, EndPoint? Remote, SampledPath Znode, Usage Usage, long Zxid, double Probability, int CountedBytes);

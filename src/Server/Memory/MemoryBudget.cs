@@ -49,7 +49,7 @@ internal sealed class MemoryBudget
         replica.State.UpdateSubscribers.MeasureRoom = () => RoomForUpdates;
     }
 
-    /// <summary>Raised before each <see cref="Check"/>, for those whose memory grows by changes of the tree.</summary>
+    /// <summary>Raised before each <see cref="Check"/>, for those whose memory changes with the tree or with time.</summary>
     public event Action? Checking;
 
     public long Limit => Volatile.Read(ref _limit);
@@ -61,7 +61,7 @@ internal sealed class MemoryBudget
     /// </remarks>
     public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
 
-    /// <summary>What open connections, activations and admitted grain calls need. No client should be disconnected for
+    /// <summary>What open connections, activations, admitted grain calls and samples need. No client should be disconnected for
     /// that, so it is not part of <see cref="Used"/>. It lowers the limit instead, like the tree.</summary>
     public long Overhead => Volatile.Read(ref _overhead);
 

@@ -10,6 +10,7 @@ using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
+using Coordination.Server.Memory;
 using ErrorCode = Coordination.Protocol.ErrorCode;
 using OperationCode = Coordination.Protocol.OperationCode;
 
@@ -21,10 +22,15 @@ public sealed class SamplingTests
 
     private readonly ManualTimeProvider _time = new();
     private readonly Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
+    private readonly MemoryBudget _budget;
     private readonly ActivityRecorder _recorder;
     private long _now = 1;
 
-    public SamplingTests() => _recorder = new ActivityRecorder(_replica, _time) { Random = new Random(Seed) };
+    public SamplingTests()
+    {
+        _budget = new MemoryBudget(MemoryLimits.Default, _replica);
+        _recorder = new ActivityRecorder(_replica, _budget, _time) { Random = new Random(Seed) };
+    }
 
     [Theory]
     [InlineData(2)]
@@ -94,6 +100,48 @@ public sealed class SamplingTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 200_000);
     }
 
+    [Theory]
+    [InlineData(5, 2)]
+    [InlineData(193, 4)]
+    [InlineData(194, 4)]
+    [InlineData(60_000, 1)]
+    [InlineData(5, 255)]
+    public void Clients_are_named_and_counted_exactly_with_any_logins(int length, int logins)
+    {
+        for (int session = 1; session <= 1000; session++)
+            AddSample(session, length, logins);
+
+        var report = Report();
+
+        string name = $"digest:{new string('u', length)}";
+        string shown = name.Length > 200 ? $"{name[..200]}…" : name;
+        Assert.Equal(Enumerable.Repeat(shown, Math.Min(4, logins)), report.Clients[0].Client.Identities);
+        Assert.Equal(("10.0.0.1", 1000d), (report.Clients[0].Client.Address, report.Total.Requests));
+        Assert.InRange(_budget.Overhead, 0, 1000 * 3000);
+    }
+
+    [Fact]
+    public void Large_logins_count_until_their_samples_are_dropped()
+    {
+        AddSample(1, 2000, logins: 1);
+        long bytesPerSample = _budget.Overhead;
+        Assert.InRange(bytesPerSample, 400, 1000);
+        for (int second = 0; second < 70; second++)
+        {
+            Pass(1);
+            for (int session = 1; session <= 300; session++)
+                AddSample(session, 2000, logins: 1);
+        }
+        Assert.Equal(bytesPerSample * _recorder.Read().Samples.Count, _budget.Overhead);
+
+        Pass(55);
+        _budget.Check(treeUse: 0);
+        Assert.Equal(bytesPerSample * 300, _budget.Overhead);
+        Pass(5);
+        _budget.Check(treeUse: 0);
+        Assert.Equal(0, _budget.Overhead);
+    }
+
     [Fact]
     public void Path_that_is_second_on_each_silo_is_first_on_the_whole()
     {
@@ -128,6 +176,13 @@ public sealed class SamplingTests
             found++;
         }
         Assert.InRange(found, 1000, 49_000);
+    }
+
+    private void AddSample(long session, int nameLength, int logins)
+    {
+        var login = new Protocol.Identity("digest", $"{new string('u', nameLength)}:hash");
+        var caller = new Caller(session, 0, [.. Enumerable.Repeat(login, logins)]) { Peer = [new("ip", "10.0.0.1")] };
+        _recorder.Add(caller, null, default, new Usage(1, 0, 0, 0), gap: 0);
     }
 
     private ConnectionActivity Connect(long session) =>

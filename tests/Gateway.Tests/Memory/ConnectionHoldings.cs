@@ -12,6 +12,8 @@ internal static class ConnectionHoldings
 {
     private const int MaxStreams = 256;
     private const int MaxRequestLength = 1_000_000;
+    private const int MaxUserName = 60_000;
+    private const int MaxSampledSessions = 2000;
 
     public static Dictionary<string, Func<MemoryLoad, Task>> All { get; } = new()
     {
@@ -36,6 +38,7 @@ internal static class ConnectionHoldings
         ["updates"] = static load => WatchChangesAsync(load, ExtensionFrames.WatchFrom(0, 1, load.Root, 1, -1)),
         ["replays"] = ReplayAsync,
         ["history"] = SearchHistoryAsync,
+        ["samples of top"] = LeaveSamplesAsync,
     };
 
     private static IEnumerable<string> ShareOf(MemoryLoad load, int client) =>
@@ -50,6 +53,21 @@ internal static class ConnectionHoldings
         await load.Writer.CallAsync(Frames.Create(0, load.PathOf(0), load.Value));
         for (int i = 0; i < Math.Max(10 * load.Shape.Clients, Math.Min(load.Shape.Count, 1000)); i++)
             await (await load.ConnectAsync()).CallAsync(Frames.GetData(0, load.PathOf(0)));
+    }
+
+    // A sample has no value, and grows by its login instead. The sessions end, so that only the samples can keep the logins.
+    private static Task LeaveSamplesAsync(MemoryLoad load)
+    {
+        var shape = load.Shape with { Size = Math.Min(load.Shape.Size, MaxUserName) };
+        var clients = new ParallelOptions { MaxDegreeOfParallelism = shape.Clients };
+        return Parallel.ForAsync(0, shape.CountToFill(MaxSampledSessions), clients, async (index, _) =>
+        {
+            using var client = await load.Silo.ConnectWireAsync();
+            await client.SendAsync(Frames.Auth("digest", $"{$"{index}".PadRight(shape.Size, 'u')}:password"));
+            await client.ExpectAsync(Frames.AuthXid);
+            await MemoryLoad.CallAsync(client, [Frames.GetData(0, load.PathOf(index))], ErrorCode.NoNode);
+            await client.CallAsync(Frames.CloseSession(0));
+        });
     }
 
     private static Task CreateWithOwnAclsAsync(MemoryLoad load) => MemoryLoad.CallAsync(

@@ -142,7 +142,7 @@ public sealed class OutboxTests : IAsyncLifetime
         var (options, statistics) = (new GatewayOptions(), new ServerStatistics());
         var time = TimeProvider.System;
         var replica = _replica;
-        var activity = new ConnectionActivity(new(replica, TimeProvider.System), new(options.Authentication, Caller.Service), null);
+        var activity = new ConnectionActivity(new(replica, _memory, time), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
             null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!,
             new SharedCapacity(_turns, null!, _memory, null!, null!, null!, null!, time));
