@@ -32,8 +32,6 @@ namespace Coordination.Hosting.Clustering;
 /// <summary>Configures what Orleans has in common in several modes.</summary>
 internal static class GrainHosting
 {
-    private const int DirectoryCacheSize = 10_000;
-
     // What Orleans and the grains use of the silo. They are added as instances, which a container does not dispose.
     private static readonly Type[] _shared =
     [
@@ -71,8 +69,7 @@ internal static class GrainHosting
         builder.UseOrleans(silo =>
         {
             silo.Configure<ClusterOptions>(cluster => cluster.ClusterId = cluster.ServiceId = options.Cluster);
-            // Orleans allocates the cache when it starts: 18 MB for the default of a million entries.
-            silo.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = DirectoryCacheSize);
+            DirectoryCache.Install(silo.Services);
             silo.Services.AddSingleton<IFatalErrorHandler>(incarnation);
             if (generation is { } own)
             {
