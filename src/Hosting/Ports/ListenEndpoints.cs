@@ -146,7 +146,10 @@ internal sealed class ListenEndpoints : IDisposable
         while (endpoint.IsMovable && (IsConfigured(endpoint.EndPoint.Port) || !TryListen(endpoint)))
         {
             if (endpoint.EndPoint.Port == IPEndPoint.MaxPort)
-                throw new OptionException($"{endpoint.PortOption}: the default port and all ports above it are in use; set another port");
+            {
+                throw new OptionException(
+                    $"{endpoint.PortOption}: the default port and all ports above it are in use or denied; set another port");
+            }
             endpoint = endpoint with { EndPoint = new IPEndPoint(endpoint.EndPoint.Address, endpoint.EndPoint.Port + 1) };
         }
         if (!endpoint.IsMovable && !TryListen(endpoint))
@@ -194,7 +197,9 @@ internal sealed class ListenEndpoints : IDisposable
         catch (SocketException failure)
         {
             socket?.Dispose();
-            return failure.SocketErrorCode == SocketError.AddressAlreadyInUse
+            // Windows denies the ports in the ranges that it reserves, for example for Hyper-V.
+            bool isDeniedDefault = endpoint.IsMovable && failure.SocketErrorCode == SocketError.AccessDenied;
+            return isDeniedDefault || failure.SocketErrorCode == SocketError.AddressAlreadyInUse
                 ? false
                 : throw new OptionException(TextOf(endpoint, failure));
         }
