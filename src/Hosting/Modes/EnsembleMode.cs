@@ -160,10 +160,12 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     };
 
     // A name can stand for an address that is translated, or that changes.
-    private static Socket Listen(EnsembleOptions ensemble)
+    private Socket Listen(EnsembleOptions ensemble)
     {
         var self = ensemble.Self;
-        var address = IPAddress.TryParse(self.Host, out var literal) ? literal
+        bool isAddressSet = KnownOptions.EnsembleAddress.Text(Options.Values) is not null;
+        var address = isAddressSet ? Options[KnownOptions.EnsembleAddress]
+            : IPAddress.TryParse(self.Host, out var literal) ? literal
             : self.IsLoopback ? IPAddress.Loopback
             : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
         Socket? socket = null;
@@ -176,7 +178,9 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         catch (SocketException failure)
         {
             socket?.Dispose();
-            throw new OptionException($"--ensemble: server {self.Id} cannot listen on {self.Address}: {failure.Message}");
+            string option = isAddressSet ? "--ensemble-address" : "--ensemble";
+            string place = isAddressSet ? $"{new IPEndPoint(address, self.Port)}" : self.Address;
+            throw new OptionException($"{option}: server {self.Id} cannot listen on {place}: {failure.Message}");
         }
     }
 

@@ -14,6 +14,8 @@ internal static class KnownOptions
 
     public static readonly Option Ensemble = new("ensemble");
     public static readonly Option ServerId = new("server-id");
+    // If it is not set, the host of this server in the list decides.
+    public static readonly AddressOption EnsembleAddress = new("ensemble-address");
     public static readonly Option EnsembleSecretFile = new("ensemble-secret-file");
     public static readonly MillisecondsOption ElectionTimeout = new("election-timeout", 400, 200, 60_000);
     public static readonly MillisecondsOption DiskTimeout = new("disk-timeout", 5000, 1000, 600_000);

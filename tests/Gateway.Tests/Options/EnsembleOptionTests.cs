@@ -18,6 +18,7 @@ public sealed class EnsembleOptionTests : IDisposable
     [InlineData("--ensemble 1=localhost:1:observer --server-id 1", "needs a participant")]
     [InlineData("--ensemble 1=localhost:1,2=b:1 --server-id 1", "server 2 is at b, so the servers must authenticate each other")]
     [InlineData("--ensemble 1=a:1 --server-id 1 --ensemble-secret-file missing", "cannot use --ensemble-secret-file missing")]
+    [InlineData("--ensemble 1=localhost:1 --server-id 1 --ensemble-address a", "--ensemble-address is a, but must be an IP")]
     public void Mistake_is_named(string arguments, string message) =>
         Assert.Contains(message, Assert.Throws<OptionException>(() => Read(arguments.Split(' '))).Message);
 
