@@ -2,9 +2,9 @@
 # Orleans clients of this machine use 30000, 30001 and 30002, with the certificate in the volume "client".
 # The silos reach each other on an inner network, with the certificates that the service "certificates" creates once.
 #
-#   docker compose -f docker-compose.ensemble.yml up --build
+#   docker compose -f docker-compose.ensemble.yml up --build -d --wait    # the console is at http://localhost:8080/
 #
-# docs/operate/deployment.md shows how to admit clients of other machines.
+# docs/operate/compose.md has the console's login, the variables, and the other commands.
 name: coordination-ensemble
 
 x-silo: &silo
@@ -19,9 +19,15 @@ x-silo: &silo
       condition: service_completed_successfully
 
 x-environment: &environment
-  COORDINATION_ENSEMBLE: 1=172.29.81.11:2888,2=172.29.81.12:2888,3=172.29.81.13:2888
+  COORDINATION_ENSEMBLE: 1=silo1-inner:2888,2=silo2-inner:2888,3=silo3-inner:2888
   # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
   COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-false}
+  # If it is empty, only an ensemble that this file has started with empty volumes uses value files.
+  COORDINATION_VALUE_FILES: ${COORDINATION_VALUE_FILES:-}
+  # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
+  SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
+  SILO_SUPERUSER_FILE: /secrets/superuser
+  COORDINATION_CONSOLE: "true"
   COORDINATION_GATEWAY_ADDRESS: 0.0.0.0
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
@@ -33,12 +39,17 @@ services:
     # The image that builds the silos; it has openssl.
     image: mcr.microsoft.com/dotnet/sdk:10.0
     network_mode: none
-    # 1654 is the user of the silo's image.
-    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654", "/client"]
+    command: ["sh", "/scripts/prepare.sh", "ensemble"]
     volumes:
-      - ./docker/certificates.sh:/certificates.sh:ro
+      # z lets the container read the folder under SELinux.
+      - ./docker:/scripts:ro,z
       - certificates:/certificates
       - client:/client
+      - secrets:/secrets
+      # Only to see whether this is a new installation.
+      - data1:/data/1:ro
+      - data2:/data/2:ro
+      - data3:/data/3:ro
 
   silo1:
     <<: *silo
@@ -46,67 +57,79 @@ services:
     environment:
       <<: *environment
       COORDINATION_SERVER_ID: "1"
-      COORDINATION_SILO_ADDRESS: 172.29.81.11
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo1
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2181:2181"
       - "127.0.0.1:30000:30000"
     volumes:
       - certificates:/certificates:ro
+      - secrets:/secrets:ro
       - data1:/data
     networks:
       clients:
       inner:
-        ipv4_address: 172.29.81.11
+        aliases: [silo1-inner, silos-inner]
 
   silo2:
     <<: *silo
     environment:
       <<: *environment
       COORDINATION_SERVER_ID: "2"
-      COORDINATION_SILO_ADDRESS: 172.29.81.12
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo2
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2182:2181"
       - "127.0.0.1:30001:30000"
     volumes:
       - certificates:/certificates:ro
+      - secrets:/secrets:ro
       - data2:/data
     networks:
       clients:
       inner:
-        ipv4_address: 172.29.81.12
+        aliases: [silo2-inner, silos-inner]
 
   silo3:
     <<: *silo
     environment:
       <<: *environment
       COORDINATION_SERVER_ID: "3"
-      COORDINATION_SILO_ADDRESS: 172.29.81.13
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo3
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2183:2181"
       - "127.0.0.1:30002:30000"
     volumes:
       - certificates:/certificates:ro
+      - secrets:/secrets:ro
       - data3:/data
     networks:
       clients:
       inner:
-        ipv4_address: 172.29.81.13
+        aliases: [silo3-inner, silos-inner]
+
+  # It has the port instead of a silo, and starts last, so that a port in use stops no silo.
+  console:
+    build: docker/console
+    restart: unless-stopped
+    depends_on: [silo1, silo2, silo3]
+    ports:
+      - "127.0.0.1:${COORDINATION_CONSOLE_PORT:-8080}:8080"
+    networks:
+      - console
+      - inner
 
 networks:
   clients:
   inner:
     internal: true
-    ipam:
-      config:
-        - subnet: 172.29.81.0/24
+  # Docker publishes no port of a container that has only internal networks.
+  console:
 
 volumes:
   certificates:
   # What an Orleans client needs, without the key of the silos.
   client:
+  # The passwords. Mount it in no client.
+  secrets:
   data1:
   data2:
   data3:

@@ -1,15 +1,16 @@
 # PostgreSQL and three silos on it. ZooKeeper clients reach them on the ports 2181, 2182 and 2183. Orleans clients of this machine
 # use 30000, 30001 and 30002, with the certificate in the volume "client". The database and the silo ports are on an inner network.
-# The service "certificates" makes the certificates once. `--profile sample` adds two schedulers.
+# The service "certificates" makes the certificates and the passwords once. `--profile sample` adds two schedulers.
 #
-#   COORDINATION_PASSWORD='...' docker compose up --build
+#   docker compose up --build -d --wait                   # the console is at http://localhost:8080/
+#   docker compose up -d --no-recreate --scale extra=2    # five silos
 #
-# docs/operate/deployment.md shows how to admit clients of other machines.
+# docs/operate/compose.md has the console's login, the variables, and the other commands.
 name: coordination
 
 x-silo: &silo
   image: coordination:0.5.0
-  # silo1 makes it for all three.
+  # silo1 builds it for all.
   pull_policy: never
   restart: unless-stopped
   # A stop waits for up to twenty seconds for a database that is silent.
@@ -21,12 +22,19 @@ x-silo: &silo
       condition: service_completed_successfully
   volumes:
     - certificates:/certificates:ro
+    - secrets:/secrets:ro
+  networks:
+    clients:
+    inner:
+      aliases: [silos-inner]
 
 x-environment: &environment
   COORDINATION_DATABASE: Host=database;Username=coordination;Database=coordination
-  # Not in the connection string, where semicolons, quotes and spaces have a meaning.
-  PGPASSWORD: ${COORDINATION_PASSWORD:?the password of the database}
   COORDINATION_FORWARD_WRITES: "true"
+  # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
+  SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
+  SILO_SUPERUSER_FILE: /secrets/superuser
+  COORDINATION_CONSOLE: "true"
   COORDINATION_GATEWAY_ADDRESS: 0.0.0.0
   COORDINATION_SILO_TLS: "true"
   COORDINATION_SILO_TLS_TRUST: /certificates/authority.pem
@@ -38,24 +46,33 @@ services:
     # The image that builds the silos; it has openssl.
     image: mcr.microsoft.com/dotnet/sdk:10.0
     network_mode: none
-    # 1654 is the user of the silo's image.
-    command: ["sh", "/certificates.sh", "/certificates", "coordination", "1654", "/client"]
+    command: ["sh", "/scripts/prepare.sh", "postgresql"]
+    environment:
+      COORDINATION_PASSWORD: ${COORDINATION_PASSWORD:-}
     volumes:
-      - ./docker/certificates.sh:/certificates.sh:ro
+      # z lets the container read the folder under SELinux.
+      - ./docker:/scripts:ro,z
       - certificates:/certificates
       - client:/client
+      - secrets:/secrets
+      # Only to see whether this is a new installation.
+      - database:/database:ro
 
   database:
     image: postgres:17-alpine
     restart: unless-stopped
+    depends_on:
+      certificates:
+        condition: service_completed_successfully
     environment:
       POSTGRES_USER: coordination
-      POSTGRES_PASSWORD: ${COORDINATION_PASSWORD:?the password of the database}
+      POSTGRES_PASSWORD_FILE: /secrets/database
       POSTGRES_DB: coordination
       # A damaged page is an error, and not another znode. It counts when the volume is made.
       POSTGRES_INITDB_ARGS: --data-checksums
     volumes:
       - database:/var/lib/postgresql/data
+      - secrets:/secrets:ro
     networks:
       - inner
     healthcheck:
@@ -70,43 +87,46 @@ services:
     build: .
     environment:
       <<: *environment
-      COORDINATION_SILO_ADDRESS: 172.29.80.11
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo1
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2181:2181"
       - "127.0.0.1:30000:30000"
-    networks:
-      clients:
-      inner:
-        ipv4_address: 172.29.80.11
 
   silo2:
     <<: *silo
     environment:
       <<: *environment
-      COORDINATION_SILO_ADDRESS: 172.29.80.12
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo2
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2182:2181"
       - "127.0.0.1:30001:30000"
-    networks:
-      clients:
-      inner:
-        ipv4_address: 172.29.80.12
 
   silo3:
     <<: *silo
     environment:
       <<: *environment
-      COORDINATION_SILO_ADDRESS: 172.29.80.13
       COORDINATION_ADVERTISED_GATEWAY_ADDRESS: silo3
     ports:
       - "${COORDINATION_LISTEN:-127.0.0.1}:2183:2181"
       - "127.0.0.1:30002:30000"
+
+  # Further silos. They publish no port, so they serve only the containers in the network "clients".
+  extra:
+    <<: *silo
+    environment: *environment
+    deploy:
+      replicas: ${COORDINATION_EXTRA_SILOS:-0}
+
+  # It has the port instead of a silo, and starts last, so that a port in use stops no silo.
+  console:
+    build: docker/console
+    restart: unless-stopped
+    depends_on: [silo1, silo2, silo3, extra]
+    ports:
+      - "127.0.0.1:${COORDINATION_CONSOLE_PORT:-8080}:8080"
     networks:
-      clients:
-      inner:
-        ipv4_address: 172.29.80.13
+      - console
+      - inner
 
   scheduler:
     profiles: [sample]
@@ -133,13 +153,14 @@ networks:
   clients:
   inner:
     internal: true
-    ipam:
-      config:
-        - subnet: 172.29.80.0/24
+  # Docker publishes no port of a container that has only internal networks.
+  console:
 
 volumes:
   certificates:
   # What an Orleans client needs, without the key of the silos.
   client:
+  # The passwords. Mount it in no client.
+  secrets:
   database:
   results:

@@ -1,6 +1,9 @@
 #!/bin/sh
 # Succeeds if the silo of this container is ready. Written for BusyBox's wget, which ignores no_proxy.
 # With --or-draining, it also succeeds for a draining silo, which still serves and votes.
+
+# shellcheck source=/dev/null
+[ -z "${SILO_INNER_NETWORK:-}" ] || . /compose.sh
 host=${COORDINATION_HTTP_ADDRESS:-127.0.0.1}
 case $host in
   0.0.0.0 | :: | '[::]') host=127.0.0.1 ;;

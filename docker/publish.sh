@@ -26,4 +26,4 @@ fi
 find "$image/silo/runtimes" -mindepth 1 -maxdepth 1 ! -name "$platform" -exec rm -r {} +
 
 install -D -m 755 "$source/coordination.sh" "$image/usr/local/bin/coordination"
-install -m 644 "$source/entrypoint.sh" "$source/healthcheck.sh" "$image"
+install -m 644 "$source/entrypoint.sh" "$source/healthcheck.sh" "$source/compose.sh" "$source/readdress.sh" "$image"

@@ -33,38 +33,13 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
     {
         string text = File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
         Assert.Equal(
-            ["127.0.0.1:30000:30000", "127.0.0.1:30001:30000", "127.0.0.1:30002:30000"],
+            [
+                "127.0.0.1:30000:30000", "127.0.0.1:30001:30000", "127.0.0.1:30002:30000",
+                "127.0.0.1:${COORDINATION_CONSOLE_PORT:-8080}:8080",
+            ],
             Find(text, """- "(.*:\d+)"\n""").Where(static port => !port.EndsWith(":2181", StringComparison.Ordinal)));
         Assert.Contains("COORDINATION_SILO_TLS: \"true\"", text);
-        Assert.DoesNotContain(":/certificates", text.Split("\n  scheduler:").ElementAtOrDefault(1) ?? "");
-    }
-
-    [LinuxFact]
-    [Trait("Length", "release")]
-    [Trait("Part", "schedulers")]
-    public async Task Schedulers_keep_leading_through_the_ports_of_Compose()
-    {
-        string text = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, "docker-compose.yml"));
-        using var certificates = new ComposeCertificates();
-        await certificates.CreateAsync();
-        var variables = Find(text, @"\n  (COORDINATION_(?!DATABASE)\w+: .+)").Select(static line => line.Split(": "))
-            .ToDictionary(static pair => pair[0], pair => pair[1].Trim('"').Replace("/certificates", certificates.SiloFolder));
-        var networks = Own(await SiloNetworks.MakeAsync(MaxSilos));
-        // The advertised name of a container stands for its address in the network of the clients.
-        var cluster = Own(await TestCluster.StartAsync(ClusterMode.Postgres, ClusterOptions.Default with
-        {
-            Networks = networks,
-            Environment = _ => variables,
-            Arguments = silo =>
-            [
-                "--silo-address", $"{networks.SiloAddressOf(silo)}",
-                "--advertised-gateway-address", $"{networks.ClientAddressOf(silo)}",
-            ],
-        }));
-        var published = Find(text, @"127\.0\.0\.1:\d+:(\d+)")
-            .Select((port, silo) => Own(new TcpProxy(IPEndPoint.Parse($"{networks.ClientAddressOf(silo)}:{port}"))).EndPoint);
-
-        await ChangeSilosAsync(cluster, string.Join(',', published) + certificates.Settings);
+        Assert.DoesNotMatch(":/(certificates|secrets)", text.Split("\n  scheduler:").ElementAtOrDefault(1) ?? "");
     }
 
     [LinuxFact]

@@ -69,7 +69,7 @@ public sealed class ContainerTests
     {
         var names = Read("docker-compose.yml").Split('\n').Where(static line => line.Contains("${COORDINATION_PASSWORD"))
             .Select(static line => line.Split(": ${COORDINATION_PASSWORD")[0].Trim());
-        Assert.Equal(["PGPASSWORD", "POSTGRES_PASSWORD"], names);
+        Assert.Equal(["COORDINATION_PASSWORD"], names);
     }
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
