@@ -2,6 +2,8 @@ name: CI
 
 on:
   pull_request:
+  push:
+    branches: [main]
   schedule:
     - cron: "17 2 * * *"
 
@@ -52,6 +54,18 @@ jobs:
         with:
           name: results of ${{ matrix.level }}
           path: TestResults
+
+  # The scenario of `.ci/run release shipped`, with the real base images.
+  compose:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrades build an earlier commit.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: tests/Shipped/scenario.py
 
   quick:
     strategy:

@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""Follows the manual's steps for systemd on three running machines of machine.sh. The argument is their folder."""
+import re
+import shlex
+import sys
+
+from steps import attempt, block_of, expect_equal, run, succeeds, wait_until
+
+MACHINES = (1, 2, 3)
+DISK = "/var/lib/private/coordination"
+
+# The disk is a bind mount, which waits while the file /srv/late exists.
+ADD_DISK = f"""
+printf '%s\\n' [Unit] DefaultDependencies=no [Service] Type=oneshot RemainAfterExit=yes \\
+  'ExecStart=sh -c "while [ -e /srv/late ]; do sleep 1; done"' >/etc/systemd/system/disk.service
+mkdir -p /srv/disk/lost+found
+echo /srv/disk {DISK} none bind,nofail,x-systemd.requires=disk.service >/etc/fstab"""
+
+UNINSTALL = f"""set +e; systemctl disable --now coordination; umount {DISK}; : >/etc/fstab
+rm -rf /{{opt,etc,usr/local/bin,var/lib,var/lib/private,etc/systemd/system}}/coordination* /srv/{{disk,late}} test.backup"""
+
+
+def machine(action: str, number: int) -> str:
+    return f"tests/Shipped/machine.sh {action} {shlex.quote(sys.argv[1])} {number}"
+
+
+def on(number: int, script: str) -> str:
+    return f"{machine('run', number)} {shlex.quote('set -e; cd; ' + script)}"
+
+
+def manual(text: str) -> str:
+    return block_of("deployment.md", text)
+
+
+def install() -> None:
+    archive = re.findall(r"\S+\.tar\.gz", manual("/opt/coordination"))[0]
+    run(on(1, f"cd /shared; cp clone/deploy/systemd/* tool; tar -c tool | gzip -1 >{archive}; openssl rand -hex 32 >secret"))
+    run(on(2, ADD_DISK))
+    for number in MACHINES:
+        run(on(number, f"cp /shared/secret /shared/{archive} .\n{manual('/opt/coordination')}"))
+        run(on(number, manual("SERVER_ID=1").replace("SERVER_ID=1", f"SERVER_ID={number}")))
+        run(on(number, manual("LoadCredential=secret")))
+        run(on(number, manual("enable --now")))
+
+
+def wait_for_ensemble() -> None:
+    wait_until("the ensemble is healthy", lambda: succeeds(on(2, "coordination ensemble status")))
+
+
+def check() -> None:
+    wait_for_ensemble()
+    run(on(1, "coordination create /before kept; coordination backup test.backup --digest super:PASSWORD"))
+    run(on(1, "curl -fsS 10.0.0.3:7000/metrics"))
+    backups = "ls /var/lib/coordination-backups/*.backup"
+    wait_until("the leader has written a backup", lambda: any(succeeds(on(number, backups)) for number in MACHINES))
+
+    run(on(2, "systemctl kill --kill-whom main --signal KILL coordination"))
+    wait_for_ensemble()
+    expect_equal("1", run(on(2, "systemctl show -P NRestarts coordination")))
+
+    run(on(2, "touch /srv/late"))
+    run(machine("reboot", 2))
+    # Only the disk can delay the service after these targets.
+    targets = on(2, "systemctl is-active basic.target network-online.target")
+    wait_until("the machine has booted", lambda: attempt(targets).stdout.split() == ["active", "active"])
+    expect_equal("inactive", run(on(2, "sleep 3; systemctl show -P ActiveState coordination")))
+    run(on(2, "rm /srv/late"))
+    wait_for_ensemble()
+    expect_equal("kept", run(on(2, "coordination get /before")))
+    expect_equal("success", run(on(2, "systemctl stop coordination; systemctl show -P Result coordination")))
+
+
+def main() -> None:
+    try:
+        install()
+        check()
+    except Exception:
+        for number in MACHINES:
+            print(attempt(on(number, "journalctl -n 40 -u coordination")).stdout)
+        raise
+    finally:
+        for number in MACHINES:
+            attempt(on(number, UNINSTALL))
+
+
+if __name__ == "__main__":
+    main()
