@@ -44,6 +44,11 @@ internal readonly struct Payload
         return new Payload(array, bytes.Length, isPooled: true);
     }
 
+    /// <summary>Like <see cref="Copy"/>, for bytes that the caller fills in.</summary>
+    public static Payload Allocate(int length) => length is < MinPooledLength or > MaxPooledLength
+        ? new Payload(new byte[length])
+        : new Payload(BufferPool.Rent(length), length, isPooled: true);
+
     /// <summary>Reads a <see cref="Copy"/> of a buffer.</summary>
     public static Payload Read(ref JuteReader reader)
     {

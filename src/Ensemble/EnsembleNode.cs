@@ -57,7 +57,7 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         var log = _log = new MemberLogger(logger);
         var stopping = _stopping.Token;
         _gate = new MemberGate(new MemberClock(options.ElectionTimeout / MemberOptions.TicksPerElection, TimeProvider.System));
-        (_folder, var stored) = new FolderOpener(path, options.Self.Id, open, health, log).Open();
+        (_folder, var stored) = new FolderOpener(path, options.Self.Id, open, health, log, options.ValueFiles).Open();
         _verifier = new FolderVerifier(_folder, health, stopping);
         _disk = new DiskThread(_folder, _gate, log);
         _reporter = new MemberReporter(_gate, path, log, logger);

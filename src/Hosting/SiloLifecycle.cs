@@ -57,6 +57,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
         ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
         ("accept clients", token => _app!.StartAsync(token)),
+        ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
         ("watch the jobs and queues", Do(() => Get<SiloTasks>().Run(Get<TreeMonitor>().RunAsync))),

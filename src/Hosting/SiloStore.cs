@@ -2,6 +2,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Server.Backups;
 using Coordination.Hosting.Options;
 using Coordination.Storage;
+using Coordination.Storage.Values;
 
 namespace Coordination.Hosting;
 
@@ -31,7 +32,15 @@ internal static class SiloStore
         ? throw new OptionException(
             $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
             + "Continue with 'coordination migrate follow', then 'migrate takeover'")
-        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options.FirstFormatLevel));
+        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options.FirstFormatLevel), ValueFilesOf(options));
+
+    public static ValueFileOptions ValueFilesOf(SiloOptions options)
+    {
+        if (!options[KnownOptions.ValueFiles])
+            return ValueFileOptions.Off;
+        bool isTest = int.TryParse(Environment.GetEnvironmentVariable("COORDINATION_TEST_VALUE_FILES"), out int fileLength);
+        return isTest && fileLength > 0 ? ValueFileOptions.ForAllRows(fileLength) : ValueFileOptions.On;
+    }
 
     /// <exception cref="OptionException">The log ends before the zxid.</exception>
     public static async Task CheckFirstZxidAsync(IDataStore store, long zxid, CancellationToken cancellationToken)

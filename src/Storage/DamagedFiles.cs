@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
@@ -11,32 +12,35 @@ internal static class DamagedFiles
 
     private const int MaxKept = 3;
 
-    /// <summary>Moves databases with their WALs to a new subfolder. They must be closed, and the folder locked.</summary>
+    /// <summary>Moves databases with their WALs and value files to a new subfolder. They must be closed, and the folder
+    /// locked.</summary>
     /// <exception cref="DataFolderException">Earlier repairs were not completed.</exception>
     public static void SetAside(string folder, params string[] names)
     {
         var files = names.SelectMany(static name => (string[])[name, $"{name}-wal", $"{name}-shm"])
             .Where(name => File.Exists(Path.Combine(folder, name))).ToList();
-        if (files.Count == 0)
+        var values = names.Contains(LogFile.Name) ? ValueFileNames.List(folder) : [];
+        if (files.Count == 0 && values.Count == 0)
             return;
         string root = PrivateFiles.CreateFolder(Path.Combine(folder, Name)).FullName;
         var kept = List(folder);
         // A move that has failed continues in its subfolder. Otherwise a supervisor's restarts would use up the limit.
-        bool continues = kept is [.., var last] && !files.Exists(name => File.Exists(Path.Combine(last.Path, name)));
+        bool continues = kept is [.., var last] && !files.Concat(values).Any(name => File.Exists(Path.Combine(last.Path, name)));
         if (!continues && kept.Count >= MaxKept)
             throw new DataFolderException($"{root} has the files of {kept.Count} repairs that were not completed: check the disk");
         string number = (kept.LastOrDefault().Number + (continues ? 0 : 1)).ToString(CultureInfo.InvariantCulture);
         string target = PrivateFiles.CreateFolder(Path.Combine(root, number)).FullName;
-        foreach (string name in files)
-            DiskRename.Move(Path.Combine(folder, name), Path.Combine(target, name));
-        foreach (string changed in (string[])[target, root, folder])
-            DiskSync.FlushFolder(changed);
+        // First and durably. If a crash left them behind their log, the installation of a received log would delete them.
+        Move(values, folder, target);
+        Move(files, folder, target);
     }
 
     /// <summary>Deletes the log and the checkpoint if both can be read, and have neither rows nor a term.</summary>
     public static bool TryDeleteUnused(string folder)
     {
         string[] paths = [Path.Combine(folder, CheckpointFile.Name), Path.Combine(folder, LogFile.Name)];
+        if (ValueFileNames.List(folder).Count > 0)
+            return false;
         try
         {
             using var checkpoint = SqliteDatabase.Open(paths[0], SqliteAccess.Read, cacheKilobytes: 64);
@@ -70,6 +74,16 @@ internal static class DamagedFiles
         {
             // The next repair tries again.
         }
+    }
+
+    private static void Move(List<string> names, string folder, string target)
+    {
+        if (names.Count == 0)
+            return;
+        foreach (string name in names)
+            DiskRename.Move(Path.Combine(folder, name), Path.Combine(target, name));
+        foreach (string changed in (string[])[target, Path.Combine(folder, Name), folder])
+            DiskSync.FlushFolder(changed);
     }
 
     private static List<(long Number, string Path)> List(string folder) => !Directory.Exists(Path.Combine(folder, Name))

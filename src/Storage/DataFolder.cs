@@ -1,6 +1,7 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
@@ -8,24 +9,28 @@ namespace Coordination.Storage;
 /// <remarks>The log (<c>log.db</c>) and the checkpoint (<c>checkpoint.db</c>) are separate SQLite files, so that their commits do
 /// not wait for each other. The process locks the file <c>lock</c>; the operating system releases the lock when the process
 /// ends.</remarks>
-internal sealed class DataFolder : IDataStore
+internal sealed class DataFolder : IDataStore, IValueFileStore
 {
     /// <summary>A file of earlier versions. It is neither read nor deleted.</summary>
     public const string RemindersName = "reminders.db";
 
     private const string NewSuffix = ".new";
+    // The bodies of one value file, and the WAL.
+    private const long RoomForWayBack = 64 << 20;
 
     private readonly FolderLock _lock;
     private readonly SqliteLog _log;
+    private readonly ValueFileOptions? _values;
     // Null if the file is too damaged to be opened.
     private readonly SqliteCheckpoint? _checkpoint;
 
-    private DataFolder(string path, FolderLock held, SqliteLog log, SqliteCheckpoint? checkpoint)
+    private DataFolder(string path, FolderLock held, SqliteLog log, SqliteCheckpoint? checkpoint, ValueFileOptions? values)
     {
         TicketKey = log.ReadTicketKey();
         Path = path;
         _lock = held;
         _log = log;
+        _values = values;
         _checkpoint = checkpoint;
     }
 
@@ -44,14 +49,30 @@ internal sealed class DataFolder : IDataStore
 
     public ILogNotices Notices => NoNotices.Instance;
 
+    public bool AllowsReferences => _log.AllowsReferences;
+
+    public Task ValueFilesWouldPay => _log.ValueFilesWouldPay;
+
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken)
     {
-        long size = new DirectoryInfo(Path).EnumerateFiles().Sum(static file => file.Length);
+        // A value file can be deleted meanwhile.
+        long size = new DirectoryInfo(Path).EnumerateFiles().Sum(static file => file.Exists ? file.Length : 0);
         var checkpoint = new FileInfo(System.IO.Path.Combine(Path, CheckpointFile.Name));
         return ValueTask.FromResult(new StoreStatistics(size, size, checkpoint.LastWriteTimeUtc));
     }
 
-    public DiskSpace? MeasureDisk() => DiskSpace.Measure(Path, System.IO.Path.Combine(Path, LogFile.Name));
+    /// <remarks>If the disk is almost full, it deletes the spare value files.</remarks>
+    public DiskSpace? MeasureDisk() => _log.MeasureDisk(() => DiskSpace.Measure(Path, System.IO.Path.Combine(Path, LogFile.Name)));
+
+    public bool MoveValuesBack()
+    {
+        // The way back must not take the last room from appends: a full disk stops the member of an ensemble.
+        var space = MeasureDisk()!.Value;
+        long needed = Math.Min(space.TrimLimit, RoomForWayBack);
+        if (AllowsReferences && space.Available < needed)
+            throw new LogUnavailableException($"{Path} has {space.Available >> 20} MB of free space, but needs {needed >> 20} MB");
+        return _log.MoveValuesBack();
+    }
 
     /// <summary>Whether a folder has a log or a checkpoint.</summary>
     public static bool HasData(string path) =>
@@ -61,11 +82,13 @@ internal sealed class DataFolder : IDataStore
     /// <param name="path">The folder.</param>
     /// <param name="genesis">The state of a new checkpoint, which corresponds to an empty log.</param>
     /// <param name="znodes">The znodes of a new checkpoint, as <see cref="ZnodeChangeKind.Put"/>.</param>
+    /// <param name="values">Null to write no value files.</param>
     /// <exception cref="DataFolderException">The folder cannot be used, or its files do not belong together. Nothing was changed in
     /// it.</exception>
     /// <exception cref="LogCorruptException">A file is damaged. No row was changed.</exception>
     /// <exception cref="LogUnavailableException">The disk is full.</exception>
-    public static DataFolder Open(string path, CheckpointState genesis, IEnumerable<ZnodeChange> znodes)
+    public static DataFolder Open(
+        string path, CheckpointState genesis, IEnumerable<ZnodeChange> znodes, ValueFileOptions? values = null)
     {
         path = System.IO.Path.GetFullPath(path);
         var files = new Files(path);
@@ -89,7 +112,7 @@ internal sealed class DataFolder : IDataStore
             files.CheckOurs();
             IncomingFiles.DeleteTemporary(path);
             Complete(files, genesis, znodes);
-            return OpenFiles(files, held);
+            return OpenFiles(files, held, values);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -105,7 +128,7 @@ internal sealed class DataFolder : IDataStore
 
     /// <summary>Opens only the log of a folder that <see cref="Open"/> has rejected, if the checkpoint is the cause.</summary>
     /// <returns>Null if the log is damaged, or may be.</returns>
-    public static DataFolder? TryOpenWithoutCheckpoint(string path)
+    public static DataFolder? TryOpenWithoutCheckpoint(string path, ValueFileOptions? values = null)
     {
         var files = new Files(System.IO.Path.GetFullPath(path));
         var held = FolderLock.Take(files.Folder);
@@ -117,7 +140,7 @@ internal sealed class DataFolder : IDataStore
                 return null;
             IncomingFiles.DeleteTemporary(files.Folder);
             LogFile.Format.CheckHeader(files.Log);
-            log = SqliteLog.Open(files.Log);
+            log = SqliteLog.Open(files.Log, values);
             // A checkpoint that has lost its last commits can end before the log begins. Any other difference can be the log's.
             if (TryReadCheckpoint(files.Checkpoint) is var (incarnation, position)
                 && (incarnation != log.Incarnation || position >= log.ReadLastTrimmed().Position))
@@ -125,7 +148,7 @@ internal sealed class DataFolder : IDataStore
                 throw new LogCorruptException("the checkpoint is not the cause");
             }
             log.TakeOver();
-            return folder = new DataFolder(files.Folder, held, log, checkpoint: null);
+            return folder = new DataFolder(files.Folder, held, log, checkpoint: null, values);
         }
         catch (Exception failure)
         {
@@ -155,7 +178,7 @@ internal sealed class DataFolder : IDataStore
             DamagedFiles.SetAside(Path, damaged);
         }
         IncomingFiles.Complete(Path);
-        return OpenFiles(new Files(Path), _lock);
+        return OpenFiles(new Files(Path), _lock, _values);
     }
 
     public async ValueTask DisposeAsync()
@@ -243,18 +266,18 @@ internal sealed class DataFolder : IDataStore
         return log.ReadState().Incarnation == checkpoint.ReadState().Incarnation;
     }
 
-    private static DataFolder OpenFiles(Files files, FolderLock held)
+    private static DataFolder OpenFiles(Files files, FolderLock held, ValueFileOptions? values)
     {
         SqliteLog? log = null;
         SqliteCheckpoint? checkpoint = null;
         try
         {
-            log = SqliteLog.Open(files.Log);
+            log = SqliteLog.Open(files.Log, values);
             checkpoint = SqliteCheckpoint.Open(files.Checkpoint);
             var state = checkpoint.ReadState();
             log.CheckMatch(files.Checkpoint, checkpoint.Incarnation, new LogTail(state.Position, state.Zxid, state.Checksum));
             log.TakeOver();
-            return new DataFolder(files.Folder, held, log, checkpoint);
+            return new DataFolder(files.Folder, held, log, checkpoint, values);
         }
         catch (Exception failure)
         {

@@ -5,13 +5,16 @@ namespace Coordination.Storage;
 /// <summary>The space of the volume that contains a data folder, in bytes.</summary>
 /// <param name="Size">The size of the volume.</param>
 /// <param name="Available">What a user without privileges can still write.</param>
-/// <param name="LogFile">The size of the log's file, including the pages that trimming has made reusable.</param>
+/// <param name="LogFile">The size of the log's files, including the space that trimming has made reusable.</param>
 internal readonly record struct DiskSpace(long Size, long Available, long LogFile)
 {
     // Half of it holds the WALs of both files and the rows of one step of the checkpoint.
     private const long MinReserve = 128L << 20;
     private const long MaxReserve = 10L << 30;
     private const long MaxTrimLimit = 1L << 30;
+
+    /// <summary>The part of <see cref="Available"/> that value files had before an early trim. It ends no shortage.</summary>
+    public long FreedEarly { get; init; }
 
     /// <summary>How much should be available: a tenth of the volume, within limits.</summary>
     public long Reserve => Math.Clamp(Size / 10, Math.Min(MinReserve, Size / 2), MaxReserve);
@@ -20,10 +23,10 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     public long TrimLimit => Math.Min(Reserve / 2, MaxTrimLimit);
 
     /// <summary>Whether the operator should make room.</summary>
-    public bool IsLow => Available < Reserve;
+    public bool IsLow => Available - FreedEarly < Reserve;
 
     /// <summary>Whether the log must stop growing, at the cost of its history.</summary>
-    public bool IsAlmostFull => Available < TrimLimit;
+    public bool IsAlmostFull => Available - FreedEarly < TrimLimit;
 
     /// <exception cref="IOException">The volume or the file cannot be examined.</exception>
     public static DiskSpace Measure(string folder, string? logFile)

@@ -23,8 +23,8 @@ internal static class DiskSync
 
     // Looked up in the whole process, as for SQLite and .NET. An import from libc would bypass preloaded libraries, with which
     // the tests observe flushes and make them fail.
-    private static readonly Lazy<Sync> _sync = new(static () =>
-        Marshal.GetDelegateForFunctionPointer<Sync>(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "fsync")));
+    private static readonly Lazy<Sync> _sync = new(static () => Find("fsync"));
+    private static readonly Lazy<Sync> _syncData = new(static () => Find(OperatingSystem.IsLinux() ? "fdatasync" : "fsync"));
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
     private delegate int Sync(SafeFileHandle file);
@@ -36,11 +36,12 @@ internal static class DiskSync
     public static void Flush(FileStream file)
     {
         file.Flush();
-        if (!OperatingSystem.IsWindows())
-            Flush(file.SafeFileHandle, file.Name);
-        else if (!FlushFileBuffers(file.SafeFileHandle))
-            throw Failure(file.Name, Marshal.GetLastPInvokeError());
+        Flush(file.SafeFileHandle, file.Name, _sync);
     }
+
+    /// <summary>Waits until the content and the length of a file are on the disk. Its times would cost another write.</summary>
+    /// <exception cref="IOException">The content may be lost.</exception>
+    public static void FlushData(SafeFileHandle file, string path) => Flush(file, path, _syncData);
 
     /// <summary>Waits until the names of created, renamed and deleted files are on the disk.</summary>
     /// <exception cref="IOException">The names may be lost.</exception>
@@ -55,12 +56,13 @@ internal static class DiskSync
         if (descriptor >= 0)
         {
             using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-            Flush(handle, folder);
+            Flush(handle, folder, _sync);
         }
         // A user may write to a folder without the permission to read it, and so cannot flush it.
         else if (Marshal.GetLastPInvokeError() is not AccessDenied and var error)
         {
-            throw Failure(folder, error);
+            // Unlike a failed flush, it has the code: a lack of descriptors loses nothing.
+            throw new IOException(Failure(folder, error).Message, error);
         }
     }
 
@@ -84,12 +86,21 @@ internal static class DiskSync
         }
     }
 
-    private static void Flush(SafeFileHandle handle, string path)
+    private static Sync Find(string name) =>
+        Marshal.GetDelegateForFunctionPointer<Sync>(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), name));
+
+    private static void Flush(SafeFileHandle handle, string path, Lazy<Sync> sync)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            if (!FlushFileBuffers(handle))
+                throw Failure(path, Marshal.GetLastPInvokeError());
+            return;
+        }
         // On macOS, fsync leaves the data in the cache of the drive. Network file systems have only fsync.
         int error = OperatingSystem.IsMacOS() ? ErrorOf(() => Control(handle, FullSyncOfMacOS)) : NotSupported;
         if (IsUnsupported(error))
-            error = ErrorOf(() => _sync.Value(handle));
+            error = ErrorOf(() => sync.Value(handle));
         // Devices such as /dev/null, and the folders of some file systems, have nothing to flush.
         if (error != 0 && !IsUnsupported(error))
             throw Failure(path, error);

@@ -19,6 +19,9 @@ internal static class FolderChecks
     /// <exception cref="LogCorruptException">The first or the last rows are damaged or lost.</exception>
     public static void CheckEnds(LogReader log) => log.CheckFirstAndLastRows(LastRows, LastBytes);
 
+    /// <exception cref="LogCorruptException">A value file is missing or too short, or a reference is invalid.</exception>
+    public static void CheckValueFiles(LogReader log) => log.Values.CheckFiles();
+
     /// <summary>No connection may write during the call.</summary>
     /// <exception cref="LogCorruptException">SQLite has ignored durable commits after the recovered frames.</exception>
     public static void CheckWal(LogReader log, int recoveredFrames)

@@ -1,4 +1,5 @@
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
 
@@ -40,8 +41,11 @@ internal static class IncomingFiles
             string target = Path.Combine(folder, name);
             if (!File.Exists(source))
                 continue;
-            if (!OperatingSystem.IsWindows() && File.Exists(target))
-                File.SetUnixFileMode(source, File.GetUnixFileMode(target));
+            if (File.Exists(target))
+                PrivateFiles.CopyMode(target, source);
+            // A received log has no value files, and a log that was set aside has taken its own along.
+            if (name == LogFile.Name)
+                ValueFileNames.DeleteAll(folder);
             // SQLite would apply the WAL of the old file to the new one.
             File.Delete($"{target}-wal");
             File.Delete($"{target}-shm");

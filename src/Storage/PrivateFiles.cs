@@ -20,6 +20,14 @@ internal static class PrivateFiles
         return new FileStream(path, options);
     }
 
+    /// <summary>Gives a file the mode of another, which an operator may have changed.</summary>
+    public static void CopyMode(string from, string to)
+    {
+        // Some file systems have one mode for all files, and reject any change.
+        if (!OperatingSystem.IsWindows() && File.GetUnixFileMode(from) != File.GetUnixFileMode(to))
+            File.SetUnixFileMode(to, File.GetUnixFileMode(from));
+    }
+
     /// <summary>Creates an empty file, unless it exists.</summary>
     public static void CreateEmpty(string path)
     {

@@ -3,6 +3,7 @@ using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Rows;
 using Coordination.Storage;
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Values;
 
 namespace Coordination.Ensemble.Disk;
 
@@ -11,15 +12,26 @@ namespace Coordination.Ensemble.Disk;
 /// and a new one. Otherwise the leader would count the old confirmation of a row, and die, and this member would elect a leader
 /// without that row. A read error changes nothing: see <see cref="Suspension"/>.</remarks>
 /// <param name="open">Opens or creates the data folder.</param>
-internal sealed class FolderOpener(string path, int server, Func<DataFolder> open, FolderHealth health, MemberLogger log)
+/// <param name="valueFiles">The options that <paramref name="open"/> uses.</param>
+internal sealed class FolderOpener(
+    string path, int server, Func<DataFolder> open, FolderHealth health, MemberLogger log, ValueFileOptions? valueFiles = null)
 {
     /// <summary>Reads every byte of the files of a closed folder.</summary>
     /// <returns>The cause of the first error; null if there is none.</returns>
     public static string? FindReadError(string path, CancellationToken cancellationToken)
     {
+        List<string> values;
+        try
+        {
+            values = ValueFileNames.List(path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return $"{path} cannot be read: {failure.Message}";
+        }
         byte[] buffer = new byte[1 << 16];
         foreach (string name in (string[])
-            [MemberFile.Name, LogFile.Name, $"{LogFile.Name}-wal", CheckpointFile.Name, $"{CheckpointFile.Name}-wal"])
+            [MemberFile.Name, LogFile.Name, $"{LogFile.Name}-wal", CheckpointFile.Name, $"{CheckpointFile.Name}-wal", .. values])
         {
             try
             {
@@ -96,7 +108,7 @@ internal sealed class FolderOpener(string path, int server, Func<DataFolder> ope
         }
         catch (Exception failure) when (DiskDamage.IsCauseOf(failure))
         {
-            if (DataFolder.TryOpenWithoutCheckpoint(path) is not { } folder)
+            if (DataFolder.TryOpenWithoutCheckpoint(path, valueFiles) is not { } folder)
                 throw;
             health.Found(Damage.Checkpoint, failure.Message);
             log.Damaged(failure.Message);

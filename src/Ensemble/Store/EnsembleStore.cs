@@ -4,12 +4,14 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Servers;
 using Coordination.Storage;
+using Coordination.Storage.Values;
 
 namespace Coordination.Ensemble.Store;
 
 /// <summary>The data of a member, for one run of its silo. The member continues when the silo ends.</summary>
 internal sealed class EnsembleStore(
-    MemberGate gate, MemberFolder folder, FolderFiles files, Administration administration, TimeSpan electionTimeout) : IDataStore
+    MemberGate gate, MemberFolder folder, FolderFiles files, Administration administration, TimeSpan electionTimeout)
+    : IDataStore, IValueFileStore
 {
     public string Description => files.Folder.Path;
 
@@ -24,6 +26,10 @@ internal sealed class EnsembleStore(
     public Administration Administration => administration;
 
     public ReadOnlyMemory<byte> TicketKey => files.Folder.TicketKey;
+
+    public bool AllowsReferences => files.Folder.AllowsReferences;
+
+    public Task ValueFilesWouldPay => files.Folder.ValueFilesWouldPay;
 
     /// <summary>The committed servers and silos.</summary>
     public EnsembleState State => gate.Read(static member => member.Log.CommittedState!);
@@ -50,6 +56,12 @@ internal sealed class EnsembleStore(
         files.Folder.MeasureAsync(cancellationToken);
 
     public DiskSpace? MeasureDisk() => files.Folder.MeasureDisk();
+
+    public bool MoveValuesBack()
+    {
+        using (files.Use())
+            return folder.Watch(Messages.Damage.Log, files.Folder.MoveValuesBack);
+    }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }

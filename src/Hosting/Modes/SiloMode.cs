@@ -23,6 +23,8 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
 
     public SampleHistory Samples { get; } = new();
 
+    public ValueFileKeeper ValueFiles { get; } = new();
+
     /// <summary>The log for what outlives a silo. It is created at the first use, so that it does not delay the start.</summary>
     public ILoggerFactory Logging => _logging.Value;
 

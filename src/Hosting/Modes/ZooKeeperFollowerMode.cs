@@ -106,9 +106,10 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
         return servers;
     }
 
-    private static DataFolder Open(string folder) => DataFolder.Open(folder, Genesis.State, Genesis.Znodes());
+    private DataFolder Open(string folder) =>
+        DataFolder.Open(folder, Genesis.State, Genesis.Znodes(), SiloStore.ValueFilesOf(Options));
 
-    private static async Task<long> ReadZxidAsync(string folder, CancellationToken stop)
+    private async Task<long> ReadZxidAsync(string folder, CancellationToken stop)
     {
         if (FolderRestore.IsInterrupted(folder) || !DataFolder.HasData(folder))
             return LeaderConnection.NoData;

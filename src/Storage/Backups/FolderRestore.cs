@@ -1,4 +1,5 @@
 using Coordination.Storage.Sqlite;
+using Coordination.Storage.Values;
 
 namespace Coordination.Storage.Backups;
 
@@ -112,6 +113,7 @@ internal static class FolderRestore
         // SQLite would apply the WAL of a discarded file to the new one.
         foreach (string name in (string[])[LogFile.Name, CheckpointFile.Name])
             File.Delete(Path.Combine(path, $"{name}-wal"));
+        ValueFileNames.DeleteAll(path);
         foreach (string file in Directory.EnumerateFiles(Path.Combine(path, IncompleteName)))
             File.Delete(file);
     }

@@ -32,6 +32,7 @@ internal sealed class FolderVerification
     {
         Check(() => FolderChecks.CheckWal(_log, WalRecovery.CountFrames(_log.Path)));
         Check(() => FolderChecks.CheckEnds(_log));
+        Check(() => FolderChecks.CheckValueFiles(_log));
         Check(() => End = EndOf(_log.Read(_state.Trimmed, long.MaxValue, cancellationToken, lendsBodies: true), _state.Trimmed));
         if (raft is not null)
             Check(() => CheckMember(folder, raft));

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Coordination.Engine.Log;
+using Coordination.Storage.Values;
 using static Coordination.Storage.Sqlite.Native.SqliteApi;
 
 namespace Coordination.Storage.Sqlite;
@@ -28,16 +28,14 @@ internal sealed class LogAppender : IDisposable
     private readonly WalCheckpointer _walCheckpointer;
     private readonly GatheredWrites _gathered;
     private SqliteStatement? _writeRaft;
-    private bool _allowsDigests;
 
-    public LogAppender(string path, FailureLatch latch, int walLimitPages)
+    public LogAppender(string path, FailureLatch latch, int walLimitPages, ValueFileOptions values)
     {
         _latch = latch;
         _database = SqliteDatabase.Open(path, SqliteAccess.WriteSynced, CacheKilobytes);
         try
         {
             LogFile.Format.Check(_database);
-            _allowsDigests = SqliteFormat.VersionOf(_database) >= LogFile.DigestVersion;
             _gathered = new GatheredWrites(_database);
             _database.Execute($"PRAGMA cache_spill = {MaxUnwrittenPages}");
             _reader = new LogReader(_database);
@@ -59,6 +57,8 @@ internal sealed class LogAppender : IDisposable
                 "UPDATE state SET confirmed_position = coalesce((SELECT max(position) FROM log), 0)");
 
             FolderChecks.CheckEnds(_reader);
+            FolderChecks.CheckValueFiles(_reader);
+            Values = new LogValues(_database, _reader, latch, values);
             Incarnation = _reader.ReadState().Incarnation;
             AllowsFounding = FoundingPermit.IsIn(_database);
             _walCheckpointer = new WalCheckpointer(
@@ -74,14 +74,20 @@ internal sealed class LogAppender : IDisposable
 
     public Guid Incarnation { get; }
 
+    public LogValues Values { get; }
+
     /// <summary>Whether the log has a <see cref="FoundingPermit"/>.</summary>
     public bool AllowsFounding { get; private set; }
 
     /// <inheritdoc cref="ILog.AppendAsync"/>
-    public bool Append(IReadOnlyList<LogRow> rows, in LogTail expected)
+    public bool Append(IReadOnlyList<LogRow> rows, LogTail expected)
     {
-        RaiseVersionFor(rows);
-        return TryInsert(rows, expected) || IsCommitted(rows, expected);
+        Values.Stage(rows, expected);
+        bool isInserted = false;
+        Values.WithRoom(() => isInserted = TryInsert(rows, expected));
+        if (isInserted)
+            Values.Appended(rows);
+        return isInserted || IsCommitted(rows, expected);
     }
 
     /// <summary>Writes the rows of an ensemble's member in one transaction. After any failure the file cannot be used.</summary>
@@ -92,29 +98,15 @@ internal sealed class LogAppender : IDisposable
     {
         try
         {
-            RaiseVersionFor(rows);
-            // A single statement is a transaction, and a faster one.
-            if (raft is null && rows is [var only] && TryInsert(only, previous))
-                return;
-            _begin.Run();
-            foreach (var row in rows)
-            {
-                if (!TryInsert(row, previous))
-                    Overwrite(row, previous);
-                previous = row.AsTail();
-            }
-            if (raft is not null)
-                RaftTable.Write(_writeRaft ??= RaftTable.Prepare(_database), raft);
-            if (raft is { HasJoined: true })
-                RevokeFounding();
-            _commit.Finish(_gathered.Commit(_commit));
+            Values.Stage(rows, previous);
+            Values.WithRoom(() => Commit(rows, previous, raft));
+            Values.Appended(rows);
         }
         catch (Exception failure)
         {
             _latch.Set(failure);
             throw;
         }
-        _walCheckpointer.Committed(_database.TakePagesWritten());
     }
 
     /// <inheritdoc cref="RaftTable.Read"/>
@@ -170,7 +162,7 @@ internal sealed class LogAppender : IDisposable
     /// <summary>Deletes all rows up to <paramref name="last"/>.</summary>
     public void Trim(LogTail last)
     {
-        try
+        Values.Write(() =>
         {
             _begin.Run();
             _recordTrim.Bind(1, last.Position);
@@ -181,18 +173,23 @@ internal sealed class LogAppender : IDisposable
             {
                 _delete.Bind(1, last.Position);
                 _delete.Run();
+                Values.Trim(last.Position);
             }
             _commit.Run();
-        }
-        catch (Exception failure)
-        {
-            if (failure is not LogUnavailableException)
-                _latch.Fail(failure);
-            if (_database.IsInTransaction)
-                _database.Execute("ROLLBACK");
-            throw;
-        }
+        });
+        Values.Release(last.Position);
         _walCheckpointer.Committed(_database.TakePagesWritten());
+    }
+
+    /// <inheritdoc cref="IValueFileStore.MoveValuesBack"/>
+    public bool MoveValuesBack()
+    {
+        // Earlier versions look for the format in the database file first.
+        if (!Values.AllowsReferences)
+            return _walCheckpointer.TryCopyAll();
+        Values.MoveBack();
+        _walCheckpointer.Committed(_database.TakePagesWritten());
+        return false;
     }
 
     /// <summary>Makes the rows durable that a killed process has written, and checks that no durable rows are lost. No other
@@ -212,6 +209,7 @@ internal sealed class LogAppender : IDisposable
             walLength = WalRecovery.SyncAndCountFrames(_database.Path);
         }
         FolderChecks.CheckWal(_reader, walLength);
+        Values.TakeOver();
     }
 
     /// <inheritdoc cref="LogFile.ReadTicketKey"/>
@@ -226,6 +224,7 @@ internal sealed class LogAppender : IDisposable
     /// <summary>Closes the file. After a failure, the file and its WAL stay unchanged.</summary>
     public void Dispose()
     {
+        Values.Dispose();
         try
         {
             if (!_latch.IsSet)
@@ -240,25 +239,34 @@ internal sealed class LogAppender : IDisposable
         _database.Dispose();
     }
 
-    private void RaiseVersionFor(IReadOnlyList<LogRow> rows)
+    // It runs again after a rollback, so it changes fields only after the commit.
+    private void Commit(IReadOnlyList<LogRow> rows, LogTail previous, RaftRow? raft)
     {
-        if (_allowsDigests || !rows.Any(static row => LogFormat.HasDigest(row.Body.Span)))
+        if (raft is null && rows.Count == 1 && TryInsert(rows, previous))
             return;
-        try
+        _begin.Run();
+        foreach (var row in rows)
         {
-            LogFile.AllowDigests(_database);
-            _allowsDigests = true;
+            if (!TryInsert(row, previous))
+                Overwrite(row, previous);
+            previous = row.AsTail();
         }
-        catch (Exception failure) when (failure is not LogUnavailableException)
-        {
-            _latch.Fail(failure);
-        }
+        var writeRaft = _writeRaft;
+        if (raft is not null)
+            RaftTable.Write(writeRaft ??= RaftTable.Prepare(_database), raft);
+        bool revokes = AllowsFounding && raft is { HasJoined: true };
+        if (revokes)
+            FoundingPermit.Revoke(_database);
+        _commit.Finish(_gathered.Commit(_commit));
+        _writeRaft = writeRaft;
+        AllowsFounding &= !revokes;
+        _walCheckpointer.Committed(_database.TakePagesWritten());
     }
 
     private bool TryInsert(IReadOnlyList<LogRow> rows, LogTail expected)
     {
         // A single statement is a transaction, and a faster one.
-        if (rows is [var only])
+        if (rows is [var only] && !Values.HasStaged)
             return TryInsert(only, expected);
         Run(_begin, rows[^1]);
         for (int i = 0; i < rows.Count; i++)
@@ -276,6 +284,7 @@ internal sealed class LogAppender : IDisposable
 
     private bool TryInsert(in LogRow row, in LogTail expected)
     {
+        var reference = Values.BindReference(row.Position);
         var statement = expected.Position == 0 ? _appendFirst : _appendNext;
         statement.Bind(1, row.Position);
         statement.Bind(2, row.FirstZxid);
@@ -284,13 +293,16 @@ internal sealed class LogAppender : IDisposable
         // SQLite would copy the body into new memory. It reads it only while the statement runs.
         var body = MemoryMarshal.TryGetArray(row.Body, out var segment) ? segment : row.Body.ToArray();
         using var pin = body.AsMemory().Pin();
-        new UncheckedStatement(statement).BindPinned(5, body.Array!, body.Offset, body.Count, isText: false);
+        int length = reference is null ? body.Count : 0;
+        new UncheckedStatement(statement).BindPinned(5, body.Array!, body.Offset, length, isText: false);
         if (expected.Position > 0)
             statement.Bind(6, expected.Checksum);
 
         Run(statement, row);
         if (sqlite3_changes(_database.Handle) == 0)
             return false;
+        if (reference is not null)
+            Run(reference, row);
         if (!_database.IsInTransaction)
             _walCheckpointer.Committed(_database.TakePagesWritten());
         return true;
@@ -308,6 +320,7 @@ internal sealed class LogAppender : IDisposable
     private void Overwrite(in LogRow row, in LogTail previous)
     {
         _database.Execute($"DELETE FROM log WHERE position >= {row.Position}");
+        Values.Truncate(row.Position);
         if (!TryInsert(row, previous))
             throw new LogCorruptException($"{_database.Path}: the row before position {row.Position} is not the expected one");
         _confirm.Run();

@@ -14,6 +14,9 @@ internal static class LogFile
     /// a server of an ensemble would give up its folder.</remarks>
     public const int DigestVersion = 2;
 
+    /// <summary>The format of a file that can refer to value files. An earlier version would take such rows for damaged.</summary>
+    public const int ReferenceVersion = 3;
+
     // state.forgotten_*: the last trimmed row. The checksum of the first remaining row is chained to it.
     // state.confirmed_position: a position that the log has reached. Invariant: confirmed_position <= position of the last row,
     // unless the end of the log was lost.
@@ -22,7 +25,7 @@ internal static class LogFile
         Purpose = "the log of a coordination service",
         ApplicationId = 0x436f4c67, // "CoLg"
         Version = 1,
-        MaxVersion = DigestVersion,
+        MaxVersion = ReferenceVersion,
         Tables = new Dictionary<string, string>
         {
             ["log"] = """

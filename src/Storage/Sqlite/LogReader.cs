@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Storage.Values;
 
 namespace Coordination.Storage.Sqlite;
 
@@ -8,6 +9,8 @@ internal sealed class LogReader : IDisposable
     // A read transaction prevents SQLite from overwriting the WAL, so each is short.
     private const int ChunkRows = 256;
     private const int ChunkBytes = 1 << 20;
+    // Trimming a reference costs almost nothing, but a step should not delete many files.
+    private const int ReferencedBytesPerTrimmedByte = 8;
 
     private readonly SqliteDatabase _database;
     private readonly KnownRows? _known;
@@ -23,6 +26,7 @@ internal sealed class LogReader : IDisposable
     {
         _database = database;
         _known = known;
+        Values = new ValueReader(database);
         _begin = database.Prepare("BEGIN");
         _end = database.Prepare("COMMIT");
         _tail = database.Prepare("SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1");
@@ -39,6 +43,8 @@ internal sealed class LogReader : IDisposable
     }
 
     public string Path => _database.Path;
+
+    public ValueReader Values { get; }
 
     public LogTail ReadTail()
     {
@@ -141,6 +147,14 @@ internal sealed class LogReader : IDisposable
         }
     }
 
+    /// <summary>Reads and verifies a row that must exist.</summary>
+    public LogRow ReadAt(long position)
+    {
+        var rows = new List<LogRow>();
+        ReadChunk(FindTail(position - 1) ?? throw Missing(position - 1), position, rows, lent: null);
+        return rows[0];
+    }
+
     /// <summary>Reads the rows after a prefix, up to the first one that is damaged or missing.</summary>
     public IEnumerable<LogRow> ReadIntact(LogTail after, CancellationToken cancellationToken)
     {
@@ -181,21 +195,16 @@ internal sealed class LogReader : IDisposable
             {
                 if (!Step(after.Position + 1) || _rows.Number(0) != after.Position + 1)
                     throw Missing(after.Position + 1);
-                lent?.Add(Payload.Copy(_rows.Bytes(4)));
-                var body = lent is null ? _rows.Bytes(4).ToArray() : lent[^1].Memory;
-                var row = new LogRow(after.Position + 1, _rows.Number(1), _rows.Number(2), body, _rows.Checksum(3));
-                bool isIntact = _known?.Contains(row, after) == true
-                    || after.Next(row.FirstZxid, row.LastZxid, body).Checksum == row.Checksum;
-                if (!isIntact || body.Length == 0)
-                    throw Damaged(row.Position);
+                var row = ReadCurrent(after, lent);
                 rows.Add(row);
-                bytes += body.Length;
+                bytes += row.Body.Length;
                 after = row.AsTail();
             }
         }
         finally
         {
             _rows.Reset();
+            Values.CloseFile();
         }
         return 0;
     });
@@ -230,7 +239,7 @@ internal sealed class LogReader : IDisposable
     /// <param name="maxRows">The maximum number of rows to trim.</param>
     /// <param name="maxBytes">The step ends with the row whose body exceeds this total.</param>
     /// <returns>Null if there is nothing to trim.</returns>
-    /// <remarks>It reads the bodies too, so that the deletion, which blocks appends, finds its pages in the page cache.</remarks>
+    /// <remarks>It reads the bodies in log.db, so that the deletion, which blocks appends, finds its pages in the cache.</remarks>
     public LogTail? LastToTrim(long firstKept, int maxRows, long maxBytes)
     {
         LogTail? last = null;
@@ -241,7 +250,8 @@ internal sealed class LogReader : IDisposable
             for (long bytes = 0; maxRows > 0 && bytes < maxBytes && _rows.Step(); maxRows--)
             {
                 last = new LogTail(_rows.Number(0), _rows.Number(2), _rows.Checksum(3));
-                bytes += _rows.Bytes(4).Length;
+                int length = _rows.Bytes(4).Length;
+                bytes += length > 0 ? length : ReferencedLength(_rows.Number(0)) / ReferencedBytesPerTrimmedByte;
             }
         }
         finally
@@ -267,6 +277,33 @@ internal sealed class LogReader : IDisposable
         }
     }
 
+    private LogRow ReadCurrent(LogTail previous, List<Payload>? lent)
+    {
+        var row = new LogRow(previous.Position + 1, _rows.Number(1), _rows.Number(2), default, _rows.Checksum(3));
+        if (_rows.Bytes(4).IsEmpty)
+        {
+            var reference = Values.Find(row.Position) ?? throw Damaged(row.Position);
+            bool isRead = Values.TryRead(reference, lent, out var body);
+            row = row with { Body = body };
+            if (isRead && IsIntact(row, previous))
+                return row;
+            byte[] moved = StaleReference.FindMovedBody(Path, reference, row.Checksum) ?? throw Values.Damaged(reference);
+            row = row with { Body = moved };
+        }
+        else
+        {
+            lent?.Add(Payload.Copy(_rows.Bytes(4)));
+            row = row with { Body = lent is null ? _rows.Bytes(4).ToArray() : lent[^1].Memory };
+        }
+        return IsIntact(row, previous) ? row : throw Damaged(row.Position);
+    }
+
+    private bool IsIntact(in LogRow row, in LogTail previous) =>
+        _known?.Contains(row, previous) == true || previous.Next(row.FirstZxid, row.LastZxid, row.Body).Checksum == row.Checksum;
+
+    // A damaged reference must not prevent the trim that removes it.
+    private long ReferencedLength(long position) => Values.Find(position)?.Length ?? 0;
+
     /// <summary>Checks a row against its predecessor.</summary>
     private void Verify(long position, LogTail trimmed)
     {
@@ -279,14 +316,16 @@ internal sealed class LogReader : IDisposable
         {
             if (!Step(position))
                 throw Missing(position);
-            var checksum = LogChecksum.Compute(
-                before.Value.Checksum, position, _rows.Number(1), _rows.Number(2), _rows.Bytes(4));
+            var checksum = _rows.Bytes(4).IsEmpty
+                ? ReadCurrent(before.Value, lent: null).Checksum
+                : LogChecksum.Compute(before.Value.Checksum, position, _rows.Number(1), _rows.Number(2), _rows.Bytes(4));
             if (checksum != _rows.Checksum(3))
                 throw Damaged(position);
         }
         finally
         {
             _rows.Reset();
+            Values.CloseFile();
         }
     }
 
@@ -297,8 +336,14 @@ internal sealed class LogReader : IDisposable
         _lengths.Bind(2, rows);
         try
         {
-            while (_lengths.Step() && (bytes -= _lengths.Number(1)) >= 0)
+            while (_lengths.Step())
+            {
+                long length = _lengths.Number(1);
+                bytes -= length > 0 ? length : ReferencedLength(_lengths.Number(0));
+                if (bytes < 0)
+                    break;
                 first = _lengths.Number(0);
+            }
         }
         finally
         {

@@ -22,7 +22,7 @@ internal sealed class SqliteFormat
     /// <summary>The version, from 1. It is the user version in SQLite's header.</summary>
     public required int Version { get; init; }
 
-    /// <summary>The highest version that is accepted. Those above <see cref="Version"/> have the same tables.</summary>
+    /// <summary>The highest version that is accepted. Those above <see cref="Version"/> keep these tables.</summary>
     public int MaxVersion
     {
         get => Math.Max(field, Version);

@@ -1,9 +1,11 @@
+using Coordination.Storage.Values;
+
 namespace Coordination.Storage.Sqlite;
 
 /// <summary>The log in a SQLite file.</summary>
 /// <remarks>All calls run synchronously, including the sync of an append to the disk. After an I/O error every call throws
 /// <see cref="LogCorruptException"/>, since only a new process can find out what is on the disk.</remarks>
-internal sealed class SqliteLog : ILog
+internal sealed class SqliteLog : ILog, IValueFileStore
 {
     private const int DefaultWalLimitPages = 2048;
     private const int ReaderCacheKilobytes = 512;
@@ -19,13 +21,14 @@ internal sealed class SqliteLog : ILog
     private readonly Lock _tailGate = new();
     private readonly LogReader _tailReader;
     private LogReader? _spareReader;
+    private bool _hasAllReferences;
     private volatile bool _isWritable = true;
     private volatile bool _disposed;
 
-    private SqliteLog(string path, int walLimitPages)
+    private SqliteLog(string path, int walLimitPages, ValueFileOptions values)
     {
         _path = path;
-        _appender = new LogAppender(path, _latch, walLimitPages);
+        _appender = new LogAppender(path, _latch, walLimitPages, values);
         try
         {
             _tailReader = OpenReader();
@@ -48,6 +51,10 @@ internal sealed class SqliteLog : ILog
 
     public bool IsWritable => _isWritable;
 
+    public bool AllowsReferences => _appender.Values.AllowsReferences;
+
+    public Task ValueFilesWouldPay => _appender.Values.WouldPay;
+
     /// <inheritdoc cref="LogFile.Create"/>
     public static void Create(string path, Guid incarnation) => LogFile.Create(path, incarnation);
 
@@ -56,9 +63,10 @@ internal sealed class SqliteLog : ILog
     /// <exception cref="DataFolderException">The file is missing, not writable, or of another program or a newer
     /// version.</exception>
     /// <exception cref="LogCorruptException">The first or last rows are corrupt, or the end of the log is lost.</exception>
-    public static SqliteLog Open(string path) => new(path, DefaultWalLimitPages);
+    public static SqliteLog Open(string path, ValueFileOptions? values = null) =>
+        new(path, DefaultWalLimitPages, values ?? ValueFileOptions.Off);
 
-    internal static SqliteLog Open(string path, int walLimitPages) => new(path, walLimitPages);
+    internal static SqliteLog Open(string path, int walLimitPages) => new(path, walLimitPages, ValueFileOptions.Off);
 
     public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken)
     {
@@ -149,6 +157,20 @@ internal sealed class SqliteLog : ILog
             Return(reader);
         }
     }
+
+    public bool MoveValuesBack()
+    {
+        if (AllowsReferences && !_hasAllReferences)
+            CheckReferences();
+        lock (_appendGate)
+        {
+            ThrowIfUnusable();
+            return _appender.MoveValuesBack();
+        }
+    }
+
+    /// <inheritdoc cref="LogSpace.Measure"/>
+    public DiskSpace MeasureDisk(Func<DiskSpace> measure) => _appender.Values.Space?.Measure(measure) ?? measure();
 
     public ValueTask DisposeAsync()
     {
@@ -276,6 +298,21 @@ internal sealed class SqliteLog : ILog
     {
         lock (_appendGate)
             _appender.LimitPages(pages);
+    }
+
+    // Otherwise the way back would delete the body of a lost reference, and report success. Appends do not wait for this.
+    private void CheckReferences()
+    {
+        var reader = RentReader();
+        try
+        {
+            reader.Values.CheckComplete();
+            _hasAllReferences = true;
+        }
+        finally
+        {
+            Return(reader);
+        }
     }
 
     private LogReader RentReader()

@@ -63,20 +63,37 @@ internal sealed class WalCheckpointer : IDisposable
             _due.Set();
             return;
         }
+        try
+        {
+            TryCopyAll();
+        }
+        catch (LogUnavailableException)
+        {
+            // The commit itself has succeeded.
+        }
+    }
+
+    /// <summary>Copies the WAL on this thread, unless a copy is running. The caller must hold the lock for commits.</summary>
+    /// <returns>Whether the database file has all commits.</returns>
+    /// <exception cref="LogUnavailableException">The disk is full.</exception>
+    public bool TryCopyAll()
+    {
+        if (_copying)
+            return false;
         _copies = 0;
         // If a long read or a full disk prevents the copy, the next attempt follows after half the limit.
         _pages = _limitPages / 2;
         try
         {
-            if (_copyRemainder())
+            bool isCopied = _copyRemainder();
+            if (isCopied)
                 _pages = 0;
+            return isCopied;
         }
-        catch (LogUnavailableException)
-        {
-        }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not LogUnavailableException)
         {
             _latch.Fail(failure);
+            throw;
         }
     }
 

@@ -1,0 +1,86 @@
+using Coordination.Hosting.Options;
+using Coordination.Storage;
+using Coordination.Storage.Values;
+
+namespace Coordination.Hosting;
+
+/// <summary>Without <c>--value-files</c>, it moves their bodies back into log.db, and says if the option would help.</summary>
+/// <remarks>It outlives the restarts of a silo, since a transfer can replace the log in the middle of the way back.</remarks>
+internal sealed partial class ValueFileKeeper
+{
+    private static readonly TimeSpan _pause = TimeSpan.FromMilliseconds(10);
+    // A reader in another program can delay the last step, which copies the WAL.
+    private static readonly TimeSpan _pauseForWal = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(2);
+
+    private bool _isMoving;
+    private bool _hasHinted;
+
+    public void Start(IDataStore store, SiloTasks tasks)
+    {
+        var options = tasks.Get<SiloOptions>();
+        var logger = tasks.Get<ILogger<ValueFileKeeper>>();
+        bool isEnabled = options[KnownOptions.ValueFiles];
+        bool isDeclined = KnownOptions.ValueFiles.Text(options.Values) is not null;
+        if (isEnabled && store is not IValueFileStore)
+            LogValueFilesIgnored(logger);
+        if (isEnabled || store is not IValueFileStore folder)
+            return;
+        // An operator who has declined waits for the report, also if an earlier process has done the work.
+        if (folder.AllowsReferences || _isMoving || isDeclined)
+            tasks.RunOnce(stopping => MoveBackAsync(folder, store.Description, logger, stopping));
+        if (!isDeclined && !_hasHinted)
+            tasks.RunOnce(stopping => HintAsync(folder, logger, stopping));
+    }
+
+    private async Task HintAsync(IValueFileStore folder, ILogger logger, CancellationToken stopping)
+    {
+        await folder.ValueFilesWouldPay.WaitAsync(stopping);
+        _hasHinted = true;
+        LogValueFilesWouldPay(logger);
+    }
+
+    private async Task MoveBackAsync(IValueFileStore folder, string path, ILogger logger, CancellationToken stopping)
+    {
+        _isMoving = true;
+        if (folder.AllowsReferences)
+            LogMovingBack(logger, path);
+        Type? reported = null;
+        while (_isMoving)
+        {
+            await Task.Delay(folder.AllowsReferences ? _pause : _pauseForWal, stopping);
+            try
+            {
+                _isMoving = !folder.MoveValuesBack();
+            }
+            // The silo may never need a damaged row, and a trim or a repair removes it.
+            catch (Exception failure) when (failure is LogUnavailableException or IOException or UnauthorizedAccessException
+                || DiskDamage.IsCauseOf(failure) || DiskDamage.IsReadError(failure))
+            {
+                if (failure.GetType() != reported)
+                    LogCannotMoveBack(logger, failure.Message);
+                reported = failure.GetType();
+                await Task.Delay(_retryDelay, stopping);
+            }
+        }
+        LogMovedBack(logger, path);
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Ignoring --value-files: with --database, the log is not in a data folder")]
+    private static partial void LogValueFilesIgnored(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "This silo's large writes would be faster with --value-files true. "
+        + "Programs that read or copy log.db then need its value files, too")]
+    private static partial void LogValueFilesWouldPay(ILogger logger);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Moving the bodies of value files back into log.db of {Folder}, "
+        + "because --value-files is not true")]
+    private static partial void LogMovingBack(ILogger logger, string folder);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot move the bodies of value files back into log.db; serving and "
+        + "retrying. Version 0.4.0 cannot open the folder yet: {Cause}")]
+    private static partial void LogCannotMoveBack(ILogger logger, string cause);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The log in {Folder} needs no value files: version 0.4.0 can open it")]
+    private static partial void LogMovedBack(ILogger logger, string folder);
+}
