@@ -3,7 +3,7 @@ using Coordination.Cluster.Tests.Load;
 
 namespace Coordination.Cluster.Tests.Disks;
 
-/// <summary>Disks of an ensemble that lose what was not flushed, or that stall.</summary>
+/// <summary>Disks of an ensemble that tear or lose what was not flushed, or that stall.</summary>
 [Trait("Length", "long")]
 public sealed class PowerFailureTests(ITestOutputHelper output)
 {
@@ -47,7 +47,7 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
         for (int silo = 0; silo < 3; silo++)
             folders.IgnoreFlushes(silo);
         await ensemble.CreateAsync(0, "/ignored");
-        await LosePowerAsync(ensemble, folders);
+        await LosePowerAsync(ensemble, folders, chance: 0);
         Assert.Equal(["flushed", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
     }
 
@@ -67,12 +67,12 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
         output.WriteLine(await load.VerifyAsync());
     }
 
-    private static async Task LosePowerAsync(EnsembleCluster ensemble, FlushedFolders folders)
+    private static async Task LosePowerAsync(EnsembleCluster ensemble, FlushedFolders folders, double? chance = null)
     {
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
         foreach (var (index, silo) in ensemble.Silos.Index())
         {
-            folders.LosePower(index);
+            folders.LosePower(index, chance);
             silo.LaunchAgain();
         }
     }

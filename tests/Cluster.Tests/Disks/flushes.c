@@ -1,88 +1,178 @@
 /*
- * Records what a power failure would leave of a data folder. The library is preloaded into the server's process.
+ * Records the calls that change a data folder, from which TearingDisk.cs derives what a power failure leaves. The library is
+ * preloaded into the server's process. It replaces the functions that SQLite and .NET use.
  *
  * FLUSHES_FOLDER  the data folder
- * FLUSHES_RECORD  a folder for the records. A flush of a file copies its content to a record with the identity of the file as its
- *                 name. A flush of a folder writes a line "f|d IDENTITY NAME" for each entry. The record of the data folder
- *                 itself is "root". While a file "stall" exists there, flushes do not return. While a file "ignore" exists
- *                 there, they succeed without an effect.
+ * FLUSHES_RECORD  a folder for the file "trace", which DiskTrace.cs reads. Other files there control the flushes: while "stall"
+ *                 exists, they do not return. With "ignore" they succeed without an effect, and with "fail" they fail without one.
+ *                 What the process writes to "note" becomes a note in the trace.
  */
 #define _GNU_SOURCE
-#include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
+/* As CallKind in DiskTrace.cs. */
+enum kind { NOTE, CREATE_FILE, CREATE_FOLDER, RENAME, DELETE, WRITE, RESIZE, FLUSH };
+
+/* Held from a call until its record is written, so that the trace has the order of the effects. */
 static pthread_mutex_t one_at_a_time = PTHREAD_MUTEX_INITIALIZER;
 
-/* With the time of birth, because the number of a deleted file's inode is used again. Returns 'd' or 'f'; 0 if it is gone. */
-static char identify(int folder, const char *name, char *identity)
+static const char *in_records(const char *name, char *path)
 {
-    struct statx status;
-    if (statx(folder, name, AT_EMPTY_PATH, STATX_INO | STATX_BTIME | STATX_TYPE, &status) != 0)
-        return 0;
-    sprintf(identity, "%llu-%lld.%u", status.stx_ino, status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
-    return S_ISDIR(status.stx_mode) ? 'd' : 'f';
+    snprintf(path, PATH_MAX, "%s/%s", getenv("FLUSHES_RECORD"), name);
+    return path;
 }
 
-static void list(const char *path, int record)
+static int is_set(const char *control)
 {
-    DIR *folder = opendir(path);
-    char identity[96], kind;
-    for (struct dirent *entry; folder != NULL && (entry = readdir(folder)) != NULL;) {
-        if (entry->d_name[0] != '.' && (kind = identify(dirfd(folder), entry->d_name, identity)) != 0)
-            dprintf(record, "%c %s %s\n", kind, identity, entry->d_name);
+    char path[PATH_MAX];
+    return access(in_records(control, path), F_OK) == 0;
+}
+
+static const char *path_of(int file, char *path)
+{
+    char link[64];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    ssize_t length = readlink(link, path, PATH_MAX - 1);
+    path[length < 0 ? 0 : length] = 0;
+    return path;
+}
+
+/* Returns the path within the data folder; NULL if it is not recorded. SQLite maps the index of a WAL, and rebuilds it. */
+static const char *relative(const char *path)
+{
+    const char *folder = getenv("FLUSHES_FOLDER");
+    size_t length = strlen(folder);
+    if (strncmp(path, folder, length) != 0 || strstr(path + length, "-shm") || strstr(path + length, " (deleted)"))
+        return NULL;
+    if (path[length] == '/')
+        return path + length + 1;
+    return path[length] == 0 ? "" : NULL;
+}
+
+static void record(enum kind kind, const char *name, int64_t offset, const void *bytes, size_t length)
+{
+    static int trace = -1;
+    char path[PATH_MAX];
+    if (trace < 0)
+        trace = syscall(SYS_openat, AT_FDCWD, in_records("trace", path), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int64_t header[] = { kind, offset, strlen(name), length };
+    struct iovec parts[] = { { header, sizeof header }, { (void *)name, strlen(name) }, { (void *)bytes, length } };
+    if (writev(trace, parts, 3) != (ssize_t)(sizeof header + strlen(name) + length))
+        abort();
+}
+
+/* Makes a system call, and returns its result. If it succeeds on a recorded path, the last argument records it. */
+#define RETURN_RECORDED(path, call, recording)  \
+    const char *name = relative(path);          \
+    if (name == NULL)                           \
+        return call;                            \
+    pthread_mutex_lock(&one_at_a_time);         \
+    long result = call;                         \
+    if (result >= 0)                            \
+        recording;                              \
+    pthread_mutex_unlock(&one_at_a_time);       \
+    return result
+
+static void record_open(const char *name, int flags)
+{
+    if (flags & O_CREAT)
+        record(CREATE_FILE, name, 0, NULL, 0);
+    if (flags & O_TRUNC)
+        record(RESIZE, name, 0, NULL, 0);
+}
+
+static void record_parts(const char *name, off64_t offset, const struct iovec *part, size_t written)
+{
+    for (size_t done = 0; done < written; part++) {
+        size_t length = part->iov_len < written - done ? part->iov_len : written - done;
+        record(WRITE, name, offset + done, part->iov_base, length);
+        done += length;
     }
-    if (folder != NULL)
-        closedir(folder);
 }
 
-/* Closing another descriptor of the file would release SQLite's locks, but SQLite's own descriptors are readable. */
-static void copy(int file, const char *link, int record)
+int open64(const char *path, int flags, ...)
 {
-    int readable = (fcntl(file, F_GETFL) & O_ACCMODE) == O_WRONLY ? open(link, O_RDONLY) : file;
-    off_t offset = 0;
-    while (sendfile(record, readable, &offset, 1 << 30) > 0)
-        continue;
-    if (readable != file)
-        close(readable);
+    va_list rest;
+    va_start(rest, flags);
+    int mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, int) : 0;
+    va_end(rest);
+    RETURN_RECORDED(path, syscall(SYS_openat, AT_FDCWD, path, flags, mode), record_open(name, flags));
+}
+
+int mkdir(const char *path, mode_t mode)
+{
+    RETURN_RECORDED(path, syscall(SYS_mkdirat, AT_FDCWD, path, mode), record(CREATE_FOLDER, name, 0, NULL, 0));
+}
+
+int rename(const char *from, const char *to)
+{
+    const char *target = relative(to);
+    RETURN_RECORDED(from, renameat(AT_FDCWD, from, AT_FDCWD, to),
+                    record(target ? RENAME : DELETE, name, 0, target, target ? strlen(target) : 0));
+}
+
+int unlink(const char *path)
+{
+    RETURN_RECORDED(path, unlinkat(AT_FDCWD, path, 0), record(DELETE, name, 0, NULL, 0));
+}
+
+int rmdir(const char *path)
+{
+    RETURN_RECORDED(path, unlinkat(AT_FDCWD, path, AT_REMOVEDIR), record(DELETE, name, 0, NULL, 0));
+}
+
+ssize_t pwrite64(int file, const void *bytes, size_t length, off64_t offset)
+{
+    char path[PATH_MAX], note[PATH_MAX];
+    if (strcmp(path_of(file, path), in_records("note", note)) == 0)
+        record(NOTE, "", 0, bytes, length);
+    RETURN_RECORDED(path, syscall(SYS_pwrite64, file, bytes, length, offset), record(WRITE, name, offset, bytes, result));
+}
+
+ssize_t pwritev64(int file, const struct iovec *parts, int count, off64_t offset)
+{
+    char path[PATH_MAX];
+    RETURN_RECORDED(path_of(file, path), pwritev2(file, parts, count, offset, 0), record_parts(name, offset, parts, result));
+}
+
+int ftruncate64(int file, off64_t length)
+{
+    char path[PATH_MAX];
+    RETURN_RECORDED(path_of(file, path), syscall(SYS_ftruncate, file, length), record(RESIZE, name, length, NULL, 0));
 }
 
 int fsync(int file)
 {
-    const char *folder = getenv("FLUSHES_FOLDER"), *records = getenv("FLUSHES_RECORD");
-    char link[64], path[PATH_MAX] = { 0 }, identity[96];
-    char stall[PATH_MAX], ignore[PATH_MAX], partial[PATH_MAX], complete[PATH_MAX];
-    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
-    if (readlink(link, path, sizeof path - 1) < 0 || strncmp(path, folder, strlen(folder)) != 0)
+    char path[PATH_MAX];
+    if (relative(path_of(file, path)) == NULL)
         return syscall(SYS_fsync, file);
-    snprintf(stall, sizeof stall, "%s/stall", records);
-    while (access(stall, F_OK) == 0)
+    while (is_set("stall"))
         usleep(10000);
-    snprintf(ignore, sizeof ignore, "%s/ignore", records);
-    if (access(ignore, F_OK) == 0)
+    if (is_set("ignore"))
         return 0;
-
+    if (is_set("fail")) {
+        errno = EIO;
+        return -1;
+    }
+    /* The file can have been renamed meanwhile. */
     pthread_mutex_lock(&one_at_a_time);
-    char kind = identify(file, "", identity);
-    snprintf(partial, sizeof partial, "%s/partial", records);
-    snprintf(complete, sizeof complete, "%s/%s", records, strcmp(path, folder) == 0 ? "root" : identity);
-    int record = open(partial, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    if (kind == 'd')
-        list(path, record);
-    else
-        copy(file, link, record);
-    close(record);
-    int result = rename(partial, complete);
+    const char *name = relative(path_of(file, path));
+    if (name != NULL)
+        record(FLUSH, name, 0, NULL, 0);
     pthread_mutex_unlock(&one_at_a_time);
-    return result;
+    return 0;
 }
 
 int fdatasync(int file)
