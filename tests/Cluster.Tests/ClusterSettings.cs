@@ -11,6 +11,9 @@ internal static class ClusterSettings
     /// <summary>The number of kills, or of power failures.</summary>
     internal static int Kills { get; } = Read("COORDINATION_CLUSTER_KILLS") ?? 3;
 
+    /// <summary>With how many seeds the power is cut after each write and flush.</summary>
+    internal static int PowerCutSeeds { get; } = Read("COORDINATION_CLUSTER_POWER_CUT_SEEDS") ?? 1;
+
     /// <summary>How often a random place in a file of an ensemble is damaged.</summary>
     internal static int Damages { get; } = Read("COORDINATION_CLUSTER_DAMAGES") ?? 10;
 
