@@ -14,7 +14,7 @@ public sealed class EnsembleCluster : ITestCluster
     public EnsembleCluster(ClusterOptions? options = null)
     {
         Options = options ?? new ClusterOptions();
-        _launcher = new SiloLauncher(Options with { Environment = silo => (Environment ?? Options.Environment)(silo) });
+        _launcher = new SiloLauncher(Options with { Environment = EnvironmentOf });
         File.WriteAllText(SecretFile, "the secret of this test's ensemble\n");
         for (int silo = 0; silo < Options.Silos; silo++)
             AddAddress();
@@ -33,7 +33,7 @@ public sealed class EnsembleCluster : ITestCluster
 
     public string SecretFile => PathOf("secret");
 
-    /// <summary>Replaces <see cref="ClusterOptions.Environment"/>, for variables that name the folders of this ensemble.</summary>
+    /// <summary>Adds to <see cref="ClusterOptions.Environment"/>, for variables that name the folders of this ensemble.</summary>
     public Func<int, IReadOnlyDictionary<string, string>>? Environment { get; set; }
 
     /// <summary>The options with which the tool changes the servers. It needs none on their machine.</summary>
@@ -96,6 +96,9 @@ public sealed class EnsembleCluster : ITestCluster
         await _launcher.DisposeAsync();
         _directory.Dispose();
     }
+
+    private IReadOnlyDictionary<string, string> EnvironmentOf(int silo) =>
+        Environment is null ? Options.Environment(silo) : Options.Environment(silo).Concat(Environment(silo)).ToDictionary();
 
     private void AddAddress()
     {

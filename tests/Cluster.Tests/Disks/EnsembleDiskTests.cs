@@ -7,16 +7,24 @@ public sealed class EnsembleDiskTests
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [SiloFact(Timeout = 240_000)]
-    public async Task Leader_exits_and_the_others_continue()
+    public Task Leader_exits_and_the_others_continue() => RunAsync(hasReferences: false, "disk I/O error");
+
+    [SiloFact(Timeout = 240_000)]
+    [Trait("Length", "release")]
+    [Trait("Part", "disks")]
+    public Task Leader_with_references_exits_and_the_others_continue() =>
+        RunAsync(hasReferences: true, "cannot flush|disk I/O error");
+
+    private static async Task RunAsync(bool hasReferences, string flushError)
     {
         using var first = new FaultInjection();
         using var second = new FaultInjection();
         using var third = new FaultInjection();
         FaultInjection[] disks = [first, second, third];
         await using var ensemble = await EnsembleCluster.StartAsync(
-            ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment });
+            (ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment }).WithReferences(hasReferences));
         await FailLeaderAsync(ensemble, disks, static disk => disk.FillDisk(), "/full", "disk is full");
-        await FailLeaderAsync(ensemble, disks, static disk => disk.FailFlushes(), "/flush", "disk I/O error");
+        await FailLeaderAsync(ensemble, disks, static disk => disk.FailFlushes(), "/flush", flushError);
     }
 
     private static async Task FailLeaderAsync(
@@ -25,10 +33,11 @@ public sealed class EnsembleDiskTests
         int leader = await ensemble.FindLeaderAsync();
         var failing = ensemble.Silos[leader];
         await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
+        await References.ExpectAsync(failing);
         fail(disks[leader]);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [1])).Error);
         Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
-        Assert.Contains(cause, failing.StandardError);
+        Assert.Matches(cause, failing.StandardError);
         Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync(path, [2])).Error);
 
         disks[leader].Heal();

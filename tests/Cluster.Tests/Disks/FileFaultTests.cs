@@ -36,6 +36,12 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         ("*/predecessors", Read, Occasion.Recovery),
     ];
 
+    private static readonly (string Pattern, FileCalls Calls, Occasion When)[] s_valueFiles =
+    [
+        (References.Files, Write | Flush, Occasion.Writes),
+        (References.Files, Read, Occasion.Restart),
+    ];
+
     /// <summary>When a server makes the call.</summary>
     private enum Occasion
     {
@@ -48,15 +54,19 @@ public sealed class FileFaultTests(ITestOutputHelper output)
     }
 
     [SiloTheory]
-    [InlineData(ClusterMode.Standalone)]
-    [InlineData(ClusterMode.Ensemble)]
-    public async Task Service_returns_with_all_writes_after_a_file_fails(ClusterMode mode)
+    [InlineData(ClusterMode.Standalone, false)]
+    [InlineData(ClusterMode.Ensemble, false)]
+    [InlineData(ClusterMode.Standalone, true)]
+    [InlineData(ClusterMode.Ensemble, true)]
+    public async Task Service_returns_with_all_writes_after_a_file_fails(ClusterMode mode, bool hasReferences)
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");
         bool isEnsemble = mode == ClusterMode.Ensemble;
         Row[] rows =
         [
-            .. from file in isEnsemble ? [.. s_filesOfAllSilos, .. s_filesOfEnsembles] : s_filesOfAllSilos
+            .. from file in s_filesOfAllSilos.Concat(isEnsemble ? s_filesOfEnsembles : []).Concat(hasReferences ? s_valueFiles : [])
+            // A new folder has no references.
+            where !(hasReferences && file.When == Occasion.FirstStart)
             from call in Enum.GetValues<FileCalls>()
             where file.Calls.HasFlag(call)
             from isLasting in (bool[])[false, true]
@@ -67,7 +77,7 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         ];
         var random = new Random(ClusterSettings.Seed);
         random.Shuffle(rows);
-        await using var service = await SupervisedService.StartAsync(mode);
+        await using var service = await SupervisedService.StartAsync(mode, hasReferences);
         foreach (var row in rows.Take(ClusterSettings.FileFaults))
         {
             int victim = random.Next(service.Silos.Count);

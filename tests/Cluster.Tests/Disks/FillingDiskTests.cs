@@ -42,10 +42,12 @@ public sealed class FillingDiskTests
         await ExpectAsync("diagnosis_finding{cause=\"low-disk-space\"} 0");
     }
 
-    [Fact]
-    public async Task Returning_server_trims_its_history_to_catch_up()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Returning_server_trims_its_history_to_catch_up(bool hasReferences)
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
         string volume = Directory.CreateDirectory(ensemble.FolderOf(0)).FullName;
         await RunAsync("mount", "-t", "tmpfs", "-o", "size=200m", "none", volume);
         try
@@ -55,6 +57,7 @@ public sealed class FillingDiskTests
                 await first.CreateAsync("/large", []);
             // Either half fits into the volume, but both do not.
             await WriteAsync(megabytes: 100);
+            await References.ExpectAsync(ensemble.Silos);
             await ensemble.Silos[0].TerminateAsync(Wait.Timeout);
             int version = await WriteAsync(megabytes: 110);
 

@@ -8,11 +8,18 @@ namespace Coordination.Cluster.Tests.Disks;
 public sealed class PowerFailureTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Power_failures_of_all_servers_lose_no_acknowledged_write()
+    public Task Power_failures_of_all_servers_lose_no_acknowledged_write() => FailRepeatedlyAsync(hasReferences: false);
+
+    [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "disks")]
+    public Task Power_failures_with_references_lose_no_acknowledged_write() => FailRepeatedlyAsync(hasReferences: true);
+
+    private async Task FailRepeatedlyAsync(bool hasReferences)
     {
         output.WriteLine($"COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}");
         var random = new Random(ClusterSettings.Seed);
-        await using var ensemble = new EnsembleCluster(EnsembleChecks.TrimmingExceptFounder);
+        await using var ensemble = new EnsembleCluster(EnsembleChecks.TrimmingExceptFounder.WithReferences(hasReferences));
         var folders = new FlushedFolders(ensemble);
         for (int silo = 0; silo < 3; silo++)
             ensemble.Launch();
@@ -27,6 +34,7 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
             await FailSoonAsync();
         }
         output.WriteLine(await load.VerifyAsync());
+        await References.ExpectAsync(ensemble.Silos);
 
         async Task FailSoonAsync()
         {
@@ -51,14 +59,17 @@ public sealed class PowerFailureTests(ITestOutputHelper output)
         Assert.Equal(["flushed", "zookeeper"], (await ensemble.Silos[0].ListAsync()).Order());
     }
 
-    [Fact]
-    public async Task Leader_with_a_stalled_disk_is_replaced()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Leader_with_a_stalled_disk_is_replaced(bool hasReferences)
     {
-        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts);
+        await using var ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();
         await using var load = await WriteLoad.StartAsync(ensemble);
         int leader = await ensemble.FindLeaderAsync();
+        await References.ExpectAsync(ensemble.Silos);
         folders.Stall(leader);
         await Wait.UntilAsync(
             async () => await ensemble.TryFindLeaderAsync(silo => silo != leader) is not null, () => ensemble.Output);

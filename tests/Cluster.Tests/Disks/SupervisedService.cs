@@ -24,7 +24,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
 
     internal IReadOnlyList<FaultInjection> Disks => disks;
 
-    internal static async Task<SupervisedService> StartAsync(ClusterMode mode)
+    internal static async Task<SupervisedService> StartAsync(ClusterMode mode, bool hasReferences)
     {
         FaultInjection[] disks = [new(), new(), new()];
         var options = ClusterOptions.LongTimeouts with
@@ -32,7 +32,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
             Environment = silo => disks[silo].Environment,
             Arguments = static _ => ["--log-retention", "1"],
         };
-        var service = new SupervisedService(await TestCluster.StartAsync(mode, options), disks);
+        var service = new SupervisedService(await TestCluster.StartAsync(mode, options.WithReferences(hasReferences)), disks);
         await service.VerifyAsync();
         return service;
     }
@@ -70,6 +70,7 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
             await SuperviseUntilAsync(
                 $"silo {silo} serves", async () => await TryWriteAsync(silo) && await TryAsync(silo, CheckWritesAsync));
         }
+        await References.ExpectAsync(Silos);
 
         async Task<bool> CheckWritesAsync(RawZooKeeperClient client)
         {

@@ -23,16 +23,19 @@ public sealed class DrillTests(ITestOutputHelper output)
     private const string Page = "docs/operate/disasters.md";
     private const string DataFolder = "/var/lib/private/coordination";
 
-    [Fact]
-    public async Task Ensemble_is_restored_in_six_steps()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Ensemble_is_restored_in_six_steps(bool hasReferences)
     {
         string[] steps = Regex.Split(await DocumentationPage.ReadBlockAsync(Page, "# 1."), @"(?m)^# \d\..*\n")[1..];
         Assert.Equal(6, steps.Length);
         using var site = new SecuredSite();
-        await using var ensemble = await EnsembleCluster.StartAsync(site.Options);
+        await using var ensemble = await EnsembleCluster.StartAsync(site.Options.WithReferences(hasReferences));
         foreach (var silo in ensemble.Silos)
             silo.Version = silo.Version.With("--no-founding", "true");
         var disaster = await LoseAllAsync(site, ensemble);
+        await References.ExpectAsync(ensemble.Silos);
         var log = ReadLog(ensemble);
 
         // The test takes the place of systemd in the steps 1 and 5. BackupProgramTests run step 3 with S3.

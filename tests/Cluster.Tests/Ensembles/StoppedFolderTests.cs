@@ -8,14 +8,17 @@ public sealed class StoppedFolderTests
 {
     private const string Warning = "acknowledged writes can be missing";
 
-    [Fact]
-    public async Task Majority_keeps_writes_and_sessions_and_a_minority_ends_the_sessions()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Majority_keeps_writes_and_sessions_and_a_minority_ends_the_sessions(bool hasReferences)
     {
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts.WithReferences(hasReferences));
         var (first, behind) = (ensemble.FolderOf(0), ensemble.FolderOf(2));
         await using var holder = await ensemble.ConnectAsync(0);
         Assert.True((await holder.CreateAsync("/held", null, CreateMode.Ephemeral)).IsOk);
         await ensemble.Silos[2].ListAsync();
+        await References.ExpectAsync(ensemble.Silos);
         string night = ensemble.PathOf("night");
         Assert.Contains("is in use by a server", (await RunAsync(0, "backup", night, "--data-dir", first)).Error);
         Assert.Equal(0, await ensemble.Silos[2].TerminateAsync(Wait.Timeout));

@@ -14,6 +14,7 @@ internal sealed class ReleasedVersion
     private const string ThirdCommit = "bb7997ad8a32d2c5c975bc44a62d7af7d7626577";
     private const string FourthCommit = "ad3b60aba651535e19b10daf0c814fd4995530a6";
     private const string LatestCommit = "d4f0b3ed806f512358c4bed265549cbd7e0d0039";
+    private const string ToolProject = "src/Tool";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
     // A build that has failed is not repeated for each test.
@@ -56,6 +57,10 @@ internal sealed class ReleasedVersion
 
     /// <summary>0.4.0.</summary>
     internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
+
+    /// <summary>The assembly of its tool. That is a build of its own, which only the part <c>upgrades</c> waits for.</summary>
+    internal static async Task<string> LatestToolAsync() =>
+        Path.Combine(await GetAsync(LatestCommit, ToolProject), ToolProject, "coordination.dll");
 
     private static async Task<ReleasedVersion> OfAsync(string commit, params string[] projects) =>
         new(await s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => Task.Run(() => GetAsync(commit, projects)))).Value);

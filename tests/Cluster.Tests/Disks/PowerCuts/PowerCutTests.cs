@@ -87,7 +87,8 @@ public sealed class PowerCutTests(ITestOutputHelper output)
     private static async Task ExpectLossAsync(List<DiskCall> calls, int changed, string cause)
     {
         using var cutter = new PowerCutter(isMember: true, hasValueFiles: true, ClusterSettings.Seed);
-        string loss = await cutter.FindLossAsync(calls, changed) ?? $"no loss with COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}";
+        string loss = await cutter.FindLossAsync(calls, changed)
+            ?? $"no loss with COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}";
         Assert.True(loss.Contains(cause, StringComparison.Ordinal), $"expected '{cause}' after changing call {changed}: {loss}");
     }
 

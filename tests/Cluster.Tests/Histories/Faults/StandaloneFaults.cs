@@ -7,7 +7,10 @@ internal sealed class StandaloneFaults(StandaloneCluster cluster) : IFaults
 
     public ITestCluster Cluster => cluster;
 
-    public static async Task<IFaults> StartAsync() => new StandaloneFaults(await StandaloneCluster.StartAsync(IFaults.Options));
+    public static Task<IFaults> StartAsync() => StartAsync(IFaults.Options);
+
+    public static async Task<IFaults> StartAsync(ClusterOptions options) =>
+        new StandaloneFaults(await StandaloneCluster.StartAsync(options));
 
     public async Task InjectAsync(FaultLog faultLog, Random random, CancellationToken stopping)
     {
