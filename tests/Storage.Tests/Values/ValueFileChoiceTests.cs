@@ -1,0 +1,47 @@
+using Coordination.Storage.Values;
+
+namespace Coordination.Storage.Tests.Values;
+
+public sealed class ValueFileChoiceTests
+{
+    [Theory]
+    [InlineData(0.1, 128, 128)]
+    [InlineData(2, 320, 160)]
+    [InlineData(10, 1600, 800)]
+    [InlineData(26, 2048, 2048)]
+    public void Threshold_follows_the_time_of_a_flush(double milliseconds, int loneKilobytes, int queuedKilobytes)
+    {
+        var choice = new ValueFileChoice(ValueFileOptions.On);
+        for (int i = 0; i < 200; i++)
+            choice.Committed([Row(1)], hasReferences: false, TimeSpan.FromMilliseconds(milliseconds));
+        Assert.Empty(choice.Choose([Row(loneKilobytes - 1)]));
+        Assert.Single(choice.Choose([Row(loneKilobytes)]));
+        Assert.Empty(choice.Choose([Row(64), Row(queuedKilobytes - 65)]));
+        Assert.Equal(2, choice.Choose([Row(64), Row(queuedKilobytes - 64)]).Count);
+    }
+
+    [Fact]
+    public void One_stall_and_large_commits_do_not_count_as_a_slow_disk()
+    {
+        var choice = new ValueFileChoice(ValueFileOptions.On);
+        choice.Committed([Row(1)], hasReferences: false, TimeSpan.FromSeconds(5));
+        for (int i = 0; i < 200; i++)
+            choice.Committed([Row(64)], hasReferences: false, TimeSpan.FromMilliseconds(20));
+        Assert.Single(choice.Choose([Row(400)]));
+    }
+
+    [Theory]
+    [InlineData(100, 10_000, false)]
+    [InlineData(1024, 63, false)]
+    [InlineData(1024, 64, true)]
+    public void Hint_needs_many_appends_that_would_gain(int kilobytes, int appends, bool isDue)
+    {
+        var choice = new ValueFileChoice(ValueFileOptions.Off);
+        LogRow[] rows = [Row(kilobytes)];
+        for (int i = 0; i < appends; i++)
+            Assert.Empty(choice.Choose(rows));
+        Assert.Equal(isDue, choice.WouldPay.IsCompleted);
+    }
+
+    private static LogRow Row(int kilobytes) => new(1, 1, 1, new byte[kilobytes << 10], Checksum: 0);
+}
