@@ -21,6 +21,7 @@ ZNODES = 100_000
 LOAD_SECONDS = 1.5
 # A term of the log grain that fails soon delays the next one by up to a minute.
 MAX_TERM_WAIT_SECONDS = 120
+MAX_ATTEMPTS = 5
 
 
 def start_load(silos: Silos, ports: list[int], options: str) -> subprocess.Popen[bytes]:
@@ -45,27 +46,40 @@ def log_of(silos: Silos, index: int) -> pathlib.Path:
     return pathlib.Path(silos.machine.folder, f"server{index + 1}.log")
 
 
-def find_writer(silos: Silos) -> int:
-    """Returns the index of the leader, or on PostgreSQL that of the log grain's silo."""
-    roles = silos.wait_until(silos.roles)
+def current_writer(silos: Silos) -> int | None:
+    """Returns the index of the leader, or on PostgreSQL that of the log grain's silo. None unless both others follow it."""
     if not silos.databases:
-        return [*roles.values()].index("leader")
+        roles = silos.roles()
+        return [*roles.values()].index("leader") if roles else None
+    logs = [log_of(silos, index).read_text(errors="replace") for index in range(len(silos.ports))]
+    states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in logs]
+    return states.index(["this"]) if sorted(states) == [["another"], ["another"], ["this"]] else None
+
+
+def wait_for_writer(silos: Silos) -> int:
+    silos.wait_until(silos.roles)
     deadline = time.monotonic() + MAX_TERM_WAIT_SECONDS
-    while time.monotonic() < deadline:
+    while (writer := current_writer(silos)) is None:
+        if time.monotonic() > deadline:
+            raise Failure(f"the silos have no single writer after {MAX_TERM_WAIT_SECONDS} s{silos.machine.end_of_logs()}")
         # A term needs writes of several silos.
         for port in silos.ports:
             probe(port, 0.05)
-        logs = [log_of(silos, index).read_text(errors="replace") for index in range(len(silos.ports))]
-        states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in logs]
-        if sorted(states) == [["another"], ["another"], ["this"]]:
-            return states.index(["this"])
         time.sleep(0.5)
-    raise Failure(f"the silos do not forward after {MAX_TERM_WAIT_SECONDS} s{silos.machine.end_of_logs()}")
+    return writer
 
 
 def measure_round(silos: Silos, fault: str) -> float:
-    """Returns the longest wait in ms."""
-    writer = find_writer(silos)
+    for _ in range(MAX_ATTEMPTS):
+        if (wait := try_round(silos, fault)) is not None:
+            return wait
+        print(f"The writer has changed before the fault {fault}; repeating the round", file=sys.stderr)
+    raise Failure(f"the writer has changed before the fault in {MAX_ATTEMPTS} rounds{silos.machine.end_of_logs()}")
+
+
+def try_round(silos: Silos, fault: str) -> float | None:
+    """Returns the longest wait in ms. Causes no fault and returns None if the victim has lost its role under the load."""
+    writer = wait_for_writer(silos)
     victim = (writer + 1) % len(silos.ports) if fault == "follower-killed" else writer
     process = silos.processes[victim]
     others = [port for port in silos.ports if port != silos.ports[victim]]
@@ -74,13 +88,17 @@ def measure_round(silos: Silos, fault: str) -> float:
     with ThreadPoolExecutor() as pool:
         probes = [pool.submit(probe, port, 2 * LOAD_SECONDS) for port in others]
         time.sleep(LOAD_SECONDS)
+        has_same_writer = current_writer(silos) == writer
         failed = time.monotonic()
-        process.send_signal(signal.SIGSTOP if fault == "leader-frozen" else signal.SIGKILL)
+        if has_same_writer:
+            process.send_signal(signal.SIGSTOP if fault == "leader-frozen" else signal.SIGKILL)
     responses = [one.result() for one in probes]
     if loads[0].poll() is not None:
         raise Failure("the load on the silos that did not fail has ended")
     for load in loads:
         load.kill()
+    if not has_same_writer:
+        return None
     if fault == "leader-frozen":
         process.send_signal(signal.SIGCONT)
     else:

@@ -37,7 +37,7 @@ def check_prerequisites() -> None:
 
 
 def version_of(*command: str | Path, after: str = "") -> str:
-    return str(re.findall(after + r"(\d+(?:\.\d+)+)", subprocess.check_output(command, text=True))[0])
+    return str(re.findall(after + r"(\d+(?:\.\d+)+)", subprocess.check_output(command, stderr=subprocess.STDOUT, text=True))[0])
 
 
 def describe_run(zookeepers: dict[str, list[Path]]) -> Line:
