@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import re
 import shlex
 import socket
 import tempfile
@@ -69,15 +70,20 @@ def add_silos() -> None:
         tool(f"drain {silo}:2181", silo)
     follow("extra=2")
     wait_until("five silos serve", lambda: count_silos() == 5)
-    # A silo opens its gateway last, and schedulers read the list every few seconds.
-    for container in containers("extra"):
-        gateway = f"docker exec {container} netstat -tn | grep -cE ':30000 .*ESTABLISHED'"
-        wait_until("both schedulers in containers have found the silo", lambda: int(attempt(gateway).stdout) >= 2)
+    # A silo opens its gateway last, and schedulers read the list of gateways every few seconds.
+    wait_until("their gateways are open", lambda: attempt("docker compose logs extra").stdout.count("Started version") >= 2)
     added = [f"{inner_address(container)}:2181" for container in containers("extra")]
-    servers = json.loads(run(f"{manual('rebalance')} --output json"))["servers"]
-    expect(any(each["after"] > each["before"] for each in servers if each["server"] in added), f"no client has moved: {servers}")
+    wait_until("a scheduler has moved to an added silo", lambda: any(server in added for server in rebalance()))
     for silo in SILOS[1:]:
         tool(f"drain --end {silo}:2181", "extra")
+
+
+def rebalance() -> list[str]:
+    """Returns the silos that have gained clients."""
+    result = attempt(f"{manual('rebalance')} --output json")
+    log(result.stdout + result.stderr)
+    servers = json.loads(result.stdout)["servers"] if result.returncode == 0 else []
+    return [each["server"] for each in servers if each["after"] > each["before"]]
 
 
 def count_schedulers(login: str) -> int:
@@ -86,8 +92,7 @@ def count_schedulers(login: str) -> int:
 
 
 def count_silos() -> int:
-    output = attempt(manual("status --all")).stdout
-    return sum(line.split()[1:2] in (["leader"], ["follower"]) for line in output.splitlines())
+    return len(re.findall(r"(?m)^\S+ +(leader|follower)", attempt(manual("status --all")).stdout))
 
 
 def ensemble() -> None:
@@ -117,11 +122,22 @@ def start_release(variables: str = "") -> str:
     """Returns the client's certificate."""
     run(f'git archive {RELEASE} | tar -x -C "$SCRATCH"; cd "$SCRATCH"; {variables} docker compose up --build -d --wait')
     tool("create /released kept")
+    schedulers.start_on_host()
+    schedulers.wait_for_ticks("host")
     return read_certificate()
 
 
 def read_certificate() -> str:
     return run("docker compose cp certificates:/client/client.pem - | tar -xO")
+
+
+def restart_in_new_networks() -> None:
+    """Only this certainly removes the released subnet. Killed silos leave their old addresses in Orleans' table of members."""
+    schedulers.wait_for_ticks("host")
+    run("docker compose kill")
+    follow("sample down")
+    follow(START)
+    schedulers.wait_for_ticks("host")
 
 
 def upgrade() -> None:
@@ -130,6 +146,7 @@ def upgrade() -> None:
     expect_failure(manual(START), "certificates")
     expect("COORDINATION_PASSWORD" in run("docker compose logs certificates"), "the failure does not name the variable")
     run(f"{password} {manual(START)}")
+    schedulers.wait_for_ticks("host")
     expect_equal("kept", tool("get /released"))
     expect_equal(certificate, read_certificate())
     check_console()
@@ -141,6 +158,7 @@ def upgrade() -> None:
     del os.environ["COORDINATION_PASSWORD"]
     follow("--force-recreate")
     expect_equal("changed", read_variable("PGPASSWORD"))
+    restart_in_new_networks()
     expect_equal("kept", tool("get /released"))
 
 
@@ -151,9 +169,7 @@ def upgrade_ensemble() -> None:
     follow(START)
     expect_equal("kept", tool("get /released"))
     wait_until("the stored list has the names", lambda: tool("get /zookeeper/config").count("-inner:2888") == 3)
-    # Only now is the released subnet certainly gone.
-    follow("sample down")
-    follow(START)
+    restart_in_new_networks()
     wait_until("the ensemble is healthy", lambda: succeeds(manual("ensemble status")))
     follow("rebalance")
     expect_equal("kept", tool("get /released"))

@@ -10,13 +10,15 @@ from steps import attempt, expect, expect_equal, log, run, wait_until
 
 ON_HOST = f"{PROJECT}-on-host"
 # The seconds between the ticks of each job. Only the scheduler on the host has the last one.
-PERIODS = {"clicks": 2, "orders": 5, "report": 15, "clean": 20, "host": 2}
+PERIODS = {"clicks": 2, "orders": 5, "report": 15, "daily-clean": 20, "host": 2}
 
 
 def start_on_host() -> None:
     """In the host's network it has only the published ports, and cannot resolve the names of containers."""
+    run("docker compose -f docker-compose.yml --profile sample build scheduler")
     gateways = "127.0.0.1:30000,127.0.0.1:30001,127.0.0.1:30002"
     tls = "Certificate=/client/client.pem;Key=/client/client.key;Trust=/client/authority.pem"
+    # With the label of its image, Compose would count it as one of the project.
     run(f"docker run --pull never -d --name {ON_HOST} --network host -v {PROJECT}_client:/client:ro -v {PROJECT}_results:/results "
         f"--label com.docker.compose.project=none {PROJECT}-scheduler --Coordination:Gateways '{gateways};{tls}' "
         "--Coordination:SessionTimeoutSeconds 10 --Jobs:host:Cron '0/2 * * * * ?' --Jobs:host:Batches 1 "
@@ -32,7 +34,7 @@ def wait_for_ticks(*jobs: str) -> None:
 
 
 def read_logs() -> str:
-    return attempt(f"docker compose --profile sample logs scheduler; docker logs {ON_HOST}").stdout
+    return attempt(f"docker logs {ON_HOST}; docker compose --profile sample logs scheduler").stdout
 
 
 def check_results(since: float) -> None:
