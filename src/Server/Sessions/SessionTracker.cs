@@ -301,6 +301,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
         lock (session)
         {
             session.IsRemoved = true;
+            session.Identities = null;
             return session.Connection;
         }
     }

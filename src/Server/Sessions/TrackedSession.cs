@@ -17,7 +17,16 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
 
     /// <summary>The address and identities of the session's last client, for the entry that closes the session; null if no client
     /// has connected to this silo.</summary>
-    public Identity[]? Identities { get; set; }
+    /// <remarks>A removed session has none. It stays in the wheel until its timeout, and they can take 128 kB.</remarks>
+    public Identity[]? Identities
+    {
+        get;
+        set
+        {
+            lock (this)
+                field = IsRemoved ? null : value;
+        }
+    }
 
     /// <summary>The name of the session's last client; null if that has sent none to this silo.</summary>
     public string? ClientName { get; set; }
