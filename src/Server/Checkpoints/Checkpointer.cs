@@ -31,6 +31,9 @@ internal sealed partial class Checkpointer(
     private const long MinRetention = 1 << 20;
     private const long NoStep = long.MinValue;
 
+    // A step that has waited for a hung disk was no work, and backups wait for the next one.
+    private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(5);
+
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
     private readonly CheckpointLag _allowedLag = new(options, isShared: log is { IsShared: true, LeaderLink: null });
@@ -223,7 +226,7 @@ internal sealed partial class Checkpointer(
             var pause = time.GetElapsedTime(started) * pausePerWork;
             // The wait before a lazy step was its pause. One in proportion to its length would multiply the lag.
             if (pause > TimeSpan.Zero && !IsDiskAlmostFull && !isLazy)
-                await Task.Delay(pause, time, cancellationToken);
+                await Task.Delay(pause < _maxPause ? pause : _maxPause, time, cancellationToken);
             isLazy = false;
         }
         _foldedBytes = applied;

@@ -219,7 +219,9 @@ public sealed class CheckpointerTests : CheckpointTest
     [InlineData(1L << 40, 5, 1, 15)]
     [InlineData(1L << 40, 60, 30, 30)]
     [InlineData(1, 60, 0, 0)]
-    public async Task Pause_after_a_step_depends_on_lag_and_writes(long mostBytesBehind, int writes, int minPause, int maxPause)
+    [InlineData(1L << 40, 60, 5_000, 5_000, 100_000)]
+    public async Task Pause_after_a_step_depends_on_lag_and_writes(
+        long mostBytesBehind, int writes, int minPause, int maxPause, int stepTime = 10)
     {
         for (int row = 0; row < 6; row++)
         {
@@ -236,7 +238,7 @@ public sealed class CheckpointerTests : CheckpointTest
         {
             BeforeRead = async () =>
             {
-                time.Advance(TimeSpan.FromMilliseconds(10));
+                time.Advance(TimeSpan.FromMilliseconds(stepTime));
                 if (steps++ > 0)
                     firstPause ??= time.Pauses.FirstOrDefault();
                 else

@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Coordination.Server.Tests.Replicas.Checkpoints;
 
-/// <summary>A clock that only the test advances. Its timers are real, and it records all except those of a poll interval.</summary>
+/// <summary>A clock that only the test advances. Its timers fire after a real poll interval, and it records all that ask for
+/// another time.</summary>
 internal sealed class PauseRecordingTimeProvider(TimeSpan poll) : TimeProvider
 {
     private long _ticks;
@@ -19,6 +20,6 @@ internal sealed class PauseRecordingTimeProvider(TimeSpan poll) : TimeProvider
     {
         if (dueTime != poll)
             Pauses.Enqueue(dueTime);
-        return base.CreateTimer(callback, state, dueTime, period);
+        return base.CreateTimer(callback, state, poll, period);
     }
 }
