@@ -15,7 +15,6 @@ internal sealed class GrainConnection : ITransportConnection
     // Several calls hide the latency. With more, each would contain fewer requests.
     private const int MaxConcurrentCalls = 4;
 
-    private static readonly TimeSpan s_maxGathering = TimeSpan.FromMilliseconds(2);
     // On a narrow link, further calls would only wait behind each other until their timeout.
     private static readonly TimeSpan s_maxRoundTrip = TimeSpan.FromMilliseconds(500);
     // The response to a send may never come if its silo has died.
@@ -34,7 +33,6 @@ internal sealed class GrainConnection : ITransportConnection
     private int _pendingSends;
     // Changed under the lock of _order.
     private int _receivers = 1;
-    private volatile bool _isNear;
     private bool _isDelivering;
     private bool _isClosed;
     private bool _isReceiving;
@@ -49,19 +47,15 @@ internal sealed class GrainConnection : ITransportConnection
     /// <inheritdoc/>
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken)
     {
-        var last = Task.CompletedTask;
         while (bytes.Length > 0)
         {
             await _calls.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (Volatile.Read(ref _isClosed))
                 throw new IOException("the connection is closed", _failure);
             int length = Math.Min(bytes.Length, ConnectionChunk.MostBytes);
-            last = SendAsync(new ConnectionChunk(++_lastNumber, bytes[..length].ToArray()));
+            _ = SendAsync(new ConnectionChunk(++_lastNumber, bytes[..length].ToArray()));
             bytes = bytes[length..];
         }
-        // A call costs more than many requests. So later ones gather during it, unless that would delay them noticeably.
-        if (_isNear)
-            await last.WaitAsync(s_maxGathering, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <inheritdoc/>
@@ -85,9 +79,7 @@ internal sealed class GrainConnection : ITransportConnection
         Interlocked.Increment(ref _pendingSends);
         try
         {
-            long began = Stopwatch.GetTimestamp();
             var response = await _grain.SendAsync(chunk).ConfigureAwait(false);
-            _isNear = Stopwatch.GetElapsedTime(began) < s_maxGathering;
             _calls.Release();
             // The grain accepts this call only after the first chunk.
             if (!Interlocked.Exchange(ref _isReceiving, true))
