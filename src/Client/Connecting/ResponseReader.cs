@@ -32,7 +32,6 @@ internal sealed class ResponseReader(
                     Process(frame, ref answered);
                 if (answered > 0)
                 {
-                    connection.Gathering?.EndAnswers();
                     inFlight.Release(answered);
                     requests.OnRoom(connection);
                 }
@@ -149,8 +148,6 @@ internal sealed class ResponseReader(
         context.LastZxid.Advance(header.Zxid);
         request.Zxid = header.Zxid;
         ClientDiagnostics.Answered(request, header.Error, _time);
-        if (connection.Gathering is { } gathering && request.IsWrite && inFlight.TryPeek(out _))
-            gathering.BeginAnswer();
         request.Answer(header.Error, ref reader);
         // The server closes the connection now. The next connection shows whether the session has ended.
         if (header.Error is ErrorCode.SessionExpired or ErrorCode.SessionMoved)

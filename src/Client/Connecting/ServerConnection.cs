@@ -54,16 +54,12 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
         var tcp = _transport as TcpConnection;
         tcp?.ReportTo(_heartbeat);
         _timers = tcp is null ? _time : context.Timers;
-        Gathering = context.Options.Transport is IClusterTransport ? new WriteGathering(TimeProvider.System) : null;
         _reader = new ResponseReader(this, _inFlight, tcp is null ? _heartbeat : null, requests, context);
     }
 
     internal ServerAddress Server { get; }
 
     internal Heartbeat Heartbeat => _heartbeat;
-
-    /// <summary>Null unless requests travel in grain calls.</summary>
-    internal WriteGathering? Gathering { get; }
 
     /// <summary>The attached session. On a read-only server it may be a temporary one, which is not the client's.</summary>
     internal ClientSession Session { get; }
@@ -174,17 +170,7 @@ internal sealed class ServerConnection : IThreadPoolWorkItem, IAsyncDisposable
     /// <summary>Begins the flush on this thread, so that no ping can overtake it.</summary>
     internal void FlushNow() => _ = FlushAsync();
 
-    void IThreadPoolWorkItem.Execute()
-    {
-        if (Gathering?.DelaysFlush(ThreadPool.PendingWorkItemCount > 0) != true)
-        {
-            FlushNow();
-            return;
-        }
-        // No timer is this short. The thread that continues the callers may need this processor.
-        Thread.Yield();
-        Flush();
-    }
+    void IThreadPoolWorkItem.Execute() => FlushNow();
 
     /// <summary>Reads responses and sends pings until the connection is closed.</summary>
     internal async Task RunAsync()
