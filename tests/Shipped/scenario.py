@@ -58,7 +58,7 @@ def scale() -> None:
 
     run(f"docker rm {schedulers.ON_HOST}")
     follow("down -v")
-    follow("restore -")
+    follow("restore - --database")
     follow(START)
     expect_equal("written", tool("get '/from console'"))
     expect(login != follow("/secrets/superuser"), "two installations have the same password")
@@ -116,6 +116,10 @@ def ensemble() -> None:
     expect_equal("written", tool("get '/from console'", "silo2"))
     follow("rebalance")
     follow("backup -")
+    follow("down -v")
+    follow("restore - --data-dir")
+    follow(START)
+    expect_equal("written", tool("get '/from console'", "silo3"))
 
 
 def start_release(variables: str = "") -> str:
@@ -152,12 +156,14 @@ def upgrade() -> None:
     check_console()
     check_exposure([8080, 11111])
 
+    first = run("docker compose exec silo1 cat /secrets/database")
     os.environ["COORDINATION_PASSWORD"] = "changed"
     follow("--wait database")
     run(f"printf '%s\\n' changed changed | {manual('psql').replace('exec', 'exec -T')}")
     del os.environ["COORDINATION_PASSWORD"]
     follow("--force-recreate")
     expect_equal("changed", read_variable("PGPASSWORD"))
+    expect_equal(first, run("docker compose exec silo1 cat /secrets/database.first"))
     restart_in_new_networks()
     expect_equal("kept", tool("get /released"))
 
