@@ -48,6 +48,9 @@ internal sealed class Replica(Guid identity, CoordinationState state, LogTail ta
     /// <summary>How many bytes of log were applied since the start.</summary>
     public long AppliedBytes => Volatile.Read(ref _appliedBytes);
 
+    /// <summary>How many bytes of log the start has applied to the checkpoint, before <see cref="AppliedBytes"/>.</summary>
+    public long ReplayedBytes { get; init; }
+
     /// <summary>A format level that the checkpoint has reached. Needs no lock.</summary>
     /// <remarks>Rows have digests only from this level on. An earlier version checks the checksums of many rows before it applies
     /// the entry that has raised the level, and would report damage. But it loads the checkpoint first.</remarks>

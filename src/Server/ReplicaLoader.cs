@@ -22,13 +22,15 @@ internal static class ReplicaLoader
         var loaded = await LoadAsync(checkpoint, loader, cancellationToken);
         var tail = new LogTail(loaded.Position, loaded.Zxid, loaded.Checksum);
         var results = new List<ChangeResult>();
+        long replayed = 0;
         await foreach (var row in log.ReadAsync(tail, cancellationToken))
         {
             Apply(state, row, results);
             tail = row.AsTail();
+            replayed += row.Body.Length;
         }
         state.Tree.EndLoad();
-        return new Replica(identity, state, tail) { CheckpointedLevel = loaded.FormatLevel };
+        return new Replica(identity, state, tail) { CheckpointedLevel = loaded.FormatLevel, ReplayedBytes = replayed };
     }
 
     private static async ValueTask<CheckpointState> LoadAsync(

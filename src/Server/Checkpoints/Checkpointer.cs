@@ -36,7 +36,7 @@ internal sealed partial class Checkpointer(
 
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
-    private readonly CheckpointLag _allowedLag = new(options, isShared: log is { IsShared: true, LeaderLink: null });
+    private readonly CheckpointLag _allowedLag = new(options, isShared: IsInDatabase(log));
     // The empty builder of the previous step.
     private CheckpointBuilder? _spare;
     private CheckpointState? _state;
@@ -48,7 +48,9 @@ internal sealed partial class Checkpointer(
     private long _position;
     // When the checkpoint began the step that it has not completed, including failed attempts; NoStep if there is none.
     private long _stepStarted = NoStep;
-    private long _foldedBytes;
+    // The applied bytes that the checkpoint contains. It begins below zero, or each restart would allow the whole lag again. The
+    // checkpoint in a database can belong to another silo, which counts its lag.
+    private long _foldedBytes = IsInDatabase(log) ? 0 : -replica.ReplayedBytes;
     private long _lastTrim;
     private int _pollsUntilShrink = PollsPerShrink;
     // So that the first check after a start trims what the previous incarnation has left.
@@ -115,6 +117,8 @@ internal sealed partial class Checkpointer(
             }
         }
     }
+
+    private static bool IsInDatabase(ILog log) => log is { IsShared: true, LeaderLink: null };
 
     private void ShrinkIfDue(CancellationToken cancellationToken)
     {

@@ -48,5 +48,23 @@ public sealed class LazyCheckpointTests : CheckpointTest
         await Wait.ForAsync(running);
     }
 
+    [Fact]
+    public async Task Lag_from_before_a_restart_counts_without_a_timer()
+    {
+        var options = new CheckpointOptions { PollInterval = _eager.PollInterval, MaxLagBytes = 4 * RowBytes };
+        await SetAsync(10);
+        await RestartAsync(null);
+        var stoppedClock = new PauseRecordingTimeProvider(options.PollInterval);
+        var checkpointer = new Checkpointer(
+            _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, stoppedClock, NullLogger<Checkpointer>.Instance);
+        Assert.InRange(checkpointer.LagBytes, 9 * RowBytes, 12 * RowBytes);
+
+        using var stopping = new CancellationTokenSource();
+        var running = Task.Run(() => checkpointer.RunAsync(stopping.Token));
+        await Wait.UntilAsync(() => checkpointer.LagBytes < RowBytes, "the checkpoint catches up");
+        await stopping.CancelAsync();
+        await Wait.ForAsync(running);
+    }
+
     private Task AppliedAsync() => Wait.UntilAsync(() => _silo.Replica.Tail.Position == TailPosition(), "the whole log is applied");
 }
