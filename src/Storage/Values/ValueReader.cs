@@ -48,7 +48,7 @@ internal sealed class ValueReader(SqliteDatabase database)
                 if (!name.StartsWith(state.Prefix, StringComparison.Ordinal))
                     throw Damaged(name, use.LastPosition, "belongs to another log");
                 if (FindFault(name, use.End) is { } fault)
-                    throw Damaged(name, use.LastPosition, fault);
+                    throw Damaged(name, FindFirstLost(name) ?? use.LastPosition, fault);
             }
         }
         finally
@@ -127,6 +127,11 @@ internal sealed class ValueReader(SqliteDatabase database)
             rows.Reset();
         }
     }
+
+    private long? FindFirstLost(string name) => ReadAll()
+        .Where(reference => reference.File == name && FindFault(name, reference.End) is not null)
+        .Select(static reference => (long?)reference.Position)
+        .FirstOrDefault();
 
     // Not with File.Exists, for which a file that cannot be examined is missing.
     private string? FindFault(string name, long end)

@@ -21,7 +21,8 @@ public sealed class ValueDamageTests : ValueLogTest
             File.WriteAllBytes(file, fault == "is truncated" ? File.ReadAllBytes(file)[..^1] : File.ReadAllBytes(Files[2]));
         string expected = $"{Path.GetFileName(file)} {fault}";
 
-        AssertDamage(expected, Record.Exception(() => AssertRows()));
+        var ofFirstRow = Record.Exception(() => AssertRows());
+        AssertDamage(expected, ofFirstRow);
         AssertDamage(expected, Record.Exception(() => new LogScan(Folder, Tail.Position).Step(default)));
         await CloseAsync();
         using (var stored = StoredFolder.Open(Root, default))
@@ -29,7 +30,7 @@ public sealed class ValueDamageTests : ValueLogTest
         string before = TempFolder.ContentOf(Root);
         var failure = await Record.ExceptionAsync(() => ReopenAsync(ValueFileOptions.Off));
         Assert.Equal(stopsStart, failure is not null);
-        AssertDamage(expected, failure ?? Record.Exception(() => Folder.MoveValuesBack()));
+        AssertDamage(ofFirstRow.Message, failure ?? Record.Exception(() => Folder.MoveValuesBack()));
         await CloseAsync();
         Assert.Equal(before, TempFolder.ContentOf(Root));
     }
