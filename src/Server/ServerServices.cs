@@ -24,7 +24,12 @@ internal static class ServerServices
         services.AddSingleton(replica).AddSingleton(tracker).AddSingleton(permission).AddSingleton<BackgroundTasks>();
         services.AddSingleton<CommitLoop>().AddSingleton<SiloWriter>().AddSingleton<QuotaLog>();
         services.AddSingleton<WriteAdmission>().AddSingleton<GrainAdmission>().AddSingleton<SlowedClients>();
-        services.AddSingleton<SessionAdmission>().AddSingleton<MemoryBudget>();
+        services.AddSingleton<SessionAdmission>();
+        services.AddSingleton(provider =>
+        {
+            tracker.Memory = ActivatorUtilities.CreateInstance<MemoryBudget>(provider);
+            return tracker.Memory;
+        });
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
         services.AddSingleton(static provider => provider.GetRequiredService<MemoryBudget>().LogReads);
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();

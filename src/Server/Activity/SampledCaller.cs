@@ -28,6 +28,9 @@ internal static class SampledCaller
         return (shown, SizeOf(shown));
     }
 
+    /// <summary>The memory that must be counted for logins that are kept whole. A session's own size includes usual ones.</summary>
+    public static int CountedBytesOf(Identity[] identities) => Math.Max(0, SizeOf(identities) - MaxUncountedBytes);
+
     private static Identity[] Shorten(IEnumerable<Identity> identities) =>
     [
         .. identities.Take(MaxIdentities)

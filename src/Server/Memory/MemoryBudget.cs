@@ -61,7 +61,7 @@ internal sealed class MemoryBudget
     /// </remarks>
     public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
 
-    /// <summary>What open connections, activations, admitted grain calls and samples need. No client should be disconnected for
+    /// <summary>What connections, logins, activations, admitted grain calls and samples need. No client should be disconnected for
     /// that, so it is not part of <see cref="Used"/>. It lowers the limit instead, like the tree.</summary>
     public long Overhead => Volatile.Read(ref _overhead);
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Coordination.Engine;
 using Coordination.Engine.Sessions;
+using Coordination.Server.Memory;
 
 namespace Coordination.Server.Sessions;
 
@@ -23,6 +24,10 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     private long _unclosedSince = Never;
     private int _waitingToSchedule;
     private volatile bool _isStopping;
+    private Action<long>? _countLogins;
+
+    /// <summary>Counts the logins of sessions. It is null while the tree is loaded, when no session has any.</summary>
+    public MemoryBudget? Memory { get; set; }
 
     /// <summary>How long another silo may serve a session after its client has attached it to this one. The session does not expire
     /// before that time and its timeout have passed. Zero where no other silo shares the log.</summary>
@@ -237,6 +242,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
             tracked = new TrackedSession(session.Id, session.AttachZxid, session.TimeoutMilliseconds, now)
             {
                 HandoverEnd = handoverEnd,
+                CountLogins = _countLogins ??= bytes => Memory?.AddOverhead(bytes),
             };
             _sessions[session.Id] = tracked;
         }

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Server.Activity;
 
 namespace Coordination.Server.Sessions;
 
@@ -24,9 +25,16 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
         set
         {
             lock (this)
+            {
+                int before = SampledCaller.CountedBytesOf(field ?? []);
                 field = IsRemoved ? null : value;
+                CountLogins?.Invoke(SampledCaller.CountedBytesOf(field ?? []) - before);
+            }
         }
     }
+
+    /// <summary>Receives each change of the bytes of <see cref="Identities"/>, under this session's lock.</summary>
+    public Action<long>? CountLogins { get; init; }
 
     /// <summary>The name of the session's last client; null if that has sent none to this silo.</summary>
     public string? ClientName { get; set; }

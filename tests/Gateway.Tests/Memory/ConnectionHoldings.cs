@@ -39,6 +39,7 @@ internal static class ConnectionHoldings
         ["replays"] = ReplayAsync,
         ["history"] = SearchHistoryAsync,
         ["samples of top"] = LeaveSamplesAsync,
+        ["logins"] = LogInAsync,
     };
 
     private static IEnumerable<string> ShareOf(MemoryLoad load, int client) =>
@@ -68,6 +69,17 @@ internal static class ConnectionHoldings
             await MemoryLoad.CallAsync(client, [Frames.GetData(0, load.PathOf(index))], ErrorCode.NoNode);
             await client.CallAsync(Frames.CloseSession(0));
         });
+    }
+
+    private static async Task LogInAsync(MemoryLoad load)
+    {
+        int length = Math.Min(Math.Max(load.Shape.Size, load.Shape.NameLength), MaxUserName);
+        for (int i = 0; i < Math.Max(10 * load.Shape.Clients, Math.Min(load.Shape.Count, 1000)); i++)
+        {
+            var client = await load.ConnectAsync();
+            await client.SendAsync(Frames.Auth("digest", $"{$"{i}".PadRight(length, 'u')}:password"));
+            await client.ExpectAsync(Frames.AuthXid);
+        }
     }
 
     private static Task CreateWithOwnAclsAsync(MemoryLoad load) => MemoryLoad.CallAsync(
