@@ -3,9 +3,11 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
+using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Transport;
 using Coordination.Storage;
-using Coordination.Storage.Backups;
 using Coordination.Storage.Sqlite;
+using JuteBuffer = Coordination.Protocol.JuteBuffer;
 
 namespace Coordination.Cluster.Tests.Disks.PowerCuts;
 
@@ -168,17 +170,30 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         await RestartAsync(hasValueFiles);
     }
 
-    // It fills the subfolder as CheckpointReceiver does, which needs a leader and a socket.
+    // The checkpoint ends with the first row. The transfer has two more, and an append brings the last.
     private void Transfer(StepKind kind)
     {
         var start = Tail;
-        var rows = AddRows(Small(), Small());
-        var committed = rows[0].AsTail();
-        Begin(kind, new FolderState(Tail, start.Position, _state.Term + 1, Vote: 2, committed.Position));
-        string subfolder = ReceiveCheckpoint(committed);
-        LogFile.Create(Path.Combine(subfolder, LogFile.Name), _folder.Files.Log.Incarnation, new LogStart(start, rows[0]));
-        var received = new ReceivedCheckpoint(committed, ScriptedFolder.Servers, subfolder);
-        Member.Write(new FolderWrite(received, committed, rows[1..], ScriptedFolder.StoredOf(_state)));
+        var rows = AddRows(Small(), Small(), Small(), Small());
+        Begin(kind, new FolderState(Tail, start.Position, _state.Term + 1, Vote: 2, rows[^2].Position));
+        string subfolder = ReceiveCheckpoint(rows[0].AsTail());
+        var files = _folder.Files;
+        var header = new TransferHeader(_state.Term, files.Log.Incarnation, files.TicketKey.ToArray(), start, FileLength: 0);
+        using var connection = ConnectionWith([.. rows[..^1].Select(FrameOf), WriteState]);
+        var received = TransferredFiles.ReceiveLog(connection, header, subfolder);
+        Member.Write(new FolderWrite(received, rows[^2].AsTail(), rows[^1..], ScriptedFolder.StoredOf(_state)));
+
+        static Action<JuteBuffer> FrameOf(LogRow row) => frame =>
+        {
+            frame.WriteBool(true);
+            MessageCodec.WriteRow(frame, row);
+        };
+
+        static void WriteState(JuteBuffer frame)
+        {
+            frame.WriteBool(false);
+            frame.WriteRaw(EnsembleJson.Encode(ScriptedFolder.Servers));
+        }
     }
 
     private string ReceiveCheckpoint(LogTail last)
@@ -186,11 +201,20 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         using var leader = new TemporaryDirectory();
         string sent = leader.Combine(CheckpointFile.Name);
         SqliteCheckpoint.Create(sent, _folder.Files.Log.Incarnation, StateAt(last), Genesis.Znodes());
+        byte[] content = File.ReadAllBytes(sent);
         string subfolder = ReceivedFolder.Create(Member.Files);
-        using var file = PrivateFiles.Open(Path.Combine(subfolder, CheckpointFile.Name), FileMode.CreateNew);
-        file.Write(File.ReadAllBytes(sent));
-        DiskSync.Flush(file);
+        using var connection = ConnectionWith([frame => frame.WriteRaw(content)]);
+        TransferredFiles.ReceiveFile(connection, Path.Combine(subfolder, CheckpointFile.Name), content.Length);
         return subfolder;
+    }
+
+    private static TransferConnection ConnectionWith(List<Action<JuteBuffer>> frames)
+    {
+        var sent = new MemoryStream();
+        var connection = new TransferConnection(new FrameStream(sent), CancellationToken.None);
+        frames.ForEach(connection.Write);
+        sent.Position = 0;
+        return connection;
     }
 
     private async Task RestartAsync(bool writesValueFiles)
