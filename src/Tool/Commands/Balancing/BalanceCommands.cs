@@ -168,8 +168,11 @@ internal static class BalanceCommands
                 server.After.ToString(CultureInfo.InvariantCulture));
         }
         table.Write();
-        if (mover is not null)
-            Messages.Hint($"Disconnected {mover.Disconnected} clients, of which {mover.Returned} found no silo with room.");
+        if (mover is null)
+            return;
+        Messages.Hint($"Connections closed so that their sessions continue on another silo: {mover.Disconnected}.");
+        if (mover.Returned > 0)
+            Messages.Hint($"Of these, {mover.Returned} found no silo with room.");
     }
 }
 
