@@ -63,6 +63,26 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
     }
 
     [Fact]
+    public async Task Backup_deletes_only_what_a_killed_one_has_left()
+    {
+        string file = _files.Combine("file");
+        var (abandoned, open, recent) = (TemporaryOf(file), TemporaryOf(file), TemporaryOf(file));
+        string[] kept = [open, recent, $"{file}.tmp", $"{file}.mine.tmp", TemporaryOf($"{file}.other")];
+        foreach (string each in kept.Append(abandoned))
+        {
+            await File.WriteAllTextAsync(each, "incomplete");
+            File.SetLastWriteTimeUtc(each, DateTime.UtcNow.AddMinutes(each == recent ? -50 : -70));
+        }
+        await using var writer = new FileStream(open, FileMode.Open, FileAccess.Write);
+
+        await BackupSilo.RunAsync(source.Silo.ConnectionString, "backup", file);
+
+        Assert.Equal(kept.Append(file).Order(), Directory.GetFiles(_files.Path).Order());
+
+        static string TemporaryOf(string target) => $"{target}.{Guid.NewGuid():N}.tmp";
+    }
+
+    [Fact]
     public async Task Verify_deletes_no_existing_files()
     {
         string file = _files.Combine("existing");

@@ -16,13 +16,13 @@ internal sealed class Progress(string unit) : IDisposable
 
     public long Count { get; private set; }
 
-    public void Add(long count = 1)
+    public void Add(long count = 1, string remark = "")
     {
         Count += count;
         if (!_isEnabled || Stopwatch.GetElapsedTime(_started) is var elapsed && elapsed < _next)
             return;
         _next = elapsed + s_interval;
-        string text = string.Create(CultureInfo.InvariantCulture, $"{Count:N0} {unit}");
+        string text = string.Create(CultureInfo.InvariantCulture, $"{Count:N0} {unit}{remark}");
         _length = Math.Max(_length, text.Length);
         Console.Error.Write('\r' + text.PadRight(_length));
     }

@@ -27,9 +27,8 @@ internal static class BackupTransfer
         {
             using var progress = new Progress("MB");
             var opening = BackupReader.OpenAsync(pipe.Reader.AsStream(), "the backup", cancellationToken, destination);
-            // After many writes, the server waits for its checkpoint first.
             while (await Task.WhenAny(opening, Task.Delay(s_refresh, CancellationToken.None)) != opening)
-                progress.Add(0);
+                progress.Add(0, " (after many writes, a backup first waits for the checkpoint)");
             backup = await opening;
             while (await backup.SkipAsync(cancellationToken))
                 progress.Add((backup.Position >> 20) - progress.Count);

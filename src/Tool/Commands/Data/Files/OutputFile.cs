@@ -39,7 +39,8 @@ internal sealed class OutputFile : IDisposable
         }
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = HasOldFile ? File.GetUnixFileMode(path) : NewMode;
-        _temporary = $"{_path}.{Guid.NewGuid():N}.tmp";
+        TemporaryFiles.DeleteAbandoned(_path);
+        _temporary = TemporaryFiles.NewPath(_path);
         Stream = LocalFiles.Try(
             $"cannot create {path} in {Path.GetDirectoryName(_path)}", () => new FileStream(_temporary, options));
     }
