@@ -79,8 +79,44 @@ public sealed class FillingDiskTests
                 Assert.True((await client.SetDataAsync("/large", RandomNumberGenerator.GetBytes(500_000))).IsOk);
             return (await client.ExistsAsync("/large")).Value.Version;
         }
-
-        static Task RunAsync(string program, params string[] arguments) =>
-            ClientProgram.RunAsync(new ProcessStartInfo(program, arguments), "mount", Wait.Timeout);
     }
+
+    [Fact]
+    public async Task Way_back_from_value_files_waits_for_room_while_the_silo_serves()
+    {
+        using var volume = new TemporaryDirectory();
+        await RunAsync("mount", "-t", "tmpfs", "-o", "size=200m", "none", volume.Path);
+        try
+        {
+            await using var silo = await SiloProcess.StartAsync(
+                new SiloOptions { Version = References.Silo, DataDirectory = volume.Combine("data") });
+            byte[] value = RandomNumberGenerator.GetBytes(900_000);
+            await using (var writer = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint))
+            {
+                for (int i = 0; i < 10; i++)
+                    Assert.True((await writer.CreateAsync($"/{i}", value)).IsOk);
+            }
+            await References.ExpectAsync(silo);
+            await silo.KillAsync();
+            string ballast = volume.Combine("ballast");
+            await File.WriteAllBytesAsync(ballast, new byte[new DriveInfo(volume.Path).AvailableFreeSpace - (30 << 20)]);
+
+            silo.Version = SiloVersion.Current;
+            await silo.StartAgainAsync();
+
+            await silo.ExpectOutputAsync("MB of free space, but needs 50 MB");
+            await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+            Assert.Equal(value, (await client.GetDataAsync("/9")).Value.Data);
+            Assert.True((await client.CreateAsync("/meanwhile", [1])).IsOk);
+            File.Delete(ballast);
+            await silo.ExpectOutputAsync("version 0.4.0 can open it");
+        }
+        finally
+        {
+            await RunAsync("umount", "--lazy", volume.Path);
+        }
+    }
+
+    private static Task RunAsync(string program, params string[] arguments) =>
+        ClientProgram.RunAsync(new ProcessStartInfo(program, arguments), "mount", Wait.Timeout);
 }

@@ -7,6 +7,18 @@ public sealed class ValueFilesOptionTests
     private const string Report = "needs no value files";
 
     [SiloFact(Timeout = 180_000)]
+    public async Task Silo_with_a_database_warns_and_serves()
+    {
+        await using var database = await PostgresServer.StartAsync();
+        await using var silo = await SiloProcess.StartAsync(
+            new SiloOptions { Arguments = ["--database", database.ConnectionString, "--value-files", "true"] });
+
+        await silo.ExpectOutputAsync("Ignoring --value-files");
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        Assert.True((await client.CreateAsync("/large", new byte[900_000])).IsOk);
+    }
+
+    [SiloFact(Timeout = 180_000)]
     public async Task Silo_suggests_value_files_uses_them_and_returns()
     {
         // Large enough for a value file on any disk.
