@@ -354,6 +354,10 @@ tests:
         values: 0 0 0 1x70
       - series: ensemble_damaged{job="coordination", instance="b"}
         values: 0 1x12
+      - series: diagnosis_finding{job="coordination", instance="b", cause="damaged"}
+        values: 0 1x12
+      - series: diagnosis_finding{job="coordination", instance="standalone", cause="damaged"}
+        values: 0 1x12
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 2m
@@ -363,6 +367,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="CoordinationRepaired", instance="a"}', value: 1}
           - {labels: '{alertname="CoordinationDamaged", instance="b"}', value: 1}
+          - {labels: '{alertname="CoordinationDamaged", instance="standalone"}', value: 1}
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 70m
         exp_samples: []

@@ -269,13 +269,17 @@ groups:
           description: "Check the network, the CPU load and the disks of its servers, or raise --election-timeout."
 
       - alert: CoordinationDamaged
-        expr: ensemble_damaged{job=~"coordination.*"} == 1
+        expr: >-
+          ensemble_damaged{job=~"coordination.*"} == 1
+          or max without (cause) (diagnosis_finding{job=~"coordination.*", cause="damaged"}) == 1
         for: 10m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has damaged data that is not repaired yet"
-          description: "Its log names the file. The repair needs the other servers: check them with `coordination ensemble status`."
+          description: >-
+            `coordination status` or its log names the file. A repair needs the other servers: check them with
+            `coordination ensemble status`. A standalone silo needs a new backup.
 
       - alert: CoordinationTreesDiffer
         expr: ensemble_digest_mismatch{job=~"coordination.*"} == 1

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Coordination.Testing.RawProtocol;
 using static Coordination.Tool.Tests.DataTesting;
 
 namespace Coordination.Tool.Tests;
@@ -10,7 +11,9 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
     private readonly TemporaryDirectory _files = new();
     private SiloProcess _silo = null!;
 
-    public async Task InitializeAsync() => _silo = await BackupSilo.StartProcessAsync();
+    private string[] ValueFiles => Directory.GetFiles(_silo.DataDirectory, "log.db-values-*");
+
+    public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
     {
@@ -18,14 +21,18 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         _files.Dispose();
     }
 
-    [Fact]
-    public async Task Data_folder_is_backed_up_while_its_silo_runs_and_after_a_kill()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Data_folder_is_backed_up_while_its_silo_runs_and_after_a_kill(bool hasReferences)
     {
+        await StartAsync(hasReferences);
         await CreateAsync(_silo.HostAndPort, "/a", "running"u8.ToArray());
         await CheckAsync("running");
         await using (var client = await ConnectAsync(_silo.HostAndPort))
             Assert.True((await client.SetDataAsync("/a", "killed"u8.ToArray())).IsOk);
         await _silo.KillAsync();
+        Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string[] before = Contents();
         await CheckAsync("killed");
         Assert.Equal(before, Contents());
@@ -50,9 +57,12 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         ];
     }
 
-    [Fact]
-    public async Task Later_writes_are_restored_from_the_log_of_a_stopped_silo()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Later_writes_are_restored_from_the_log_of_a_stopped_silo(bool hasReferences)
     {
+        await StartAsync(hasReferences);
         await CreateAsync(_silo.HostAndPort, "/kept");
         string file = _files.Combine("file");
         await BackupSilo.RunAsync(_silo.HostAndPort, "backup", file);
@@ -60,6 +70,7 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         string zxid = Zxid().Match(stat).Groups[1].Value;
         await DeleteAsync(_silo.HostAndPort, "/kept");
         await _silo.KillAsync();
+        Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string restored = _files.Combine("data");
         Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", restored, "--log", _silo.DataDirectory, "--until", zxid));
         await using var silo = await BackupSilo.StartInAsync(restored);
@@ -78,6 +89,39 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         Expect(1, run);
         Assert.Contains("the log of --log does not continue the backup", run.Error);
     }
+
+    [Fact]
+    public async Task Damaged_history_is_a_finding_and_a_new_backup_has_all_writes()
+    {
+        await StartAsync(hasReferences: true);
+        await CreateAsync(_silo.HostAndPort, "/a", "intact"u8.ToArray());
+        // A start verifies the first and the last rows, and a stop completes the checkpoint.
+        await CreateAsync(_silo.HostAndPort, [.. Enumerable.Range(0, 20).Select(static i => $"/later-{i}")]);
+        Assert.Equal(0, await _silo.TerminateAsync(Wait.Timeout));
+        string file = Assert.Single(ValueFiles);
+        byte[] content = await File.ReadAllBytesAsync(file);
+        content[content.AsSpan().IndexOf("intact"u8)] ^= 1;
+        await File.WriteAllBytesAsync(file, content);
+        await _silo.StartAgainAsync();
+
+        var history = await ToolRun.RunAsync(_silo.HostAndPort, ["history", "/a", .. BackupSilo.Superuser]);
+
+        Assert.NotEqual(0, history.ExitCode);
+        await Wait.UntilAsync(async () => (await FourLetterWord.AskAsync(_silo.ClientEndPoint, "diag", Wait.Timeout))
+            .Contains($"{Path.GetFileName(file)} does not match", StringComparison.Ordinal));
+        await BackupSilo.RunAsync(_silo.HostAndPort, "backup", _files.Combine("file"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"));
+        await using var restored = await BackupSilo.StartInAsync(_files.Combine("data"));
+        Assert.Equal("/a intact\n", await ReadAsync(restored.ConnectionString, "/a"));
+    }
+
+    private async Task StartAsync(bool hasReferences) => _silo = !hasReferences
+        ? await BackupSilo.StartProcessAsync()
+        : await SiloProcess.StartAsync(new SiloOptions
+        {
+            Arguments = [.. BackupSilo.Option, "--value-files", "true"],
+            Environment = new Dictionary<string, string> { ["COORDINATION_TEST_VALUE_FILES"] = $"{256 << 10}" },
+        });
 
     [GeneratedRegex("\"czxid\": \"(0x[0-9a-f]+)\"")]
     private static partial Regex Zxid();

@@ -2,6 +2,7 @@ using System.Net;
 using Coordination.Gateway;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
@@ -46,7 +47,8 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
         silo.AddReminders().Services.AddSingleton<IReminderTable, MemoryReminderTable>();
     }
 
-    public override void AddServices(IServiceCollection services) => services.AddSessionsOnFullDisk().AddSingleton<ModeHealth>();
+    public override void AddServices(IServiceCollection services) =>
+        services.AddSessionsOnFullDisk().AddSingleton<ModeHealth>().AddChecks<DamageChecks>();
 
     public override Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) =>
         Task.FromResult<ClusterView>(new StandaloneView(state.Replica.Identity));

@@ -46,6 +46,9 @@ internal sealed class LogReader : IDisposable
 
     public ValueReader Values { get; }
 
+    /// <summary>Receives the damaged rows that this reader meets.</summary>
+    public KnownDamage? Damage { get; init; }
+
     public LogTail ReadTail()
     {
         try
@@ -200,6 +203,11 @@ internal sealed class LogReader : IDisposable
                 bytes += row.Body.Length;
                 after = row.AsTail();
             }
+        }
+        catch (LogCorruptException failure) when (DiskDamage.IsCauseOf(failure))
+        {
+            Damage?.Add(after.Position + 1, failure.Message);
+            throw;
         }
         finally
         {

@@ -16,6 +16,7 @@ internal sealed class SqliteLog : ILog, IValueFileStore
     private readonly string _path;
     private readonly FailureLatch _latch = new();
     private readonly KnownRows _known = new();
+    private readonly KnownDamage _damage = new();
     private readonly Lock _appendGate = new();
     private readonly LogAppender _appender;
     private readonly Lock _tailGate = new();
@@ -50,6 +51,9 @@ internal sealed class SqliteLog : ILog, IValueFileStore
     public bool IsShared => false;
 
     public bool IsWritable => _isWritable;
+
+    /// <summary>Describes a damaged row that a read has met, and that is not trimmed yet; null if there is none.</summary>
+    public string? Damage => _damage.Cause;
 
     public bool AllowsReferences => _appender.Values.AllowsReferences;
 
@@ -150,6 +154,7 @@ internal sealed class SqliteLog : ILog, IValueFileStore
                 ThrowIfUnusable();
                 _appender.Trim(last);
             }
+            _damage.Trim(last.Position);
             return ValueTask.FromResult(last.Position < firstKept - 1);
         }
         finally
@@ -339,7 +344,8 @@ internal sealed class SqliteLog : ILog, IValueFileStore
             Interlocked.Exchange(ref _spareReader, null)?.Dispose();
     }
 
-    private LogReader OpenReader() => new(SqliteDatabase.Open(_path, SqliteAccess.Read, ReaderCacheKilobytes), _known);
+    private LogReader OpenReader() =>
+        new(SqliteDatabase.Open(_path, SqliteAccess.Read, ReaderCacheKilobytes), _known) { Damage = _damage };
 
     private void Close()
     {

@@ -36,6 +36,22 @@ public sealed class ValueDamageTests : ValueLogTest
     }
 
     [Fact]
+    public async Task Damage_is_known_until_its_row_is_trimmed()
+    {
+        await FillAsync(3);
+        AssertRows();
+        Assert.Null(Log.Damage);
+        File.Delete(Files[1]);
+
+        var failure = Assert.Throws<LogCorruptException>(() => AssertRows());
+
+        await TrimAsync(5);
+        Assert.Equal(failure.Message, Log.Damage);
+        await TrimAsync(9);
+        Assert.Null(Log.Damage);
+    }
+
+    [Fact]
     public async Task Damaged_last_body_is_not_taken_for_an_interrupted_append()
     {
         await FillAsync(2);
