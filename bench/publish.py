@@ -120,10 +120,7 @@ def format_figures(record: list[Line], table: str) -> str:
     return f"{textwrap.fill(caption, LINE_LENGTH)}\n\n{format_table(heading, rows)}" if rows else ""
 
 
-def format_block(record: list[Line], name: str, current: str) -> str:
-    # A record of compare.py has only the comparison of the modes. The other blocks then keep their text, which names its source.
-    if "build" not in record[0] and name in ("run", *TABLES):
-        return current
+def format_block(record: list[Line], name: str) -> str:
     if name == "run":
         return format_run(record[0])
     if name == "losses":
@@ -151,7 +148,7 @@ def publish(only_check: bool) -> None:
     if failed := [line for line in record if "row" in line and line["figures"] is None]:
         sys.exit(f"{RECORD.name} has a failed measurement: {failed[0]}")
     texts = {
-        PAGE: BLOCK.sub(lambda block: block[1] + format_block(record, block[2], block[3]) + block[4], PAGE.read_text("utf-8")),
+        PAGE: BLOCK.sub(lambda block: block[1] + format_block(record, block[2]) + block[4], PAGE.read_text("utf-8")),
         CHART: draw_ratios(read_ratios(record, "zones"), [*MODES.values()]),
         **{readme: format_readme(record, readme.read_text("utf-8")) for readme in READMES}}
     for file, text in texts.items():
