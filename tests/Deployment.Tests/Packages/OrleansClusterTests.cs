@@ -67,12 +67,12 @@ public sealed class OrleansClusterTests(PackedLibraries packages, ITestOutputHel
             if (isKill)
                 await cluster.KillAsync(copy);
             else
-                cluster[copy].Freeze();
+                cluster.Send(copy, UnixSignal.Stop);
             await (fault < 2 ? cluster.VerifyProgressAsync([.. All.Except([copy])]) : Task.Delay(random.Next(3000)));
             if (isKill)
                 cluster.Start(copy);
             else
-                cluster[copy].Resume();
+                cluster.Send(copy, UnixSignal.Continue);
             await cluster.VerifyProgressAsync(All);
         }
 

@@ -57,6 +57,13 @@ internal sealed partial class SampleCluster : IAsyncDisposable
         }
     }
 
+    /// <remarks>Orleans can end a copy some seconds after its last pause, so the copy may need a restart first.</remarks>
+    public void Send(int copy, int signal)
+    {
+        Supervise();
+        this[copy].Send(signal);
+    }
+
     public Task KillAsync(params int[] copies) => Task.WhenAll(copies.Select(copy => Release(copy).KillAsync()));
 
     public Task StopAsync(params int[] copies) => Task.WhenAll(copies.Select(async copy =>
