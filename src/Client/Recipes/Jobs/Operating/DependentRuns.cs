@@ -82,9 +82,7 @@ internal sealed class DependentRuns(
         var request = new RunRequest(first, last, true);
         if (readSchedule(state.Schedule) is { } schedule)
             return request.OnTicksOf(schedule);
-        var ticks = job.Results.Where(static result => result.Run == 0).Select(static result => (result.FirstTick, result.Tick))
-            .Concat(state.Running.Where(entry => job.Job.Control.RunOf(entry.Tick).Number == 0)
-                .Select(static entry => (FirstTick: entry.Tick, entry.Tick))).Order().ToList();
+        var ticks = job.ScheduledTicks.Order().ToList();
         var inside = ticks.FindAll(one => one.FirstTick <= last && one.Tick >= first);
         if (!ticks.Exists(one => one.FirstTick <= first) || inside.Exists(one => one.FirstTick < first || one.Tick > last))
             return request;

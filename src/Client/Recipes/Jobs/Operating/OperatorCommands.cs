@@ -15,6 +15,11 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
 
     internal IReadOnlyList<JobResult> Results => results;
 
+    /// <summary>The ticks of the schedule that run or have a kept result. Skipped ticks can share an entry.</summary>
+    internal IEnumerable<(DateTimeOffset FirstTick, DateTimeOffset Tick)> ScheduledTicks =>
+        results.Where(static result => result.Run == 0).Select(static result => (result.FirstTick, result.Tick)).Concat(
+            State.Running.Where(entry => job.Control.RunOf(entry.Tick).Number == 0).Select(static one => (one.Tick, one.Tick)));
+
     private JobState State => job.State!;
 
     private JobControl Control => job.Control.For(State, job.Record);
@@ -134,7 +139,8 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
     {
         if (!results.Any(result => result.Run == 0 && result.Tick == tick) || job.Record.At(tick) is not { } range)
             return results.LastOrDefault(one => one.Tick == tick && one is { NextTick: not null, IsMark: false })?.NextTick;
-        return results.Where(result => result.Run == 0 && result.FirstTick > tick).Select(static result => result.FirstTick)
+        // The range can go beyond a tick that has no result yet: a requested run has covered that tick, and equal states merge.
+        return ScheduledTicks.Select(static one => one.FirstTick).Append(State.Frontier).Where(later => later > tick)
             .Append(range.Until).Min();
     }
 
