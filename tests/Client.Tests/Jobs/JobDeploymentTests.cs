@@ -44,6 +44,33 @@ public sealed class JobDeploymentTests(Servers servers) : JobTest(servers)
         Assert.DoesNotContain(status.Periods, static period => period.State == TickState.Dropped);
     }
 
+    [Fact]
+    public async Task Tick_that_has_moved_twice_serves_and_reruns_its_dependent()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var slow = new ShiftedClock("00:30");
+        var options = new DistributedJobOptions { TimeProvider = slow };
+        var extract = new DistributedJobController(client, Sibling("extract"));
+        await using (await StartOtherAsync(client, "extract", options, null, _atOne))
+        {
+            slow.Set("12:00");
+            await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Last is not null);
+        }
+        await using (await StartOtherAsync(client, "extract", options, null, CronSchedule.Parse("0 3 * * *")))
+            await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Next == At("2026-01-02 03:00"));
+        await using var atFive = await StartOtherAsync(client, "extract", options, null, CronSchedule.Parse("0 5 * * *"));
+        await Wait.UntilAsync(async () => (await extract.GetStatusAsync()).Next == At("2026-01-02 05:00"));
+
+        Clock.Set("12:00");
+        await using var report = await StartAsync(client, Dependent, null, CronSchedule.Parse("0 1,2 * * *"));
+        Clock.Set("2026-01-02 01:00");
+        await WaitsAsync(client, "tick 2026-01-02 05:00");
+        slow.Set("2026-01-02 05:00");
+        await ExpectAsync(client, "01:00 Succeeded");
+        await extract.RunAgainWithDependentsAsync(At("2026-01-02 05:00"), JobPath[..JobPath.LastIndexOf('/')]);
+        await ExpectAsync(client, "01:00 Succeeded", "01:00 Succeeded");
+    }
+
     [Theory]
     [InlineData(MissedTickPolicy.RunLatest)]
     [InlineData(MissedTickPolicy.RunAll)]

@@ -119,11 +119,12 @@ internal sealed class JobDependencies(DistributedJob job, JobInputs inputs, Cycl
         return obstacle;
     }
 
-    // The extract of 02:01 can serve the daily report of 02:00, but tomorrow's daily extract cannot.
+    // The extract of 02:01 can serve the daily report of 02:00, but tomorrow's daily extract cannot. A tick that a new schedule has
+    // moved serves all dependents, also if it has moved again and is now later than their next tick.
     private Replacement? FindReplacement(JobSnapshot other, DateTimeOffset time, DateTimeOffset tick) =>
         other.Record.At(time) is { Replacement: { } replacement } range
         && (replacement.Tick > time || range.RemovedTick <= other.State!.Cursor)
-        && replacement.Next <= job.Unbounded.EndOf(tick)
+        && (range.ForeignTick is not null || replacement.Next <= job.Unbounded.EndOf(tick))
         && !other.Control.Requests.Any(request => request.First <= time && time < other.EndOf(request))
             ? replacement
             : null;

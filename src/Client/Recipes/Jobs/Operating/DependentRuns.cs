@@ -48,6 +48,21 @@ internal sealed class DependentRuns(
         return true;
     }
 
+    // The replacement of a tick that has moved twice lies in the range of its second move.
+    private static List<TickRange> FindReplaced(TickRecord record, DateTimeOffset from, DateTimeOffset until)
+    {
+        List<TickRange> replaced = [.. ReplacedIn(from, until)];
+        for (int index = 0; index < replaced.Count; index++)
+        {
+            if (replaced[index] is { ForeignTick: not null } moved)
+                replaced = [.. replaced.Union(ReplacedIn(moved.From, moved.Until))];
+        }
+        return replaced;
+
+        IEnumerable<TickRange> ReplacedIn(DateTimeOffset first, DateTimeOffset end) =>
+            record.Ranges.Where(one => one.Replacement is { } by && first <= by.Tick && by.Tick < end);
+    }
+
     private IEnumerable<RunRequest> Affected(OperatorCommands dependent, OperatorCommands source, RunRequest run)
     {
         var until = run.Until ?? readSchedule(source.Job.State!.Schedule)?.EndOf(run.Last) ?? throw new InvalidOperationException(
@@ -55,8 +70,7 @@ internal sealed class DependentRuns(
             + "here; use 'coordination job rerun --dependents', or fill each job");
         if (TicksIn(dependent, run.First, until) is { } direct)
             yield return direct;
-        var replaced = source.Job.Record.Ranges.Where(one => one.Replacement is { } by && run.First <= by.Tick && by.Tick < until);
-        foreach (var range in replaced)
+        foreach (var range in FindReplaced(source.Job.Record, run.First, until))
         {
             if (TicksIn(dependent, range.From, range.Until) is not { } served)
                 continue;
