@@ -7,7 +7,8 @@ internal sealed class SlotTurn(ICoordinationClient client, string path)
     private const string Prefix = "turn-";
 
     private readonly string _name = $"{Prefix}{Guid.NewGuid():n}-";
-    private bool _mayExist;
+    // The path of a place that may exist. It lacks its number if the response to the creation was lost.
+    private string? _place;
     private bool _isRejected;
 
     /// <summary>Returns whether one of the free slots is for this client. Otherwise the client gets a place.</summary>
@@ -20,13 +21,13 @@ internal sealed class SlotTurn(ICoordinationClient client, string path)
         int place = turns.FindIndex(IsOwn);
         if (place >= 0 || turns.Count < free)
             return place < free;
-        _mayExist = true;
+        _place = $"{path}/{_name}";
         try
         {
             // A place that the client could not delete would block a slot, so the transaction also needs that permission.
-            await client.BeginTransaction().Create($"{path}/{_name}").Delete($"{path}/{_name}")
-                .Create($"{path}/{_name}", options: CreateOptions.EphemeralSequential).CommitAsync(cancellationToken)
-                .ConfigureAwait(false);
+            var results = await client.BeginTransaction().Create(_place).Delete(_place)
+                .Create(_place, options: CreateOptions.EphemeralSequential).CommitAsync(cancellationToken).ConfigureAwait(false);
+            _place = ((CreateResult)results[^1]).Path;
             return false;
         }
         catch (TransactionFailedException failure) when (!Retry.IsTransient(failure))
@@ -37,20 +38,23 @@ internal sealed class SlotTurn(ICoordinationClient client, string path)
         }
     }
 
-    /// <summary>Deletes the place in the background.</summary>
+    /// <summary>Deletes the place in the background. A place that stays would block a slot, so an error is logged.</summary>
     internal void Leave()
     {
-        if (_mayExist)
-            EphemeralNode.Abandon(Attempts.PersistAsync(client, DeleteAsync, CancellationToken.None));
+        if (_place is null)
+            return;
+        var releasing = EphemeralNode.ReleaseAsync(client, _place, DeleteAsync, Timeout.InfiniteTimeSpan, CancellationToken.None);
+        EphemeralNode.Abandon(releasing);
     }
 
     private bool IsOwn(string name) => name.StartsWith(_name, StringComparison.Ordinal);
 
     // The response to a creation may have been lost.
-    private async Task DeleteAsync()
+    private async Task DeleteAsync(CancellationToken cancellationToken)
     {
-        await client.SyncAsync(path).ConfigureAwait(false);
-        foreach (string name in (await client.GetChildrenAsync(path).ConfigureAwait(false)).Names.Where(IsOwn))
-            await client.DeleteAsync($"{path}/{name}").ConfigureAwait(false);
+        await client.SyncAsync(path, cancellationToken).ConfigureAwait(false);
+        var children = await client.GetChildrenAsync(path, cancellationToken).ConfigureAwait(false);
+        foreach (string name in children.Names.Where(IsOwn))
+            await client.DeleteAsync($"{path}/{name}", cancellationToken: cancellationToken).ConfigureAwait(false);
     }
 }

@@ -99,6 +99,22 @@ internal static class LockRows
             Prepare = static trial => new DistributedJob(trial.Observer, $"{trial.Path}/first", new OneTick())
                 .RunTickAsync(DateTimeOffset.UtcNow, static (_, _) => Task.CompletedTask),
         },
+        // The row above needs a place only if its callers happen to overlap.
+        new("place among those who wait for a slot", "DistributedJob.RunNowAsync", static async (trial, _) =>
+        {
+            var turn = new SlotTurn(trial.Client, trial.Path);
+            try
+            {
+                Assert.False(await Attempts.RunAsync(trial.Client, () => turn.TryAsync(0, static _ => { }, default), default));
+            }
+            finally
+            {
+                turn.Leave();
+            }
+        })
+        {
+            Prepare = static async trial => await trial.Observer.EnsurePathAsync(trial.Path),
+        },
         new("operator", string.Join(' ', "Pause Resume RunNow RunAgain Fill Cancel GetStatus GetResults".Split(' ')
                 .Select(static name => $"DistributedJobController.{name}Async")),
             static async (trial, _) =>
