@@ -3,7 +3,7 @@ using static Coordination.Client.Tests.Jobs.ShiftedClock;
 
 namespace Coordination.Client.Tests.Jobs;
 
-/// <summary>Commands in states that need exact times, which the running clock of the other tests cannot give.</summary>
+/// <summary>The time that the command of an operator covers, in given states of a job.</summary>
 public sealed class OperatorCommandTests
 {
     // A requested run has covered the hour from 02:00, and its success has merged with that of 01:00.
@@ -14,7 +14,7 @@ public sealed class OperatorCommandTests
     {
         var tick = At("01:00");
         var next = At("02:00");
-        var result = new JobResult { Tick = tick, FirstTick = tick, Outcome = JobOutcome.Succeeded, Attempts = 1, Finished = tick };
+        var result = SuccessOf(tick);
         var state = hasNextStarted
             ? new JobState("job", "hourly", next, At("03:00"), [new(next, "claim", "owner", next, 1, 0, TimeSpan.Zero)], result)
             : new JobState("job", "hourly", tick, next, [], result);
@@ -24,5 +24,30 @@ public sealed class OperatorCommandTests
         Assert.Equal(next, commands.RerunOf(tick).Until);
         Assert.Equal(next, Assert.Single(commands.Force(tick).Control.Requests).Until);
         Assert.Equal(next, Assert.Single(commands.Mark(tick, null, null, At("02:30")).Results).NextTick);
+    }
+
+    [Theory]
+    [InlineData("01:00", "01:00")]
+    [InlineData("02:00", "04:00")]
+    public void Rerun_of_the_last_tick_of_an_ended_job_includes_all_later_dependents(string tick, string lastMail)
+    {
+        OperatorCommands[] jobs = [Hourly("/extract", 4, At("05:00")), Hourly("/report", 2, null), Hourly("/mail", 4, At("05:00"))];
+        var dependents = jobs.Zip(jobs[1..]).ToLookup(static pair => pair.First.Path, static pair => pair.Second.Path);
+        var runs = new DependentRuns(jobs, dependents, static _ => JobSchedule.Every(TimeSpan.FromHours(1)));
+
+        var mail = Assert.Single(runs.Plan(jobs[0].RerunOf(At(tick)))["/mail"]);
+
+        Assert.Equal((At(tick), At(lastMail)), (mail.First, mail.Last));
+    }
+
+    private static JobResult SuccessOf(DateTimeOffset tick) =>
+        new() { Tick = tick, FirstTick = tick, Outcome = JobOutcome.Succeeded, Attempts = 1, Finished = tick };
+
+    private static OperatorCommands Hourly(string path, int ticks, DateTimeOffset? next)
+    {
+        JobResult[] results = [.. Enumerable.Range(1, ticks).Select(static hour => SuccessOf(At("00:00").AddHours(hour)))];
+        var state = new JobState("job", "hourly", results[^1].Tick, next, [], results[^1]);
+        var record = TickRecord.Empty with { Ranges = [new TickRange(results[0].Tick, state.Frontier, TickState.Succeeded)] };
+        return new OperatorCommands(path, new JobSnapshot(state, default, null, []) { Record = record }, results);
     }
 }

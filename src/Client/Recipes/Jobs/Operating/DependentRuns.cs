@@ -94,9 +94,15 @@ internal sealed class DependentRuns(
         if (first > last)
             return null;
         var request = new RunRequest(first, last, true);
-        if (readSchedule(state.Schedule) is { } schedule)
-            return request.OnTicksOf(schedule);
         var ticks = job.ScheduledTicks.Order().ToList();
+        if (readSchedule(state.Schedule) is { } schedule)
+        {
+            if (request.OnTicksOf(schedule) is not { } exact)
+                return null;
+            // The description of a schedule lacks EndAt. The last tick of a job that has ended covers all later time.
+            bool hasLastTick = state.Next is null && !ticks.Exists(one => one.Tick >= exact.Until);
+            return hasLastTick ? exact with { Until = state.Frontier } : exact;
+        }
         var inside = ticks.FindAll(one => one.FirstTick <= last && one.Tick >= first);
         if (!ticks.Exists(one => one.FirstTick <= first) || inside.Exists(one => one.FirstTick < first || one.Tick > last))
             return request;
