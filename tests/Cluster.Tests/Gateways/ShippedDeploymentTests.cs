@@ -70,6 +70,7 @@ public sealed class ShippedDeploymentTests(ITestOutputHelper output) : IAsyncLif
     [Fact]
     [Trait("Length", "release")]
     [Trait("Part", "schedulers")]
+    [Trait("Runs", "alone")]
     public async Task Five_silos_serve_200_sessions_of_20_schedulers_with_50_database_connections()
     {
         var database = await PostgresServer.StartAsync();
