@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Coordination.Gateway.Tests.Wire;
 
 namespace Coordination.Gateway.Tests;
@@ -16,6 +17,9 @@ public abstract class RunningSilo(SiloOptions options) : IAsyncLifetime
 
     public IPEndPoint EndPoint => Process.ClientEndPoint;
 
+    /// <summary>Matches the errors that the tests cause on purpose; null for none.</summary>
+    protected virtual string? InjectedError => null;
+
     public virtual async Task InitializeAsync() => _process = await SiloProcess.StartAsync(options);
 
     public async Task DisposeAsync()
@@ -26,7 +30,7 @@ public abstract class RunningSilo(SiloOptions options) : IAsyncLifetime
         string output = _process.Output;
         await _process.DisposeAsync();
         Assert.False(hasExited, $"the silo has exited:\n{output}");
-        Assert.DoesNotContain("fail: ", output);
+        Assert.DoesNotContain("fail: ", InjectedError is null ? output : Regex.Replace(output, $"fail: .*{InjectedError}", ""));
         Assert.DoesNotContain("crit: ", output);
     }
 
