@@ -1,4 +1,5 @@
 using Coordination.Inspection.Trees;
+using Coordination.WebConsole.Servers;
 
 namespace Coordination.WebConsole.Reading;
 
@@ -13,13 +14,21 @@ public sealed record ListedZnode(string Name, Stat? Stat);
 /// <param name="Notes">What the list lacks.</param>
 public sealed record ChildList(IReadOnlyList<ListedZnode> Znodes, bool HasMore, IReadOnlyList<string> Notes)
 {
+    // While a Stat is read: the name and the path in UTF-16, and the request on both sides.
+    private const int MemoryPerCharacter = 6;
+
     internal static async Task<ChildList> ReadAsync(ConsoleRequest request, string after, string search, int max)
     {
         var client = await request.GetClientAsync();
-        var names = await request.Server.ListChildrenAsync(request, after, search, max + 1);
-        var znodes = await ReadAhead.SelectAsync(names.Take(max), ReadStatAsync)
+        var children = request.Server.ListChildrenAsync(request, after, search);
+        var (names, hasMore) = await NamePages.TakeAsync(children, static name => name, max, request.Token);
+        long characters = names.Sum(static name => name.Length) + (ReadAhead.MaxInFlight * request.Path.Length);
+        var memory = request.Http.Features.Get<IResponseMemory>();
+        memory?.Hold(MemoryPerCharacter * characters);
+        var znodes = await ReadAhead.SelectAsync(names, ReadStatAsync)
             .Select(static read => new ListedZnode(read.Item, read.Result)).ToListAsync(request.Token);
-        return new ChildList(znodes, names.Count > max, []);
+        memory?.Hold(-MemoryPerCharacter * characters);
+        return new ChildList(znodes, hasMore, []);
 
         Task<Stat?> ReadStatAsync(string name) =>
             PermittedReads.OrAsync(null, () => client.ExistsAsync(Paths.Child(request.Path, name), request.Token).AsTask());
@@ -29,9 +38,10 @@ public sealed record ChildList(IReadOnlyList<ListedZnode> Znodes, bool HasMore, 
     {
         var scan = new TreeScan(request);
         int prefix = Paths.Child(request.Path, "").Length;
-        var found = await scan.ReadAsync(request.Path)
+        var matches = scan.ReadAsync(request.Path)
             .Where(znode => znode.Depth > 0 && znode.Name.Contains(search, StringComparison.OrdinalIgnoreCase))
-            .Select(znode => new ListedZnode(znode.Path[prefix..], znode.Stat)).Take(max + 1).ToListAsync(request.Token);
-        return new ChildList([.. found.Take(max)], found.Count > max, scan.Notes);
+            .Select(znode => new ListedZnode(znode.Path[prefix..], znode.Stat));
+        var (found, hasMore) = await NamePages.TakeAsync(matches, static znode => znode.Name, max, request.Token);
+        return new ChildList(found, hasMore, scan.Notes);
     }
 }

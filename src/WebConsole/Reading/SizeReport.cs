@@ -37,7 +37,8 @@ public sealed record SizeReport(SubtreeSize Total, IReadOnlyList<SubtreeSize> La
         EndChild();
         var children = largest.UnorderedItems.Select(static item => item.Element)
             .OrderByDescending(static size => size.MemoryBytes).ThenBy(static size => size.Path, StringComparer.Ordinal);
-        return new SizeReport(total.For(request.Path), [.. children], scan.Notes);
+        var page = await NamePages.TakeAsync(children.ToAsyncEnumerable(), static size => size.Path, MaxChildren, request.Token);
+        return new SizeReport(total.For(request.Path), page.Items, scan.Notes);
 
         void EndChild()
         {

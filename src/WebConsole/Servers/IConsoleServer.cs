@@ -30,14 +30,14 @@ internal interface IConsoleServer
     /// <summary>Lists a znode and everything below it, as <see cref="TreeReader"/> does without data.</summary>
     IAsyncEnumerable<TreeZnode> ReadTreeAsync(ConsoleRequest request, string root);
 
-    /// <summary>Lists, in order, the names of the first children after a name that contain a text in any case.</summary>
-    Task<List<string>> ListChildrenAsync(ConsoleRequest request, string after, string search, int max);
+    /// <summary>Lists, in order, the names of the children after a name that contain a text in any case.</summary>
+    IAsyncEnumerable<string> ListChildrenAsync(ConsoleRequest request, string after, string search);
 
     /// <summary>Lists the sessions. Counting their ephemeral znodes can be left out, since it may need a scan.</summary>
     Task<SessionList> ReadSessionsAsync(ConsoleRequest request, bool withEphemerals);
 
-    /// <summary>Lists the first ephemeral znodes of a session.</summary>
-    Task<List<string>> ListEphemeralsAsync(ConsoleRequest request, long session, int max);
+    /// <summary>Lists the ephemeral znodes of a session.</summary>
+    IAsyncEnumerable<string> ListEphemeralsAsync(ConsoleRequest request, long session);
 
     Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken);
 

@@ -35,7 +35,7 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
             yield return znode;
     }
 
-    public async Task<List<string>> ListChildrenAsync(ConsoleRequest request, string after, string search, int max)
+    public async IAsyncEnumerable<string> ListChildrenAsync(ConsoleRequest request, string after, string search)
     {
         var client = await request.GetClientAsync();
         var stat = await client.ExistsAsync(request.Path, request.Token) ?? throw new NoNodeException("exists", request.Path);
@@ -48,11 +48,11 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
             _lastList = list = new SortedNames((client, request.Path, children.Stat.Pzxid, children.Stat.Aversion), names);
         }
         int index = Array.BinarySearch(list.Names, after, StringComparer.Ordinal);
-        return
-        [
-            .. list.Names.Skip(index < 0 ? ~index : index + 1)
-                .Where(name => name.Contains(search, StringComparison.OrdinalIgnoreCase)).Take(max),
-        ];
+        foreach (string name in list.Names.Skip(index < 0 ? ~index : index + 1))
+        {
+            if (name.Contains(search, StringComparison.OrdinalIgnoreCase))
+                yield return name;
+        }
     }
 
     public async Task<SessionList> ReadSessionsAsync(ConsoleRequest request, bool withEphemerals)
@@ -83,9 +83,9 @@ internal sealed class RemoteServer(RemoteUsers users, ServerQueries queries, int
         }
     }
 
-    public async Task<List<string>> ListEphemeralsAsync(ConsoleRequest request, long session, int max) =>
-        await new TreeScan(request).ReadAsync("/").Where(znode => znode.Stat?.EphemeralOwner == session)
-            .Select(static znode => znode.Path).Take(max).ToListAsync(request.Token);
+    public IAsyncEnumerable<string> ListEphemeralsAsync(ConsoleRequest request, long session) =>
+        new TreeScan(request).ReadAsync("/").Where(znode => znode.Stat?.EphemeralOwner == session)
+            .Select(static znode => znode.Path);
 
     public async Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken)
     {

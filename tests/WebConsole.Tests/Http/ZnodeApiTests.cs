@@ -111,6 +111,26 @@ public sealed class ZnodeApiTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Lists_end_after_a_million_characters_of_names()
+    {
+        var (api, root, client) = await BeginAsync();
+        string[] names = [.. Enumerable.Range(100, 260).Select(static number => $"{number}".PadRight(4000, 'x'))];
+        foreach (string name in names)
+            await client.CreateAsync($"{root}/{name}", "", CreateOptions.Ephemeral);
+
+        var first = await api.GetAsync($"children{root}?limit=1000");
+        var second = await api.GetAsync($"children{root}?limit=1000&after={first["next"]}");
+        var session = await api.GetAsync($"/session?id={client.Session}");
+        foreach (string name in names)
+            await client.DeleteAsync($"{root}/{name}");
+
+        Assert.Equal(names[..250], first.Json["children"]!.AsArray().Select(static child => (string)child!["name"]!));
+        Assert.Equal(names[250..], second.Json["children"]!.AsArray().Select(static child => (string)child!["name"]!));
+        Assert.Null(second["next"]);
+        Assert.Matches("Only the first [0-9]+ are shown", session.Text);
+    }
+
+    [Fact]
     public async Task Recursive_delete_above_the_limit_deletes_nothing()
     {
         var (api, root, client) = await BeginAsync();

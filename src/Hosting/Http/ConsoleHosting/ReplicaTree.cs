@@ -39,22 +39,17 @@ internal sealed class ReplicaTree(Replica replica)
         }
     }
 
-    public List<string> ListChildren(string path, Identity[] reader, string after, string search, int max)
+    public IEnumerable<string> ListChildren(string path, Identity[] reader, string after, string search)
     {
-        var names = new List<string>();
         char[] buffer = [];
         foreach (var child in Open(path, reader).Children.After(Encoding.UTF8.GetBytes(after)))
         {
             if (buffer.Length < child.Name.Length)
                 buffer = new char[2 * child.Name.Length];
             var name = buffer.AsSpan(0, Encoding.UTF8.GetChars(child.Name, buffer));
-            if (!name.Contains(search, StringComparison.OrdinalIgnoreCase))
-                continue;
-            names.Add(name.ToString());
-            if (names.Count == max)
-                break;
+            if (name.Contains(search, StringComparison.OrdinalIgnoreCase))
+                yield return name.ToString();
         }
-        return names;
     }
 
     private (Stat Stat, ZnodeChildren.Snapshot Children) Open(string path, Identity[] reader)

@@ -65,14 +65,14 @@ internal sealed class SiloServer : IConsoleServer
     public IAsyncEnumerable<TreeZnode> ReadTreeAsync(ConsoleRequest request, string root) =>
         _tree.Walk(root, IdentitiesOf(request), request.Token).ToAsyncEnumerable();
 
-    public Task<List<string>> ListChildrenAsync(ConsoleRequest request, string after, string search, int max) =>
-        Task.FromResult(_tree.ListChildren(request.Path, IdentitiesOf(request), after, search, max));
+    public IAsyncEnumerable<string> ListChildrenAsync(ConsoleRequest request, string after, string search) =>
+        _tree.ListChildren(request.Path, IdentitiesOf(request), after, search).ToAsyncEnumerable();
 
     public Task<SessionList> ReadSessionsAsync(ConsoleRequest request, bool withEphemerals) =>
         _reports.ReadSessionsAsync(request.Token);
 
-    public Task<List<string>> ListEphemeralsAsync(ConsoleRequest request, long session, int max) =>
-        Task.FromResult(_services.GetRequiredService<ServerListings>().EphemeralsOf(session).Take(max).ToList());
+    public IAsyncEnumerable<string> ListEphemeralsAsync(ConsoleRequest request, long session) =>
+        _services.GetRequiredService<ServerListings>().EphemeralsOf(session).ToAsyncEnumerable();
 
     public Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken) =>
         _reports.ReadClusterAsync(cancellationToken);
