@@ -29,6 +29,7 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         new Dictionary<byte[], Deletion>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
     private readonly PathLengths _lengths = new();
+    private readonly ClientKeys _clients = new();
 
     // The time of the oldest change that any open deletion includes.
     private long _oldestTime;
@@ -67,22 +68,24 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async Task<SplitDeletion?> FindAroundAsync(long zxid, IEnumerable<string> roots, CancellationToken cancellationToken)
     {
-        var paths = roots.Select(Encoding.UTF8.GetBytes).ToHashSet(ByteSequenceComparer.Instance)
-            .GetAlternateLookup<ReadOnlySpan<byte>>();
-        if (paths.Set.Count == 0)
+        // Only the first deletion of a path after the zxid can have begun before it. The keys are the caller's strings, because
+        // the paths can have 64 MB.
+        var found = roots.Distinct().ToDictionary(static root => root, static Deletion? (_) => null);
+        if (found.Count == 0)
             return null;
-        // Only the first deletion of a path after the zxid can have begun before it.
-        var found = new Dictionary<string, Deletion>();
         var tail = await log.ReadTailAsync(cancellationToken);
         await SearchAsync(HistoryCursor.EndOf(tail.Position), zxid, Visit, cancellationToken);
-        return found.Where(one => one.Value.Start <= zxid).Select(static one => new SplitDeletion(one.Key, one.Value.Start))
+        return found.Where(one => one.Value?.Start <= zxid).Select(static one => new SplitDeletion(one.Key, one.Value!.Start))
             .MinBy(static deletion => deletion.Start);
 
         void Visit(LoggedChange logged)
         {
-            var path = logged.Change.Path.Span;
-            if (!Extend(logged) && logged.Header.Zxid > zxid && IsRequestedDeletion(logged) && paths.Contains(path))
-                found[Encoding.UTF8.GetString(path)] = Open(logged);
+            bool isIncluded = Extend(logged);
+            if (isIncluded || logged.Header.Zxid <= zxid || !IsRequestedDeletion(logged))
+                return;
+            string path = Encoding.UTF8.GetString(logged.Change.Path.Span);
+            if (found.ContainsKey(path))
+                found[path] = Open(logged);
         }
     }
 
@@ -121,7 +124,7 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
     {
         _oldestTime = logged.Header.Time;
         var path = logged.Change.Path.Span;
-        var deletion = new Deletion(logged, FindInnermost(path));
+        var deletion = new Deletion(logged, FindInnermost(path), _clients);
         _lengths.Add(path);
         _open.Dictionary.Add(deletion.Root, deletion);
         return deletion;
@@ -180,10 +183,9 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
         return isIncluded;
     }
 
-    private sealed class Deletion(LoggedChange last, Deletion? outer)
+    private sealed class Deletion(LoggedChange last, Deletion? outer, ClientKeys clients)
     {
-        private readonly Origin? _client = OriginOf(last);
-        private readonly byte[] _encodedClient = last.Origin.ToArray();
+        private readonly UInt128? _client = clients.Of(last.Origin);
         private long _session = last.SessionId;
         private long _time = last.Header.Time;
         // Whether another session has written in the subtree just before the start.
@@ -221,12 +223,8 @@ internal sealed class DeletionSearch(ILog log, Replica replica, long maxCost)
             return true;
         }
 
-        private static Origin? OriginOf(in LoggedChange logged) => logged.Origin.IsEmpty ? null : Origin.Decode(logged.Origin);
-
         private bool HasSession(in LoggedChange logged) => _session != 0 && logged.SessionId == _session;
 
-        private bool HasClient(in LoggedChange logged) => _client is { IsService: false }
-            && (logged.Origin.Span.SequenceEqual(_encodedClient) || (OriginOf(logged) is { IsService: false } other
-                && other.Address == _client.Address && other.Identities.SequenceEqual(_client.Identities)));
+        private bool HasClient(in LoggedChange logged) => _client is not null && clients.Of(logged.Origin) == _client;
     }
 }

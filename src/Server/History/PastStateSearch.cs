@@ -13,12 +13,18 @@ internal sealed class PastStateSearch(
     ILog log, Replica replica, PastScope scope, long zxid, HistoryLimits limits, LogReadRoom.Lease lease)
 {
     private const int ZnodeOverhead = 192;
+    // The objects of a znode in the result, and in the search for a deletion around the zxid.
+    private const int ResultOverhead = 224;
+    // A decoded ACL with short entries needs five times the bytes that it has in the log.
+    private const int OverheadPerAclByte = 4;
 
     private readonly Dictionary<byte[], PastZnodeDraft>.AlternateLookup<ReadOnlySpan<byte>> _drafts =
         new Dictionary<byte[], PastZnodeDraft>(ByteSequenceComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
     private readonly PastAccess _access = new(log, replica, scope, limits.ChangeCost, lease);
     private readonly GrowingReservation _reservation = new(lease);
     private long _bytes;
+    // Memory that does not count for the limit of a search.
+    private long _overhead;
     private int _incomplete;
 
     // The position of the oldest row with an entry after the zxid.
@@ -45,7 +51,7 @@ internal sealed class PastStateSearch(
                 cancellationToken.ThrowIfCancellationRequested();
                 foreach (var change in rowChanges.Read(row, before, out hasMore))
                 {
-                    await _reservation.GrowToAsync(_bytes + MaxGrowthBy(change.Change), cancellationToken);
+                    await _reservation.GrowToAsync(_bytes + _overhead + MaxGrowthBy(change.Change), cancellationToken);
                     Add(change);
                     before = change.Cursor.Index;
                 }
@@ -84,13 +90,17 @@ internal sealed class PastStateSearch(
         }
         else if (wasIncomplete)
         {
-            _bytes += draft!.Complete(logged.Change);
+            int kept = draft!.Complete(logged.Change);
+            _bytes += kept;
+            _overhead += OverheadPerAclByte * Math.Min(kept, logged.Change.Acl.Length);
         }
         _incomplete += (draft is { IsComplete: false } ? 1 : 0) - (wasIncomplete ? 1 : 0);
     }
 
     private async Task<PastState> DecideAsync(CancellationToken cancellationToken)
     {
+        _overhead += _drafts.Dictionary.Keys.Sum(static path => (sizeof(char) * (long)path.Length) + ResultOverhead);
+        await _reservation.GrowToAsync(_bytes + _overhead, cancellationToken);
         var znodes = new List<PastZnode>();
         var gaps = PastGaps.None;
         foreach (var (path, draft) in _drafts.Dictionary)
@@ -107,6 +117,8 @@ internal sealed class PastStateSearch(
             else if (!draft.WasEphemeral)
                 gaps |= await GapOfAsync(path, draft, visibility, cancellationToken);
         }
+        // The search for a deletion uses the room of the drafts. It can run on this stack, which would keep them alive.
+        _drafts.Dictionary.Clear();
         znodes.Sort(static (one, other) => string.CompareOrdinal(one.Path, other.Path));
         return new PastState(znodes, gaps);
     }

@@ -49,6 +49,41 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     public Task Counters_count_as_state(int count, int nameLength) =>
         CompareGrowthAsync("counters", GrainHoldings.CreateCountersAsync, new LoadShape(count, Size: 0, nameLength, Clients: 1));
 
+    [SiloTheory(Timeout = 600_000)]
+    [InlineData("history", "path")]
+    [InlineData("HTTP responses", "path")]
+    public async Task Reads_count_what_they_hold_before_their_responses(string row, string growth)
+    {
+        long countedBefore = await silo.WaitUntilSteadyAsync();
+        long heapBefore = await silo.MeasureHeapAsync();
+        await using var load = await MemoryLoad.StartAsync(silo, s_shapes[growth]);
+        var work = HoldUntilSteadyAsync();
+        long[] peaks = await Task.WhenAll(FindPeakAsync(silo.ReadCountedAsync, work), FindPeakAsync(silo.MeasureHeapAsync, work));
+        await work;
+        long counted = peaks[0] - countedBefore;
+        long grown = peaks[1] - heapBefore;
+        string figures = $"the heap has grown by up to {grown >> 10} kB, and up to {counted >> 10} kB were counted";
+        output.WriteLine(figures);
+        Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+
+        async Task HoldUntilSteadyAsync()
+        {
+            await s_rows[row](load);
+            await silo.WaitUntilSteadyAsync();
+        }
+    }
+
+    private static async Task<long> FindPeakAsync(Func<Task<long>> measure, Task work)
+    {
+        long peak = 0;
+        while (!work.IsCompleted)
+        {
+            peak = Math.Max(peak, await measure());
+            await Task.Delay(100);
+        }
+        return peak;
+    }
+
     // Returns the figures from before the load.
     private async Task<(long Counted, long Heap)> CompareGrowthAsync(string name, Func<MemoryLoad, Task> hold, LoadShape shape)
     {
