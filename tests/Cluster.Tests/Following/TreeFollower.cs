@@ -78,6 +78,8 @@ internal sealed class TreeFollower(IReadOnlyList<IPEndPoint> silos, string top, 
                 continue;
             Story.Tell(ofZxid);
             ofZxid.Clear();
+            // The limit is for one zxid: a follower whose silo is never killed can keep its connection for the whole test.
+            timeout.CancelAfter(2 * s_maxWait);
             left--;
         }
     }
