@@ -13,6 +13,9 @@ internal sealed class ConfigurationLog(string path, ILoggerFactory? loggerFactor
     private volatile ILogger? _logger = loggerFactory?.CreateLogger<CoordinationConfigurationProvider>();
     private volatile string[] _denied = [];
 
+    /// <summary>The paths of the last call of <see cref="Denied"/>.</summary>
+    internal string[] Unreadable => _denied;
+
     /// <summary>Changes from standard error to the application's log, and repeats there what is still unreadable.</summary>
     internal void Adopt(ILoggerFactory loggers)
     {

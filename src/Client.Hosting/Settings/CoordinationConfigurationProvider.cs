@@ -10,6 +10,7 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
 
     private readonly CoordinationConfigurationSource _source;
     private volatile SettingsLoop _loop;
+    private int _loads;
 
     internal CoordinationConfigurationProvider(CoordinationConfigurationSource source)
     {
@@ -23,7 +24,19 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
 
     internal bool HasOwnClient => _source.Target is not null;
 
-    public override bool TryGet(string key, out string? value) => _loop.Keys.TryGet(key, out value);
+    /// <summary>The root of the configuration.</summary>
+    internal string Path => _source.Path;
+
+    internal SettingsSnapshot Snapshot => _loop.Keys.Current;
+
+    /// <summary>How often the configuration has loaded all its providers. Most of them do not report such a load.</summary>
+    internal int Loads => Volatile.Read(ref _loads);
+
+    public override bool TryGet(string key, out string? value)
+    {
+        LiveSection.Answer(this, key);
+        return _loop.Keys.TryGet(key, out value);
+    }
 
     public override void Set(string key, string? value) => _loop.Keys.Set(key, value);
 
@@ -32,6 +45,7 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
 
     public override void Load()
     {
+        Interlocked.Increment(ref _loads);
         try
         {
             // Loading configuration is synchronous. The wait is limited, and blocks no thread of the client.

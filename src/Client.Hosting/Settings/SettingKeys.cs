@@ -11,7 +11,9 @@ internal sealed class SettingKeys(string root)
     private readonly Lock _gate = new();
     // Keys ignore case, and a name can contain a colon, so several znodes can have one key. The last that was written wins.
     private readonly Dictionary<string, List<(string Path, string Value)>> _znodes = new(s_keys);
-    private volatile Snapshot _current = new(ImmutableDictionary.Create<string, string?>(s_keys));
+    private volatile SettingsSnapshot _current = new(ImmutableDictionary.Create<string, string?>(s_keys), null, new([]));
+
+    internal SettingsSnapshot Current => _current;
 
     internal bool TryGet(string key, out string? value) => _current.Values.TryGetValue(key, out value);
 
@@ -24,14 +26,20 @@ internal sealed class SettingKeys(string root)
     internal void Set(string key, string? value)
     {
         lock (_gate)
-            _current = new Snapshot(_current.Values.SetItem(key, value));
+            _current = new SettingsSnapshot(_current.Values.SetItem(key, value), _current.Unreadable, _current.Change.Append([key]));
     }
 
     /// <summary>Shows the values of some znodes at once. Null removes a value.</summary>
-    internal void Apply(IReadOnlyDictionary<string, string?> changes)
+    /// <param name="changes">The values by their paths.</param>
+    /// <param name="unreadable">The paths of all znodes that the client may not read.</param>
+    /// <returns>Whether this is the first load, or anything has changed.</returns>
+    internal bool Apply(IReadOnlyDictionary<string, string?> changes, params string[] unreadable)
     {
+        string[] hidden = [.. unreadable.Select(path => path == root ? "" : KeyOf(path)).Order(StringComparer.Ordinal)];
         lock (_gate)
         {
+            if (changes.Count == 0 && _current.Unreadable is { } earlier && earlier.SequenceEqual(hidden))
+                return false;
             var values = _current.Values.ToBuilder();
             foreach (var (path, text) in changes)
             {
@@ -41,7 +49,8 @@ internal sealed class SettingKeys(string root)
                 if (_znodes.TryGetValue(key, out var znodes))
                     values[znodes.Select(znode => KeyOf(znode.Path)).Min(StringComparer.Ordinal)!] = znodes[^1].Value;
             }
-            _current = new Snapshot(values.ToImmutable());
+            _current = new SettingsSnapshot(values.ToImmutable(), hidden, _current.Change.Append([.. changes.Keys.Select(KeyOf)]));
+            return true;
         }
     }
 
@@ -58,24 +67,5 @@ internal sealed class SettingKeys(string root)
             _znodes.Remove(key);
         else
             _znodes[key] = znodes;
-    }
-
-    private sealed class Snapshot(ImmutableDictionary<string, string?> values)
-    {
-        internal ImmutableDictionary<string, string?> Values { get; } = values;
-
-        /// <summary>The names after each prefix. Binding lists each section, so a search of all keys would be quadratic.</summary>
-        internal Lazy<ILookup<string, string>> Children { get; } =
-            new(() => values.Keys.SelectMany(Split).ToLookup(static part => part.Prefix, static part => part.Name, s_keys));
-
-        private static IEnumerable<(string Prefix, string Name)> Split(string key)
-        {
-            int start = 0;
-            foreach (string name in key.Split(ConfigurationPath.KeyDelimiter))
-            {
-                yield return (key[..start], name);
-                start += name.Length + 1;
-            }
-        }
     }
 }

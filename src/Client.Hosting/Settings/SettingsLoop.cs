@@ -106,11 +106,9 @@ internal sealed class SettingsLoop : IDisposable
     private void Publish(IReadOnlyDictionary<string, string?> changes)
     {
         (_failures, _reported) = (0, null);
-        if (changes.Count > 0)
-        {
-            Keys.Apply(changes);
+        bool hasChanged = Keys.Apply(changes, _log.Unreadable);
+        if (hasChanged)
             _reload();
-        }
         _loaded.TrySetResult();
     }
 }
