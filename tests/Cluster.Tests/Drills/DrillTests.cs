@@ -24,26 +24,29 @@ public sealed class DrillTests(ITestOutputHelper output)
     private const string DataFolder = "/var/lib/private/coordination";
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Ensemble_is_restored_in_six_steps(bool hasReferences)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Ensemble_is_restored_by_the_numbered_steps(bool hasReferences, bool doCopiesFail)
     {
-        string[] steps = Regex.Split(await DocumentationPage.ReadBlockAsync(Page, "# 1."), @"(?m)^# \d\..*\n")[1..];
-        Assert.Equal(6, steps.Length);
+        var steps = await ReadStepsAsync();
         using var site = new SecuredSite();
         await using var ensemble = await EnsembleCluster.StartAsync(site.Options.WithReferences(hasReferences));
         foreach (var silo in ensemble.Silos)
             silo.Version = silo.Version.With("--no-founding", "true");
-        var disaster = await LoseAllAsync(site, ensemble);
+        var disaster = await LoseAllAsync(site, ensemble, doCopiesFail);
         await References.ExpectAsync(ensemble.Silos);
         var log = ReadLog(ensemble);
 
-        // The test takes the place of systemd in the steps 1 and 5. BackupProgramTests run step 3 with S3.
+        // The test takes the place of systemd in the steps 1 and 7, and of SSH. BackupProgramTests run step 4 with S3.
         foreach (var silo in ensemble.Silos)
-            await RunAsync(site, steps[1].Replace(DataFolder, silo.DataDirectory));
-        string report = await RunAsync(site, steps[3].Replace(DataFolder, ensemble.FolderOf(1)).Replace("root:", "\"$(id -u)\""));
+            await RunAsync(site, steps[3].Replace(DataFolder, silo.DataDirectory));
+        string addFiles = steps[5].Replace("scp OLD-SERVER:/var/lib/coordination-backups", "cp disks/*");
+        if (doCopiesFail)
+            await RunAsync(site, $"bash -c '{addFiles}'");
+        string report = await RunAsync(site, steps[6].Replace(DataFolder, ensemble.FolderOf(1)).Replace("root:", "\"$(id -u)\""));
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.StartAgainAsync()));
-        await Wait.UntilAsync(async () => (await site.RunAsync(steps[5])).ExitCode == 0, () => ensemble.Output);
+        await Wait.UntilAsync(async () => (await site.RunAsync(steps[8])).ExitCode == 0, () => ensemble.Output);
         await CheckAsync(site, ensemble, disaster, log, report);
     }
 
@@ -56,7 +59,7 @@ public sealed class DrillTests(ITestOutputHelper output)
         List<LogRow> log;
         await using (var lost = await PostgresCluster.StartAsync(options))
         {
-            disaster = await LoseAllAsync(site, lost);
+            disaster = await LoseAllAsync(site, lost, doCopiesFail: false);
             await using var store = await StoreReader.OpenDatabaseAsync(lost.Database.ConnectionString, lost.Name, default);
             log = await store.Log.ReadAsync(default, default).ToListAsync();
         }
@@ -68,7 +71,18 @@ public sealed class DrillTests(ITestOutputHelper output)
         await CheckAsync(site, cluster, disaster, log, report);
     }
 
-    private static async Task<Disaster> LoseAllAsync(SecuredSite site, ITestCluster cluster)
+    // The commands of the steps, by their numbers.
+    private static async Task<Dictionary<int, string>> ReadStepsAsync()
+    {
+        string page = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, Page));
+        string[] steps = Regex.Split(page, @"(?m)^\*\*(?=\d\. )")[1..];
+        Assert.Equal("12345678", string.Concat(steps.Select(static step => step[0])));
+        return steps.ToDictionary(
+            static step => step[0] - '0', static step => DocumentationPage.BlocksOf(step).FirstOrDefault().Code);
+    }
+
+    // If the copies fail at the end, the folders for backups survive.
+    private static async Task<Disaster> LoseAllAsync(SecuredSite site, ITestCluster cluster, bool doCopiesFail)
     {
         Assert.Empty(Directory.GetFiles(site.Files.Combine("backups")));
         await using var client = await site.ConnectAsync();
@@ -84,10 +98,13 @@ public sealed class DrillTests(ITestOutputHelper output)
         }
         // At another silo than the leader, so that its opening is forwarded.
         await using var session = await cluster.ConnectAsync((await cluster.FindLeaderAsync() + 1) % cluster.Silos.Count);
-        await load.ContinueAsync(2 * SecuredSite.Interval);
+        if (doCopiesFail)
+            File.Delete(site.Files.Combine("copy"));
+        await load.ContinueAsync((doCopiesFail ? 3 : 2) * SecuredSite.Interval);
         long timestamp = Stopwatch.GetTimestamp();
         await Task.WhenAll(cluster.Silos.Select(static silo => silo.KillAsync()));
-        Directory.Delete(site.Files.Combine("disks"), recursive: true);
+        if (!doCopiesFail)
+            Directory.Delete(site.Files.Combine("disks"), recursive: true);
         return new Disaster(timestamp, load, new() { SessionId = session.SessionId, Password = session.Password });
     }
 
