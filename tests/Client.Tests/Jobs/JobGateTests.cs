@@ -47,6 +47,7 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         await job.PauseAsync();
         Assert.Empty((await job.GetStatusAsync()).Waiting);
         await job.ResumeAsync();
+        await WaitsAsync(client, "03:00:00Z of", "which has failed");
         await job.CancelAsync();
         await ExpectAsync(client, "01:00 Succeeded", "02:00 Skipped", "03:00 Skipped");
         Assert.Single(Started);

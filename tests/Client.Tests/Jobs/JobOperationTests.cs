@@ -180,10 +180,10 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
             await Wait.AssertPendingAsync(running.Task);
             Assert.Equal(attempts, Started.Count);
         }
-        // Version 0.2.0 keeps only these properties when it writes the znode.
+        // Released versions keep only these properties when they write the znode, except the dates, which they may change.
         using var state = System.Text.Json.JsonDocument.Parse((await client.GetDataAsync(JobPath)).Data);
         Assert.Equal(
-            "type schedule cursor next running last tick claim owner started attempt takeovers takeoverDelay".Split(' '),
+            "type schedule cursor next running last dates tick claim owner started attempt takeovers takeoverDelay".Split(' '),
             state.RootElement.EnumerateObject().Concat(state.RootElement.GetProperty("running")[0].EnumerateObject())
                 .Select(static property => property.Name));
         Clock.Set("01:45");
@@ -261,8 +261,10 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         var log = new RecordedLog();
         await using (await StartAsync(client, options with { Logger = log }))
             await Wait.UntilAsync(() => log.Warnings.Any(static line => line.EndsWith("no future tick", StringComparison.Ordinal)));
-        await using var extended = await StartAsync(client, options with { EndAt = At("04:59") });
-        await ExpectAsync(client, "02:00 Succeeded", "03:00 Succeeded", "04:00 Succeeded");
+        await using var extended = await StartAsync(client, options with { EndAt = At("06:59") });
+        await Wait.UntilAsync(async () => (await new DistributedJobController(client, JobPath).GetStatusAsync()).Next is not null);
+        Clock.Set("06:00");
+        await ExpectAsync(client, "02:00 Succeeded", "03:00 Succeeded", "06:00 Succeeded");
     }
 
     [Fact]

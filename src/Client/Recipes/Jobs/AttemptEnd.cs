@@ -32,7 +32,7 @@ internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool foll
 
     private static JobResult[] Overlapped(DistributedJob job, JobState state, OpenRun run, DateTimeOffset now) =>
         job.Options.Overlap == OverlapPolicy.Skip && run.Number == 0 && !state.IsRemoved
-        && job.Schedule.Next(state.Cursor) is { } first && first <= now
-            ? [JobPlanner.Skipped(first, job.Schedule.Latest(first, now), now, "an earlier tick was running")]
+        && state.Due(job.Schedule).Next(state.Cursor) is { } first && first <= now
+            ? [JobPlanner.Skipped(first, state.Due(job.Schedule).Latest(first, now), now, "an earlier tick was running")]
             : [];
 }

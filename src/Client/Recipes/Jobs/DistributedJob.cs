@@ -29,7 +29,8 @@ public sealed class DistributedJob
         if (Options.StartAt > Options.EndAt)
             throw new ArgumentException($"the job {Path} ends before it starts", nameof(options));
         Unbounded = schedule;
-        Schedule = schedule.Between(Options.StartAt, Options.EndAt);
+        Dates = new JobDates(Options.StartAt, Options.EndAt);
+        Schedule = schedule.Between(Dates.StartAt, Dates.EndAt);
         DependencyPaths = [.. Options.DependsOn.Select(name => PathOf(Path[..Path.LastIndexOf('/')], name)).Distinct()];
         if (DependencyPaths.Contains(Path))
             throw new ArgumentException($"the job {Path} depends on itself", nameof(options));
@@ -49,6 +50,8 @@ public sealed class DistributedJob
 
     /// <summary>The schedule without the start and end dates.</summary>
     internal JobSchedule Unbounded { get; }
+
+    internal JobDates Dates { get; }
 
     internal JobPolicy Policy { get; }
 
@@ -132,6 +135,7 @@ public sealed class DistributedJob
             await Task.WhenAll(runs).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
             stoppingToken.ThrowIfCancellationRequested();
+            claimer.HandOver();
             throw;
         }
         finally

@@ -116,7 +116,8 @@ internal sealed record OpenRun(
     internal static OpenRun Scheduled(DateTimeOffset tick) => new(tick, 0, 0, null, null, false);
 }
 
-/// <summary>A tick that waits for a dependency or a slot. It does not count as missed meanwhile.</summary>
+/// <summary>A tick that waits for a dependency or a slot. It does not count as missed meanwhile; see
+/// <see cref="DueWaits"/>.</summary>
 /// <param name="Tick">The tick.</param>
 /// <param name="Reason">What it waits for, in words.</param>
 /// <param name="Dependency">The job that it waits for; null for a slot.</param>
@@ -124,9 +125,11 @@ internal sealed record OpenRun(
 /// <param name="Met">Released instances require the list, and keep the dependencies that have succeeded in it.</param>
 /// <param name="NextTick">The tick after it; null if there is none.</param>
 /// <param name="IsCancelled">Whether an operator has cancelled the tick.</param>
+/// <param name="HasWaiters">Whether each instance that waits has a <see cref="WaiterNode"/>. Released instances have none, and
+/// remove this property.</param>
 internal sealed record TickWait(
     DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, IReadOnlyList<string> Met, DateTimeOffset? NextTick,
-    bool IsCancelled);
+    bool IsCancelled, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false);
 
 /// <summary>The times between two bounds, without them.</summary>
 internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before);

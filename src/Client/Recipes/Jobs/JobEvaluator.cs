@@ -32,6 +32,11 @@ internal static class JobEvaluator
     {
         var job = instance.Job;
         var snapshot = inputs.Job;
+        if (inputs.HasWaiter != true && DueWaits.AreInDoubt(instance, snapshot, now))
+        {
+            return inputs.HasWaiter is null
+                ? new JobStep.ReadWaiters() : new SchedulePlanner(instance).PlanEndOfWaits(snapshot, now);
+        }
         var cycles = new CycleSearch(instance, inputs);
         var dependencies = new JobDependencies(job, inputs, cycles);
         JobPlanner planner = instance.Request is { } only ? new SingleTickPlanner(instance, only) : new SchedulePlanner(instance);
@@ -57,11 +62,11 @@ internal static class JobEvaluator
                 return candidate.Skip(snapshot.State!, $"it waited for {unmet.Reason}");
             var tick = candidate.Entry.Tick;
             if ((unmet ?? inputs.Slots?.Obstacle) is { } obstacle)
-                waits.Add(WaitFor(job, obstacle, tick));
+                waits.Add(WaitFor(instance, snapshot.State!, obstacle, tick));
             else if (start is null)
                 start = candidate.Start with { Slot = inputs.Slots?.Free };
             else if (snapshot.Control.WaitOf(tick) is not null)
-                waits.Add(WaitFor(job, new Obstacle("another run of this job"), tick));
+                waits.Add(WaitFor(instance, snapshot.State!, new Obstacle("another run of this job"), tick));
         }
         waits = [.. waits.DistinctBy(static wait => wait.Tick).Where(wait => wait.Tick != start?.Claim!.Tick)];
         var write = start ?? new JobStep.Write(snapshot.State!, snapshot.Control, []);
@@ -69,8 +74,9 @@ internal static class JobEvaluator
         return ReferenceEquals(write.Control, snapshot.Control) ? choice with { Waits = waits } : write;
     }
 
-    private static TickWait WaitFor(DistributedJob job, Obstacle obstacle, DateTimeOffset tick) =>
-        new(tick, obstacle.Reason, obstacle.Dependency, obstacle.IsStuck, [], job.Schedule.Next(tick), IsCancelled: false);
+    private static TickWait WaitFor(JobInstance instance, JobState state, Obstacle obstacle, DateTimeOffset tick) => new(
+        tick, obstacle.Reason, obstacle.Dependency, obstacle.IsStuck, [], state.Due(instance.Job.Schedule).Next(tick),
+        IsCancelled: false, HasWaiters: instance.Request is null);
 
     private static JobControl Record(JobInstance instance, JobStep.Write write, TickRecord record, List<TickWait> waits)
     {

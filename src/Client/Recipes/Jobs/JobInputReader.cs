@@ -50,6 +50,10 @@ internal sealed class JobInputReader
                 case JobStep.ReadSlots:
                     inputs.Slots = await FindSlotAsync(cancellationToken).ConfigureAwait(false);
                     break;
+                case JobStep.ReadWaiters:
+                    inputs.HasWaiter = await WaiterNode.AnyAsync(_job.Client, _job.Path, WaiterNode.MaxAge, cancellationToken)
+                        .ConfigureAwait(false);
+                    break;
                 case var step:
                     if (step is JobStep.Choose && inputs.Slots is null)
                         LeaveLines();

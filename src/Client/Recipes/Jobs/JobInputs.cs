@@ -13,6 +13,9 @@ internal sealed class JobInputs(string path, JobSnapshot job)
     /// <summary>Those of further jobs, for the <see cref="CycleSearch"/>. They are not watched.</summary>
     internal Dictionary<string, DatedControl> Controls { get; } = [];
 
+    /// <summary>Whether the job has a <see cref="WaiterNode"/>; null until that is read.</summary>
+    internal bool? HasWaiter { get; set; }
+
     /// <summary>Null until the slots are read.</summary>
     internal (FreeSlot? Free, Obstacle? Obstacle)? Slots { get; set; }
 }

@@ -23,6 +23,10 @@ internal sealed record JobInstance(DistributedJob Job, TickRequest? Request = nu
     /// <summary>Whether the requested tick has ended, so that only the earlier ones that were lost remain.</summary>
     internal bool HasRun { get; init; }
 
+    /// <summary>Whether the instance has a current <see cref="WaiterNode"/>, so that it knows that the stored waits have
+    /// continued.</summary>
+    internal bool IsWaiter { get; init; }
+
     /// <summary>An attempt of this instance whose end is not recorded yet; null if there is none.</summary>
     internal AttemptEnd? Ended { get; init; }
 

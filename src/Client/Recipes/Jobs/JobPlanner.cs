@@ -57,10 +57,10 @@ internal abstract class JobPlanner(JobInstance instance)
         state.Running.Count < (Options.Overlap == OverlapPolicy.Allow ? JobControl.MaxEntries : 1);
 
     /// <summary>Whether a tick yields to its successor if it cannot start without an operator.</summary>
-    protected bool MaySkip(DateTimeOffset tick, DateTimeOffset now) =>
-        Options.MissedTicks != MissedTickPolicy.RunAll && Schedule.Next(tick) <= now;
+    protected bool MaySkip(JobState state, DateTimeOffset tick, DateTimeOffset now) =>
+        Options.MissedTicks != MissedTickPolicy.RunAll && state.Due(Schedule).Next(tick) <= now;
 
-    protected JobState WithOwnSchedule(JobState state) => state with { Schedule = Schedule.ToString() };
+    protected JobState WithOwnSchedule(JobState state) => state.WithScheduleOf(Job);
 
     protected RunningTick NewAttempt(DateTimeOffset tick, DateTimeOffset now) =>
         new(tick, instance.NextClaim, Options.InstanceName, now, Attempt: 1, Takeovers: 0, Options.TakeoverDelay);

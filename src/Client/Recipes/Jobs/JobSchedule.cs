@@ -42,6 +42,9 @@ public abstract class JobSchedule
     internal JobSchedule Between(DateTimeOffset? start, DateTimeOffset? end) =>
         start is null && end is null ? this : new BoundedSchedule(this, start, end);
 
+    /// <summary>The ticks outside some periods, which are sorted by their beginnings.</summary>
+    internal JobSchedule Except(IReadOnlyList<TickGap> gaps) => new InterruptedSchedule(this, gaps);
+
     /// <summary>Whether the schedule with a description has the same ticks after a time, up to a limit.</summary>
     internal bool HasTicksOf(string description, DateTimeOffset after, DateTimeOffset limit)
     {
@@ -122,6 +125,14 @@ public abstract class JobSchedule
 
         protected override JobSchedule? FromDescription(string description) =>
             inner.FromDescription(description)?.Between(start, end);
+    }
+
+    private sealed class InterruptedSchedule(JobSchedule inner, IReadOnlyList<TickGap> gaps) : JobSchedule
+    {
+        public override DateTimeOffset? GetNextTick(DateTimeOffset after) => gaps.Aggregate(
+            inner.Next(after), (tick, gap) => gap.After < tick && tick < gap.Before ? inner.Next(gap.Before.AddTicks(-1)) : tick);
+
+        public override string ToString() => inner.ToString();
     }
 
     private sealed class IntervalSchedule(TimeSpan interval) : JobSchedule

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Coordination.Client.Recipes;
 
 /// <summary>The data of a job's znode.</summary>
@@ -11,8 +13,12 @@ namespace Coordination.Client.Recipes;
 /// <param name="Running">The ticks that were claimed and have no result, in order. A requested run can be after the
 /// cursor.</param>
 /// <param name="Last">The result of the latest tick that was not skipped.</param>
+/// <param name="Dates">The dates that were stored with the schedule; null if version 0.5.0 or earlier wrote last.</param>
+/// <param name="Excluded">The periods after the cursor that were outside earlier dates, in order; null for none.</param>
 internal sealed record JobState(
-    string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last)
+    string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JobDates? Dates = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<TickGap>? Excluded = null)
 {
     private const string TypeName = "job";
     private const string RemovedSchedule = "removed";
@@ -32,10 +38,16 @@ internal sealed record JobState(
     internal static JobState? TryParse(ReadOnlySpan<byte> data) =>
         SchedulingJson.TryParse(data, SchedulingJson.Default.JobState) is { Type: TypeName } state
         && state.Running.Count <= JobControl.MaxParsedEntries
+        && state.Excluded?.Any(static gap => gap is null) != true
         && state.Running.All(static entry => entry is { TakeoverDelay.Ticks: >= 0 }
             && entry.TakeoverDelay <= LockDelayMarker.MaxDelay) ? state : null;
 
     internal bool IsRunning(DateTimeOffset tick) => Running.Any(entry => entry.Tick == tick);
+
+    /// <summary>The ticks of a schedule that can become due. Fills and requested runs ignore the excluded periods.</summary>
+    internal JobSchedule Due(JobSchedule schedule) => Excluded is null ? schedule : schedule.Except(Excluded);
+
+    internal JobState WithScheduleOf(DistributedJob job) => this with { Schedule = job.Schedule.ToString(), Dates = job.Dates };
 
     /// <summary>Adds a running tick, or replaces its earlier attempt.</summary>
     internal JobState With(RunningTick entry) => this with
@@ -51,7 +63,13 @@ internal sealed record JobState(
 
     internal JobState AsRemoved() => this with { Schedule = RemovedSchedule, Next = null };
 
-    internal JobState AdvancedTo(DateTimeOffset time) => time > Cursor ? this with { Cursor = time } : this;
+    internal JobState AdvancedTo(DateTimeOffset time)
+    {
+        if (time <= Cursor)
+            return this;
+        var ahead = Excluded?.Where(gap => gap.Before - time > JobSchedule.Precision).ToList();
+        return this with { Cursor = time, Excluded = ahead is [] ? null : ahead };
+    }
 }
 
 /// <summary>The latest attempt at a tick without a result.</summary>

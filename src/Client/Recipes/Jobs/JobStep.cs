@@ -44,6 +44,9 @@ internal abstract record JobStep
     /// <summary>Adds the slots to the inputs, and evaluates again.</summary>
     internal sealed record ReadSlots : JobStep;
 
+    /// <summary>Adds to the inputs whether any instance waits, and evaluates again.</summary>
+    internal sealed record ReadWaiters : JobStep;
+
     /// <summary>Claims the first candidate that may start. Otherwise waits for a change, or until a time if there is one.</summary>
     internal sealed record Choose(IReadOnlyList<Candidate> Candidates, DateTimeOffset? Until) : JobStep;
 

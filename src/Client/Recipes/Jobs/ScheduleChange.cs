@@ -33,7 +33,7 @@ internal static class ScheduleChange
     internal static JobStep.Write? PlanReservation(JobSnapshot job, JobSchedule schedule)
     {
         var state = job.State!;
-        var own = schedule.EndOf(state.Cursor);
+        var own = state.Due(schedule).EndOf(state.Cursor);
         if (own >= state.Frontier || job.Record.At(own) is not { State: not TickState.Dropped } covering || covering.From == own)
             return null;
         var reserved = RangeOf(job, schedule, own, state.Frontier) with { Until = covering.Until };
@@ -42,14 +42,14 @@ internal static class ScheduleChange
 
     /// <summary>Passes a tick of another schedule that no instance claims, although nothing prevents that.</summary>
     /// <returns>The write, and when it is due; null if there is no such tick.</returns>
-    internal static (JobStep.Write Write, DateTimeOffset Due)? PlanWithdrawal(JobSnapshot job, JobSchedule schedule)
+    internal static (JobStep.Write Write, DateTimeOffset Due)? PlanWithdrawal(JobSnapshot job, DistributedJob own)
     {
         var state = job.State!;
         var tick = job.Record.Ranges.FirstOrDefault(range => range.RemovedTick > state.Cursor)?.RemovedTick ?? state.Frontier;
         bool isPrevented = job.Control.IsPaused || state.Running.Count > 0 || job.Control.WaitOf(tick) is { IsCancelled: false };
-        if (isPrevented || tick >= schedule.EndOf(state.Cursor))
+        if (isPrevented || tick >= state.Due(own.Schedule).EndOf(state.Cursor))
             return null;
-        var restored = state.AdvancedTo(tick) with { Schedule = schedule.ToString() };
+        var restored = state.AdvancedTo(tick).WithScheduleOf(own);
         var freeSince = state.Last?.Finished > tick ? state.Last.Finished : tick;
         return (new JobStep.Write(restored, job.Control, []) { RestoresSchedule = true }, freeSince + _timeToClaim);
     }

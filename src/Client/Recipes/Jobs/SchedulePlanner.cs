@@ -17,7 +17,7 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         var upkeep = PlanStart(snapshot, now) ?? ScheduleChange.PlanReservation(snapshot, Schedule) ?? PlanUpkeep(snapshot, now);
         if (upkeep is not null)
             return upkeep;
-        var withdrawal = ScheduleChange.PlanWithdrawal(snapshot, Schedule);
+        var withdrawal = ScheduleChange.PlanWithdrawal(snapshot, Job);
         if (withdrawal?.Due <= now)
             return withdrawal.Value.Write;
         var step = PlanTakeovers(snapshot, state.Running, now);
@@ -39,22 +39,39 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
             retries[true].Select(static retry => retry.Run.RetryAt).Concat([takeovers.Until, due.Until, withdrawal?.Due]).Min());
     }
 
+    /// <summary>Removes the waits that no instance has continued, so that their ticks can be missed.</summary>
+    internal JobStep.Write PlanEndOfWaits(JobSnapshot snapshot, DateTimeOffset now)
+    {
+        var control = snapshot.Control with { Waits = [.. snapshot.Control.Waits.Except(DueWaits.NeedingWaiter(snapshot))] };
+        // The first write of an instance must store its schedule.
+        return PlanStart(snapshot with { StoredControl = control }, now) ?? new JobStep.Write(snapshot.State!, control, []);
+    }
+
     private JobStep.Write? PlanStart(JobSnapshot snapshot, DateTimeOffset now)
     {
         if (Instance.HasStarted)
             return null;
         var (state, control) = (snapshot.State!, snapshot.Control);
-        // Other start and end dates change only the next tick.
         bool isOwn = state.Schedule == Schedule.ToString();
-        if (isOwn && state.Next == Schedule.Next(state.Cursor) && Job.Policy.Matches(snapshot.Record.Policy))
+        bool isUnchanged = isOwn && state.Dates == Job.Dates;
+        var next = state.Due(Schedule).Next(state.Cursor);
+        if (isUnchanged && state.Next == next && Job.Policy.Matches(snapshot.Record.Policy))
             return null;
         // The past ticks of a new schedule were never due, unless the old one had them, too, or this is a rollback.
-        var first = Schedule.EndOf(state.Cursor);
-        bool isRollback = snapshot.Record.At(first)?.ForeignTick == first;
-        bool isSame = isOwn || isRollback || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
-        var requests = control.Requests.Select(request => request.IsRange && !isOwn ? request with { Until = null } : request);
-        control = control with { Requests = [.. requests] };
-        return new JobStep.Write(WithOwnSchedule(isSame ? state : state.AdvancedTo(now)), control, []);
+        bool isRollback = next is { } first && snapshot.Record.At(first)?.ForeignTick == first;
+        bool hasSameTicks = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
+        // Released instances store no dates, but their next tick shows that no earlier one was due.
+        var oldDates = state.Dates ?? new JobDates(StartAt: hasSameTicks ? state.Frontier : null);
+        if (!hasSameTicks && !isRollback)
+            state = state.AdvancedTo(now);
+        else if (oldDates != Job.Dates)
+            state = oldDates.ExcludeOutside(state, Schedule, now);
+        control = control with
+        {
+            Requests = [.. control.Requests.Select(one => one.IsRange && !isUnchanged ? one with { Until = null } : one)],
+            Waits = [.. control.Waits.Select(wait => wait with { NextTick = state.Due(Schedule).Next(wait.Tick) })],
+        };
+        return new JobStep.Write(WithOwnSchedule(state), control, []);
     }
 
     // These writes start nothing, so they need no room.
@@ -124,7 +141,8 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
 
     private JobStep? PlanDue(JobState state, JobControl control, DateTimeOffset now)
     {
-        if (Schedule.Next(state.Cursor) is not { } first)
+        var due = state.Due(Schedule);
+        if (due.Next(state.Cursor) is not { } first)
             return null;
         var wait = control.WaitOf(first);
         if (wait is { IsCancelled: true })
@@ -139,11 +157,11 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
         if (wait is null && now - first > Options.MissedAfter && Options.MissedTicks != MissedTickPolicy.RunAll)
         {
             if (Options.MissedTicks == MissedTickPolicy.Skip)
-                return Missed(Schedule.Latest(first, now - Options.MissedAfter));
-            tick = Schedule.Latest(first, now);
+                return Missed(due.Latest(first, now - Options.MissedAfter));
+            tick = due.Latest(first, now);
             if (tick > first)
             {
-                missed = Missed(Schedule.Latest(first, tick - JobSchedule.Precision)) with
+                missed = Missed(due.Latest(first, tick - JobSchedule.Precision)) with
                 {
                     Replacement = new Replacement(tick, Job.Unbounded.EndOf(tick)),
                 };
@@ -158,8 +176,8 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
             RestoresSchedule = true,
         };
         return new JobStep.Choose(
-            state.IsRunning(tick) ? [] : [new Candidate(start, MaySkip(tick, now))],
-            Schedule.Next(tick) is var next && next > now ? next : null);
+            state.IsRunning(tick) ? [] : [new Candidate(start, MaySkip(state, tick, now))],
+            due.Next(tick) is var next && next > now ? next : null);
 
         JobStep.Write Missed(DateTimeOffset last) => new(state, control, [Skipped(first, last, now, "missed")]);
     }

@@ -62,7 +62,7 @@ internal sealed class SingleTickPlanner(JobInstance instance, TickRequest reques
         {
             var advanced = WithOwnSchedule(state).AdvancedTo(tick) with { Next = request.NextFiring };
             control = WithGaps(state, control, null, new TickGap(state.Cursor, request.Since));
-            return new Candidate(Claim(advanced, control, entry, PassedOver(state, now)), MaySkip(tick, now));
+            return new Candidate(Claim(advanced, control, entry, PassedOver(state, now)), MaySkip(state, tick, now));
         }
         if (request.FillsGapsSince is null
             || control.Gaps.FirstOrDefault(gap => gap.After < request.Since && tick < gap.Before) is not { } open
@@ -71,7 +71,7 @@ internal sealed class SingleTickPlanner(JobInstance instance, TickRequest reques
             return null;
         }
         control = WithGaps(state, control, open, open with { Before = request.Since }, open with { After = tick });
-        return new Candidate(Claim(state, control.WithRequestedRun(tick), entry, []), MaySkip(tick, now));
+        return new Candidate(Claim(state, control.WithRequestedRun(tick), entry, []), MaySkip(state, tick, now));
     }
 
     // A gap that looks empty stays if it can have ticks of the previous schedule, or of a trigger that has started earlier.

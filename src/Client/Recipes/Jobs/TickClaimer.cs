@@ -21,6 +21,7 @@ internal sealed class TickClaimer : IDisposable
     private readonly ChangeSignal _signal = new();
     private readonly ChangeSignal _ownSignal;
     private readonly JobInputReader _inputs;
+    private readonly WaiterNode _waiter;
     private readonly long _createdAt;
     private JobInstance _instance;
 
@@ -33,6 +34,7 @@ internal sealed class TickClaimer : IDisposable
         _instance = new JobInstance(job, request);
         _ownSignal = new ChangeSignal(_signal);
         _inputs = new JobInputReader(job, _signal);
+        _waiter = new WaiterNode(job.Client, job.Path);
     }
 
     private TimeSpan Uptime => _job.Time.GetElapsedTime(_createdAt);
@@ -68,7 +70,14 @@ internal sealed class TickClaimer : IDisposable
         await ((Task)ClaimAsync(either.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _client.Forget(_job.Path, _ownSignal.Notify);
+    /// <summary>Lets a waiting tick continue to wait for the job that has replaced this one.</summary>
+    internal void HandOver() => _waiter.HandOver();
+
+    public void Dispose()
+    {
+        _waiter.Release();
+        _client.Forget(_job.Path, _ownSignal.Notify);
+    }
 
     private async Task<JobTick?> WaitAndClaimAsync(CancellationToken cancellationToken)
     {
@@ -90,8 +99,12 @@ internal sealed class TickClaimer : IDisposable
                     continue;
                 var now = _job.Time.GetUtcNow();
                 _instance = _instance.Observing(snapshot, now, Uptime, nextClaim: Guid.NewGuid());
+                _instance = _instance with { IsWaiter = _waiter.IsCurrent };
                 var step = await _inputs.EvaluateAsync(_instance, snapshot, now, mayUseKept, cancellationToken)
                     .ConfigureAwait(false);
+                // The znode comes first: another instance would end a wait that has none.
+                if (_instance.Request is null && DueWaits.ContinueAfter(step, snapshot))
+                    await _waiter.HoldAsync(session, cancellationToken).ConfigureAwait(false);
                 switch (step)
                 {
                     case JobStep.Write write:
@@ -100,7 +113,7 @@ internal sealed class TickClaimer : IDisposable
                         mayUseKept = true;
                         break;
                     case JobStep.Choose wait:
-                        Confirm(wait);
+                        Confirm(wait, snapshot);
                         if (snapshot.State!.Cursor - _job.Time.GetUtcNow() > _maxClockDifference)
                             _job.Log.ClocksDiffer(_job.Path, snapshot.State.Cursor, _job.Time.GetUtcNow());
                         _waiting?.Invoke();
@@ -134,33 +147,48 @@ internal sealed class TickClaimer : IDisposable
         JobSnapshot snapshot, JobStep.Write write, ClientSession session, CancellationToken cancellationToken)
     {
         var (transaction, change) = await _job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
-        JobTick? tick = null;
-        if (write.Claim is not null)
+        cancellationToken.ThrowIfCancellationRequested();
+        // The request itself is never cancelled. A claim that no code knows would block the job as long as the session lives, and
+        // ticks would be dropped without a warning.
+        var committing = CommitAsync();
+        try
         {
-            // The request itself is never cancelled: a claim that no code knows would block the job as long as the session lives.
-            var claiming = CommitClaimAsync(transaction, write, session);
+            var tick = await committing.WaitAsync(cancellationToken).ConfigureAwait(false);
+            Confirm(write, snapshot);
+            return tick;
+        }
+        catch (OperationCanceledException)
+        {
+            await ReleaseAsync(committing).WaitAsync(SchedulingRules.MaxStopTime, _client.TimeProvider, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        async Task<JobTick?> CommitAsync()
+        {
+            JobTick? claimed = null;
             try
             {
-                tick = await claiming.WaitAsync(cancellationToken).ConfigureAwait(false);
+                if (write.Claim is null)
+                    await transaction.In(session).CommitAsync(CancellationToken.None).ConfigureAwait(false);
+                else
+                    claimed = await CommitClaimAsync(transaction, write, session).ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (CoordinationException exception) when (Retry.MayBeApplied(exception))
             {
-                await ReleaseAsync(claiming).WaitAsync(SchedulingRules.MaxStopTime, _client.TimeProvider, CancellationToken.None)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                // The next read cannot show which instance has written. A repeated warning is better than none.
+                _job.Store.Report(snapshot, change);
                 throw;
             }
+            _job.Store.Report(snapshot, change);
+            return claimed;
         }
-        else
-        {
-            await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        Confirm(write);
-        _job.Store.Report(snapshot, change);
-        return tick;
     }
 
-    private void Confirm(JobStep step)
+    private void Confirm(JobStep step, JobSnapshot snapshot)
     {
+        if (!DueWaits.ContinueAfter(step, snapshot))
+            _waiter.Release();
         foreach (var wait in step.Waits.Where(wait => !_instance.HasSeen(wait)))
             _job.Log.TickWaits(wait.IsStuck, _job.Path, wait.Tick, wait.Reason);
         _instance = _instance.After(step);
@@ -195,11 +223,11 @@ internal sealed class TickClaimer : IDisposable
         };
     }
 
-    private async Task ReleaseAsync(Task<JobTick> claiming)
+    private async Task ReleaseAsync(Task<JobTick?> committing)
     {
-        await ((Task)claiming).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (claiming.IsCompletedSuccessfully)
-            await new TickRun(_job, await claiming.ConfigureAwait(false)).ReleaseAsync().ConfigureAwait(false);
+        await ((Task)committing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (committing.IsCompletedSuccessfully && await committing.ConfigureAwait(false) is { } tick)
+            await new TickRun(_job, tick).ReleaseAsync().ConfigureAwait(false);
     }
 
     private async Task SleepAsync(DateTimeOffset? until, CancellationToken cancellationToken)

@@ -8,6 +8,9 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
 {
     private readonly ICoordinationClient _client = job.Client;
 
+    // Reports the last write, once it is known to be applied.
+    private Action? _report;
+
     /// <summary>Whether the attempt has failed, and the tick waits for a retry.</summary>
     internal bool IsRetried { get; private set; }
 
@@ -125,7 +128,9 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
                         .ConfigureAwait(false))?.FencingToken != tick.FencingToken)
                 {
                     job.Log.TickLost(job.Path, tick.Time);
+                    return true;
                 }
+                _report?.Invoke();
                 return true;
             }
             // A success counts without the claim as long as no instance has taken over, which saves a second run. A failure does
@@ -140,14 +145,10 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             var (transaction, change) = await job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
             if (isClaimed)
                 transaction.Delete(tick.Path);
+            _report = () => Report(snapshot, change, write.RetryAt);
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
             tick.Claim.MarkDeleted();
-            job.Store.Report(snapshot, change);
-            if (IsRetried)
-            {
-                job.Log.TickIsRetried(job.Path, tick.Time, write.RetryAt!.Value);
-                ClientDiagnostics.JobEnded(job.MetricName, "retried");
-            }
+            _report();
             return true;
         }
         catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
@@ -155,6 +156,15 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             job.Log.Retrying(job.Path, exception);
             return false;
         }
+    }
+
+    private void Report(JobSnapshot before, JobChange change, DateTimeOffset? retryAt)
+    {
+        job.Store.Report(before, change);
+        if (retryAt is null)
+            return;
+        job.Log.TickIsRetried(job.Path, tick.Time, retryAt.Value);
+        ClientDiagnostics.JobEnded(job.MetricName, "retried");
     }
 
     // If this fails, the end of the session removes the claim and the lease.

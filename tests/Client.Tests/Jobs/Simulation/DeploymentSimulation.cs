@@ -49,7 +49,7 @@ internal sealed class DeploymentSimulation(ICoordinationClient unused, int seed,
                 KeptResults = Never,
                 DependsOn = [.. dependencies.Select(static other => other.Path)],
             };
-            _jobs.Add(new SimulatedJob($"/{index}", options, new JobModel(options, 1, Never)));
+            _jobs.Add(new SimulatedJob($"/{index}", options, new JobModel(options)));
             _jobs[^1].Dependencies.AddRange(dependencies);
         }
     }

@@ -4,7 +4,7 @@ namespace Coordination.Client.Tests.Jobs.Simulation;
 
 /// <summary>The rules of the manual for one job, in whole minutes. It shares no logic with the client: it remembers for each minute
 /// which run covers it.</summary>
-internal sealed class JobModel(DistributedJobOptions options, int firstMinute, int lastMinute)
+internal sealed class JobModel(DistributedJobOptions options)
 {
     public const int Never = 128;
     public const int MaxPeriod = 7;
@@ -16,6 +16,10 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     private readonly SortedSet<int> _scheduled = [];
     private readonly HashSet<int> _forced = [];
     private readonly HashSet<int> _cancelled = [];
+    private readonly HashSet<int> _excluded = [];
+    private readonly HashSet<int> _waiting = [];
+    private (int First, int Last) _dates = (1, Never);
+    private bool _hasHadDates;
     private int _period;
     private int _next = Never;
     private int _passedOver;
@@ -41,15 +45,19 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
 
     public bool MayStart(int tick) => _forced.Contains(tick) || IsReady(tick);
 
-    public void SetPeriod(int period, int now)
+    public void SetSchedule(int period, (int First, int Last) dates, int now)
     {
-        if (period == _period)
+        if (period == _period && dates == _dates)
             return;
-        _period = period;
-        int old = _next;
+        var (old, oldDates, isSamePeriod) = (_next, _dates, period == _period);
+        (_period, _dates) = (period, dates);
+        _hasHadDates |= dates != (1, Never);
         // A rollback continues with the tick that the withdrawn schedule had replaced.
-        int resumed = After(Cursor);
-        _next = resumed < Never && _cover[resumed]?.Change?.Tick == resumed ? resumed : After(now);
+        int resumed = NextDue(Cursor);
+        bool isRollback = resumed < Never && _cover[resumed]?.Change?.Tick == resumed;
+        if (dates != oldDates)
+            _excluded.UnionWith(Enumerable.Range(0, now + 1).Where(minute => minute < oldDates.First || minute > oldDates.Last));
+        _next = isSamePeriod || isRollback ? NextDue(Cursor) : After(now);
         if (_cover.All(static run => run is null))
             _first = Math.Min(old, _next);
         if (old != _next)
@@ -58,7 +66,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         int nearest = Enumerable.Range(1, Never - 1).Where(IsTick).MinBy(tick => Math.Abs(tick - old));
         int? lastRun = _open.Where(static one => one.Value.TakesRoom).Select(static one => (int?)one.Key.Tick)
             .Append(_lastEnded).Max();
-        bool isLost = old <= now || (lastRun < nearest && nearest <= now);
+        bool isLost = old <= now || (!isSamePeriod && lastRun < nearest && nearest <= now);
         bool isRemoved = _next == Never
             || (lastRun is { } run && (old - run <= _next - old || (IsTick(run) && After(run) == _next)));
         int standIn = isRemoved ? Array.FindLastIndex(_cover, old - 1, static one => one?.Change is null) : _next;
@@ -68,6 +76,16 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         _owed.Clear();
         _owed.AddRange(kept.Select(one => one with { Until = Math.Min(one.Until, After(one.Tick)) }));
     }
+
+    /// <summary>An instance waits for a tick. It can begin to do so only if the wait is new, or the tick is not late.</summary>
+    public void Wait(int tick, bool isNew, int now)
+    {
+        if (!IsPaused && (isNew || !IsLate(tick, now) || _forced.Contains(tick)))
+            _waiting.Add(tick);
+    }
+
+    /// <summary>The job is paused, or its last waiting instance has ended.</summary>
+    public void EndWaits() => _waiting.Clear();
 
     public void Request(int first, int last, bool isFill)
     {
@@ -88,6 +106,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     public void Cancel(int? tick)
     {
         _cancelled.Add(tick ?? _next);
+        _waiting.RemoveWhere(one => tick is null || one == tick);
         _owed.RemoveAll(one => tick is null || one.Tick == tick);
     }
 
@@ -107,8 +126,11 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
     {
         Require(tick <= now, "too early: before its time");
         Require(!_results.Contains((tick, number)), "two results: a run started after its result");
+        if (attempt == 1 && number == 0)
+            CheckFresh(tick, now);
         if (attempt == 1)
             Open(tick, number, until);
+        _waiting.Remove(tick);
         var run = _open[(tick, number)];
         Require(!run.IsOwned, "two results: a run has two owners");
         Require(run.RetryAt <= now, "too early: before the delay of a retry");
@@ -147,14 +169,15 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         bool isPremature = reason.EndsWith("had not begun", StringComparison.Ordinal);
         bool isStated = reason switch
         {
-            "missed" when isReplaced => now - first > tolerance && After(last) <= now,
+            "missed" when isReplaced => now - first > tolerance && NextDue(last) <= now,
             "missed" => options.MissedTicks == MissedTickPolicy.Skip && now - last >= tolerance,
             "an earlier tick was running" => options.Overlap == OverlapPolicy.Skip && last <= now,
             "cancelled by an operator" => first == last && _cancelled.Contains(first),
             _ when isPremature => first == last && !wasReady && Dependencies.Exists(other => other.HadNotBegun(first)),
-            _ => first == last && !wasReady && options.MissedTicks != MissedTickPolicy.RunAll && After(last) <= now,
+            _ => first == last && !wasReady && options.MissedTicks != MissedTickPolicy.RunAll && NextDue(last) <= now,
         };
         Require(isStated, "lost: no policy skips the tick");
+        Require(reason != "missed" || !_waiting.Contains(first), "lost: a waiting tick counts as missed");
         Pass(first, last);
         if (isPremature)
             _first = _next;
@@ -185,14 +208,25 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
 
     public void CheckReport(bool isReported, int now)
     {
-        bool isLate = now - _next > MaxPeriod + 1 && After(_next) != Never;
+        bool isLate = now - _next > MaxPeriod + 1 && NextDue(_next) != Never && NextDue(_next) == After(_next);
         bool isRetried = _open.Any(one => one.Key.Number == 0 && one.Value.RetryAt > now && now - one.Key.Tick > 1);
         Require(isReported || IsPaused || !(isLate || isRetried), "unreported: a late tick");
     }
 
+    private void CheckFresh(int tick, int now)
+    {
+        Require(!_excluded.Contains(tick), "stale: earlier dates have excluded the tick");
+        bool isMissed = IsLate(tick, now) && options.MissedTicks switch
+        {
+            MissedTickPolicy.RunLatest => NextDue(tick) <= now,
+            var policy => policy == MissedTickPolicy.Skip,
+        };
+        Require(!isMissed || _waiting.Contains(tick) || _forced.Contains(tick), "stale: a missed tick has started");
+    }
+
     private void Open(int tick, long number, int? until)
     {
-        int end = After(tick);
+        int end = number == 0 ? NextDue(tick) : After(tick);
         if (number == 0)
         {
             Require(!IsPaused, "too early: during a pause");
@@ -202,7 +236,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         {
             // A rerun can cover the time that its tick had under an earlier schedule.
             int bound = Math.Max(Math.Max(end, tick + MaxPeriod), _scheduled.FirstOrDefault(later => later > tick, Never));
-            Require(!(until > bound) || lastMinute < Never || tick < firstMinute, "too early: a rerun covers other ticks");
+            Require(!(until > bound) || _hasHadDates, "too early: a rerun covers other ticks");
             end = Math.Min(until ?? end, tick < _next ? _next : Never);
             _owed.RemoveAll(one => one.Tick == tick);
         }
@@ -217,7 +251,7 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
         Require(first >= _next, "two results: a tick was due twice");
         Require(first == _next, "lost: a tick has neither run nor been skipped");
         _scheduled.Add(first);
-        _next = After(last);
+        _next = NextDue(last);
     }
 
     private bool Serves(int time, int nextOfDependent) =>
@@ -238,7 +272,11 @@ internal sealed class JobModel(DistributedJobOptions options, int firstMinute, i
 
     private int Multiple(int after) => ((after / _period) + 1) * _period;
 
-    private int After(int minute) => Multiple(Math.Max(minute, firstMinute - 1)) is var tick && tick <= lastMinute ? tick : Never;
+    private bool IsLate(int tick, int now) => now - tick > options.MissedAfter.TotalMinutes;
+
+    private int After(int minute) => Multiple(Math.Max(minute, _dates.First - 1)) is var tick && tick <= _dates.Last ? tick : Never;
+
+    private int NextDue(int minute) => After(minute) is var tick && _excluded.Contains(tick) ? NextDue(tick) : tick;
 
     private void CoverUnknown(int from, int until, Run? run)
     {

@@ -17,6 +17,11 @@ public enum Sabotage
     ExtendSuccess,
     KeepSchedule,
     ForgetFirstTick,
+    ForgetOldDates,
+    ForgetDueTicks,
+    KeepWaitAfterPause,
+    KeepWaitWithoutInstance,
+    IgnoreWaiters,
 }
 
 /// <summary>Runs the decisions of instances and operators on znodes in memory, for an hour. Other actors can run between the
@@ -68,8 +73,6 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         int count = _random.Next(2, 5);
         for (int index = 0; index < count; index++)
         {
-            int first = Chance(10) ? FirstMinute + 10 : 1;
-            int last = Chance(10) ? LastMinute - 15 : JobModel.Never;
             // A dependency on a later job can close a cycle.
             var dependencies = Enumerable.Range(0, count).Where(other => other != index && Chance(other < index ? 60 : 4));
             var options = new DistributedJobOptions
@@ -82,13 +85,11 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
                 MaxTakeovers = _random.Next(3),
                 TakeoverDelay = TimeSpan.FromMinutes(Chance(25) ? 2 : 0),
                 KeptResults = Pick([1, 3, 10]),
-                StartAt = TimeOf(first),
-                EndAt = last == JobModel.Never ? null : TimeOf(last),
                 DependsOn = [.. dependencies.Select(static other => $"/{other}")],
                 Slots = Chance(30) ? "slots" : null,
                 TimeProvider = this,
             };
-            _jobs.Add(new SimulatedJob($"/{index}", options, new JobModel(options, first, last)));
+            _jobs.Add(new SimulatedJob($"/{index}", WithDates(options, percent: 15), new JobModel(options)));
         }
         foreach (var job in _jobs)
         {
@@ -102,11 +103,29 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         }
     }
 
-    private void Deploy(SimulatedJob job)
+    private DistributedJobOptions WithDates(DistributedJobOptions options, int percent)
+    {
+        int first = Chance(percent) ? _random.Next(FirstMinute, FirstMinute + 25) : 1;
+        int last = _random.Next(Math.Max(first, FirstMinute) + JobModel.MaxPeriod, LastMinute - 15);
+        return options with { StartAt = TimeOf(first), EndAt = Chance(percent) ? TimeOf(last) : null };
+    }
+
+    private static (int First, int Last) DatesOf(SimulatedJob job) =>
+        (MinuteOf(job.Options.StartAt!.Value), MinuteOf(job.Options.EndAt ?? DateTimeOffset.MaxValue));
+
+    private void Deploy(SimulatedJob job, bool changesPeriod = true, bool changesDates = false)
     {
         job.Instances.ToList().ForEach(instance => Remove(job, instance));
-        job.Period = _random.Next(1, JobModel.MaxPeriod + 1);
-        Note(job, "period", job.Period);
+        if (changesPeriod)
+        {
+            job.Period = _random.Next(1, JobModel.MaxPeriod + 1);
+            Note(job, "period", job.Period);
+        }
+        if (changesDates)
+        {
+            job.Options = WithDates(job.Options, percent: 50);
+            Note(job, $"dates {DatesOf(job)}");
+        }
         AddInstance(job);
         AddInstance(job);
     }
@@ -123,6 +142,8 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         foreach (var (entry, number, _) in instance.Attempts)
             job.Model.Interrupt(MinuteOf(entry.Tick), number, hasFailed: false, _now);
         job.Instances.Remove(instance);
+        if (!job.Instances.Exists(static one => one.IsWaiter))
+            job.Model.EndWaits();
         job.UpdateClaims();
     }
 
@@ -154,29 +175,52 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
     private void Decide(SimulatedJob job, SimulatedInstance instance)
     {
         var snapshot = job.Snapshot;
-        var inputs = new JobInputs(
-            job.Path,
-            sabotage == Sabotage.IgnoreTurns ? snapshot with { Record = snapshot.Record with { IsFillNext = false } } : snapshot);
+        var inputs = new JobInputs(job.Path, ShowOwn(snapshot, instance));
         instance.Watched = [(job, snapshot)];
         instance.Knowledge = instance.Knowledge.Observing(snapshot, GetUtcNow(), TimeSpan.FromMinutes(_now), Guid.NewGuid());
+        instance.Knowledge = instance.Knowledge with { IsWaiter = instance.IsWaiter };
         var step = Evaluate(inputs, instance.Knowledge);
-        for (; step is JobStep.ReadJobs or JobStep.ReadControls or JobStep.ReadSlots; step = Evaluate(inputs, instance.Knowledge))
+        for (; step is not (JobStep.Write or JobStep.Choose); step = Evaluate(inputs, instance.Knowledge))
         {
             if (step is JobStep.ReadSlots)
                 inputs.Slots = HasFreeSlot ? (new FreeSlot("/slots", 0, 0), null) : (null, new Obstacle("a slot"));
+            else if (step is JobStep.ReadWaiters)
+                inputs.HasWaiter = HasWaiter(job);
             else
                 instance.Read(step, inputs, _jobs, Show);
         }
         if (sabotage == Sabotage.IgnoreRequests && step is JobStep.Write { Claim: not null, Until: not null })
             step = new JobStep.Choose([], TimeOf(_now + 1));
+        if (DueWaits.ContinueAfter(step, snapshot))
+        {
+            instance.IsWaiter = true;
+            foreach (var wait in snapshot.Control.Waits)
+                job.Model.Wait(MinuteOf(wait.Tick), isNew: false, _now);
+        }
         if (step is JobStep.Write write)
         {
             Prepare(job, instance, snapshot, write);
             return;
         }
-        instance.Knowledge = instance.Knowledge.After(step);
+        instance.Confirm(step, snapshot);
         var until = ((JobStep.Choose)step).Until;
         instance.IsAwake = () => until <= GetUtcNow() || (inputs.Slots is not null && HasFreeSlot) || instance.HasEvent;
+    }
+
+    private JobSnapshot ShowOwn(JobSnapshot job, SimulatedInstance instance) => (sabotage, job.State) switch
+    {
+        (Sabotage.IgnoreTurns, _) => job with { Record = job.Record with { IsFillNext = false } },
+        (Sabotage.ForgetOldDates, { } state) => job with { State = state with { Dates = instance.Job.Dates } },
+        (Sabotage.ForgetDueTicks, { } state) when state.Dates != instance.Job.Dates =>
+            job with { State = state with { Dates = new JobDates(EndAt: state.Cursor) } },
+        _ => job,
+    };
+
+    private bool HasWaiter(SimulatedJob job)
+    {
+        bool exists = job.Instances.Exists(static one => one.IsWaiter);
+        Note(job, exists ? "continued wait" : "ended wait");
+        return sabotage == Sabotage.KeepWaitWithoutInstance || (exists && sabotage != Sabotage.IgnoreWaiters);
     }
 
     private JobStep Evaluate(JobInputs inputs, JobInstance instance)
@@ -216,8 +260,10 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             bool isOutdated = job.Snapshot.Znode.Version != snapshot.Znode.Version && sabotage != Sabotage.IgnoreVersion;
             if (isOutdated || (write.Slot is not null && !HasFreeSlot))
                 return;
-            instance.Knowledge = instance.Knowledge.After(write);
-            job.Model.SetPeriod(job.Period, _now);
+            instance.Confirm(write, snapshot);
+            job.Model.SetSchedule(job.Period, DatesOf(job), _now);
+            if (change.State.Excluded?.Any(gap => change.State.Next <= gap.After) == true)
+                Note(job, "due before excluded");
             Report(job, sabotage == Sabotage.JumpCursor && write.Claim is not null ? [] : change.Results, wasReady);
             if (write.Claim is { } claim)
             {
@@ -230,6 +276,8 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
                     job.Model.CheckTurns(number, isCertain);
                 instance.Attempts.Add((claim, number, _now + Pick([0, 0, 0, 0, 0, 1, 1, 2, 6])));
             }
+            foreach (var wait in change.Control.Waits.Where(wait => snapshot.Control.WaitOf(wait.Tick) is null))
+                job.Model.Wait(MinuteOf(wait.Tick), isNew: true, _now);
             job.Store(change, GetUtcNow());
         };
     }
@@ -265,7 +313,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
 
     private void Disturb(SimulatedJob job)
     {
-        int choice = _random.Next(20);
+        int choice = _random.Next(21);
         if (job.Instances.Count == 0 && Chance(50))
             AddInstance(job);
         else if (choice == 0)
@@ -278,6 +326,8 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             AddInstance(job);
         else if (choice == 4)
             _slots = _random.Next(4);
+        else if (choice == 5)
+            Deploy(job, changesPeriod: Chance(20), changesDates: true);
         else if (_jobs.TrueForAll(static one => one.Snapshot.State is not null))
             Operate(job);
     }
@@ -311,7 +361,9 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         {
             case "pause":
                 job.Model.IsPaused = !job.Model.IsPaused;
-                job.Store(commands.Pause(job.Model.IsPaused), now);
+                job.Model.EndWaits();
+                var pause = commands.Pause(job.Model.IsPaused);
+                job.Store(sabotage == Sabotage.KeepWaitAfterPause ? WithReleasedWaits(pause, job.Snapshot) : pause, now);
                 break;
             case "run":
                 Request(job, new RunRequest(now, now, false));
@@ -348,6 +400,11 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
                 break;
         }
     }
+
+    private static JobChange WithReleasedWaits(JobChange change, JobSnapshot job) => change with
+    {
+        Control = change.Control with { Waits = [.. job.Control.Waits.Select(static wait => wait with { HasWaiters = false })] },
+    };
 
     private void Request(SimulatedJob job, params RunRequest[] requests)
     {

@@ -8,7 +8,7 @@ internal sealed class SimulatedJob(string path, DistributedJobOptions options, J
 {
     public string Path => path;
 
-    public DistributedJobOptions Options => options;
+    public DistributedJobOptions Options { get; set; } = options;
 
     public JobModel Model => model;
 
@@ -32,7 +32,7 @@ internal sealed class SimulatedJob(string path, DistributedJobOptions options, J
         if (change.Results.Count > 0)
         {
             Results = [.. Results.Concat(change.Results).OrderBy(static result => (result.Tick, result.Run))];
-            Results = [.. Results.Except(Results.Where(static result => result.Run == 0).SkipLast(options.KeptResults))];
+            Results = [.. Results.Except(Results.Where(static result => result.Run == 0).SkipLast(Options.KeptResults))];
         }
         var stat = default(Stat) with { Version = Snapshot.Znode.Version + 1, Mtime = now.ToUnixTimeMilliseconds() };
         // Serializing each version would take most of the time.
@@ -55,6 +55,9 @@ internal sealed class SimulatedInstance(DistributedJob job)
     /// <summary>How far its clock is ahead.</summary>
     public TimeSpan Skew { get; init; }
 
+    /// <summary>Whether it has its <see cref="WaiterNode"/>.</summary>
+    public bool IsWaiter { get; set; }
+
     public JobInstance Knowledge { get; set; } = new(job);
 
     public List<(RunningTick Entry, long Number, int End)> Attempts { get; } = [];
@@ -71,6 +74,13 @@ internal sealed class SimulatedInstance(DistributedJob job)
     public List<(SimulatedJob Job, JobSnapshot Seen)> Watched { get; set; } = [];
 
     public bool HasEvent => Watched.Exists(static one => !ReferenceEquals(one.Job.Snapshot, one.Seen));
+
+    /// <summary>Its write is committed, or its wait has begun.</summary>
+    public void Confirm(JobStep step, JobSnapshot snapshot)
+    {
+        Knowledge = Knowledge.After(step);
+        IsWaiter = DueWaits.ContinueAfter(step, snapshot);
+    }
 
     /// <summary>Adds the jobs for which a step asks to the inputs.</summary>
     public void Read(JobStep step, JobInputs inputs, List<SimulatedJob> jobs, Func<JobSnapshot, JobSnapshot> show)

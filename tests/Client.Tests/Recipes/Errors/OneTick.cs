@@ -9,7 +9,7 @@ internal sealed class OneTick : JobSchedule
 
     /// <summary>Creates the znode of a job that has not run the tick.</summary>
     public static async Task PrepareAsync(Trial trial) => await trial.Observer.CreateJsonAsync(
-        trial.Path, JobState.StartingAfter(_time.AddSeconds(-1)) with { Schedule = new OneTick().ToString() },
+        trial.Path, JobState.StartingAfter(_time.AddSeconds(-1)) with { Schedule = new OneTick().ToString(), Next = _time },
         SchedulingJson.Default.JobState);
 
     public override DateTimeOffset? GetNextTick(DateTimeOffset after) => after < _time ? _time : null;

@@ -28,7 +28,12 @@ internal sealed class OperatorCommands(string path, JobSnapshot job, IReadOnlyLi
         .Concat(job.Record.Retries.Select(static retry => retry.Run.Tick)).Concat(Control.Waits.Select(static wait => wait.Tick))
         .Concat(Control.Requests.Select(static request => request.First));
 
-    internal JobChange Pause(bool isPaused) => Change(Control with { IsPaused = isPaused });
+    internal JobChange Pause(bool isPaused)
+    {
+        var control = Control;
+        var ended = control.IsPaused && !isPaused ? DueWaits.Of(State, control) : [];
+        return Change(control with { IsPaused = isPaused, Waits = [.. control.Waits.Except(ended)] });
+    }
 
     internal JobChange Request(params IEnumerable<RunRequest> requests) => Change(requests.Aggregate(Control, Add));
 

@@ -30,7 +30,7 @@ internal sealed class TickRecorder
         bool setsNext = _job.TriggerName is null && !(state.IsRemoved && _job.Replaced.IsCancellationRequested);
         // During an upgrade, the stored schedule can be another one. Its next tick stays as long as it is ahead.
         if (setsNext && (state.Schedule == _job.Schedule.ToString() || !(state.Next > state.Cursor)))
-            state = state with { Next = _job.Schedule.Next(state.Cursor) };
+            state = state with { Next = state.Due(ScheduleFor(state)).Next(state.Cursor) };
         var control = _write.Control;
         ResultName? claimed = _write.Claim is { } claim ? new(claim.Tick, control.RunOf(claim.Tick).Number) : null;
         var started = _write.Claim is { Attempt: 1 } ? claimed : null;
@@ -59,6 +59,11 @@ internal sealed class TickRecorder
         };
         return new JobChange(state, control.For(state, record), record.For(state, control), results);
     }
+
+    // A run can end after the dates have changed. Its own dates would hide the next tick, or bring back one that was removed.
+    private JobSchedule ScheduleFor(JobState state) => state.Dates is { } dates && state.Schedule == _job.Schedule.ToString()
+        ? _job.Unbounded.Between(dates.StartAt, dates.EndAt)
+        : _job.Schedule;
 
     private JobResult Finish(JobResult result)
     {
