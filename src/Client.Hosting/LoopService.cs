@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -32,6 +33,7 @@ internal abstract class LoopService(IServiceProvider services) : BackgroundServi
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        BackgroundRequests.Begin();
         await WaitForStartAsync(stoppingToken).ConfigureAwait(false);
         if (stoppingToken.IsCancellationRequested || _stop.Stopping.IsCancellationRequested)
             return;

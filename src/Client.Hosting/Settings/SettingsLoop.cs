@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Coordination.Client.Recipes;
 using Coordination.Protocol;
 
@@ -51,6 +52,7 @@ internal sealed class SettingsLoop : IDisposable
 
     private async Task RunAsync(string root, CancellationToken cancellationToken)
     {
+        BackgroundRequests.Begin();
         await using var disposal = _connection.ConfigureAwait(false);
         try
         {

@@ -11,7 +11,6 @@ internal static class ClientDiagnostics
     internal const string Name = "Coordination.Client";
 
     private const string OperationTag = "coordination.operation";
-    private const string JobTag = "coordination.job";
 
     // Attributes of OpenTelemetry's semantic conventions.
     private const string ErrorTag = "error.type";
@@ -21,6 +20,9 @@ internal static class ClientDiagnostics
     private static readonly string? _version = typeof(ClientDiagnostics).Assembly.GetName().Version?.ToString(3);
 
     internal static ActivitySource Source { get; } = new(Name, _version);
+
+    // With five outcomes each, these jobs have 1,500 series.
+    private static readonly LimitedTag _jobTag = new("coordination.job", maxValues: 300);
 
     private static readonly Meter _meter = new(Name, _version);
 
@@ -44,6 +46,8 @@ internal static class ClientDiagnostics
     internal static Activity? Start(PendingRequest request)
     {
         var current = Activity.Current;
+        if (current is null && BackgroundRequests.IsCurrent)
+            return null;
         var activity = Source.StartActivity(request.Name, ActivityKind.Client);
         Activity.Current = current;
         activity?.SetTag(OperationTag, request.Name);
@@ -91,10 +95,13 @@ internal static class ClientDiagnostics
 
     internal static void SessionExpired() => _sessions.Add(1);
 
-    internal static void JobEnded(string job, string outcome) =>
-        _jobRuns.Add(1, new(JobTag, job), new("coordination.job.outcome", outcome));
+    internal static void JobEnded(string job, string outcome)
+    {
+        if (_jobRuns.Enabled)
+            _jobRuns.Add(1, _jobTag.Of(job), new("coordination.job.outcome", outcome));
+    }
 
-    internal static void JobHangs(string job) => _jobHangs.Add(1, new KeyValuePair<string, object?>(JobTag, job));
+    internal static void JobHangs(string job) => _jobHangs.Add(1, _jobTag.Of(job));
 
     // A custom transport has no address.
     private static void AddServer(ref TagList tags, ServerAddress? server)

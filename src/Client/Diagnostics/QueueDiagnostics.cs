@@ -7,10 +7,7 @@ namespace Coordination.Client.Diagnostics;
 /// <summary>The activities and the metrics of queues.</summary>
 internal static class QueueDiagnostics
 {
-    // An application can have a queue for each of its tenants.
-    private const int MaxNames = 100;
-
-    private static readonly HashSet<string> _names = [];
+    private static readonly LimitedTag _queueTag = new("coordination.queue", maxValues: 100);
     private static readonly Meter _meter = new(ClientDiagnostics.Name, ClientDiagnostics.Source.Version);
 
     private static readonly Counter<long> _attempts = _meter.CreateCounter<long>(
@@ -29,23 +26,13 @@ internal static class QueueDiagnostics
     internal static void AttemptEnded(string queue, string outcome)
     {
         if (_attempts.Enabled)
-            _attempts.Add(1, TagOf(queue), new("coordination.queue.outcome", outcome));
+            _attempts.Add(1, _queueTag.Of(queue), new("coordination.queue.outcome", outcome));
     }
 
-    internal static void WorkerHangs(string queue) => _hangs.Add(1, TagOf(queue));
+    internal static void WorkerHangs(string queue) => _hangs.Add(1, _queueTag.Of(queue));
 
     // Attributes of OpenTelemetry's semantic conventions.
     private static Activity? Describe(Activity? activity, string queue, string operation) => activity?
         .SetTag("messaging.system", "coordination").SetTag("messaging.destination.name", queue)
         .SetTag("messaging.operation.name", operation);
-
-    private static KeyValuePair<string, object?> TagOf(string queue)
-    {
-        lock (_names)
-        {
-            if (_names.Count < MaxNames)
-                _names.Add(queue);
-            return new("coordination.queue", _names.Contains(queue) ? queue : "other");
-        }
-    }
 }

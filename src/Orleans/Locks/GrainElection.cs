@@ -1,3 +1,4 @@
+using Coordination.Client.Hosting;
 using Coordination.Providers.Locks;
 
 namespace Coordination.Client.Recipes;
@@ -69,6 +70,7 @@ public sealed class GrainElection : IAsyncDisposable
 
     private async Task<LockHandle> AcquireAsync(CancellationToken stop)
     {
+        ProviderRequests.BeginBackground();
         for (int failures = 1; ; failures++)
         {
             try

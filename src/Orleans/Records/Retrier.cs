@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Orleans.Runtime;
 
@@ -16,6 +17,8 @@ internal static class Retrier
         ICoordinationClient client, string action, TimeSpan timeout, Func<CancellationToken, Task<T>> attempt,
         CancellationToken cancellationToken)
     {
+        // Orleans reads its tables from timers.
+        ProviderRequests.BeginBackground();
         using var limit = new CancellationTokenSource(timeout, client.TimeProvider);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         CoordinationException? last = null;

@@ -20,6 +20,8 @@ public sealed class RecurringJobTests(Servers servers) : ClientTest(servers)
         await using var silo = await Servers.StartAsync(ServerKind.Silo);
         string root = NewPath();
         int requests = 0;
+        // The requests of jobs are traced only below a parent.
+        using var trace = new Activity("jobs").Start();
         using var listener = new ActivityListener
         {
             ShouldListenTo = static source => source.Name == CoordinationClient.ActivitySourceName,

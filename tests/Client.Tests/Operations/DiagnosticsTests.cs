@@ -1,6 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using System.Reflection;
+using System.Runtime.Loader;
+using Coordination.Client.Diagnostics;
+using Coordination.Client.Hosting;
+using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Client.Tests.Operations;
 
@@ -63,5 +69,70 @@ public sealed class DiagnosticsTests(Servers servers) : ClientTest(servers)
             Assert.InRange(read.Duration, 0, 60);
             Assert.Equal($"{server.Address}", read.Tags["server.address"]);
         });
+    }
+
+    [Fact]
+    public async Task Only_the_application_and_its_work_begin_traces()
+    {
+        string root = NewPath();
+        var traces = new ConcurrentQueue<string>();
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        var queue = new DistributedQueue(client, $"{root}/queue", $"{root}/claims", new() { MaxAttempts = 1 });
+        await queue.PutAsync("1"u8.ToArray());
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = static source => source.Name == CoordinationClient.ActivitySourceName,
+            Sample = static (ref _) => ActivitySamplingResult.AllData,
+            ActivityStopped = activity =>
+            {
+                string name = activity.GetTagItem("coordination.path") as string ?? activity.DisplayName;
+                if (activity.Parent is null && name.Contains(root, StringComparison.Ordinal))
+                    traces.Enqueue(name.Replace(root, "", StringComparison.Ordinal));
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+        string[] expected = ["/leading", "/own", "/owning", "job /job", "process /queue"];
+        using var settings = new ConfigurationManager();
+        settings.AddCoordination(client, $"{root}/conf", Soon);
+        var job = new DistributedJob(client, $"{root}/job", JobSchedule.Every(TimeSpan.FromMilliseconds(100)));
+        await using (new Running(stop => Task.WhenAll(
+            job.RunAsync((_, _) => ReadAsync("below-job"), stop),
+            queue.RunAsync((_, _) => ReadAsync("below-worker"), stop, stop),
+            new PartitionGroup(client, $"{root}/group", 1).RunAsync((_, _) => ReadAsync("owning"), stop),
+            new LeaderSelector(client, $"{root}/leader", "a").LeadAsync((_, _) => ReadAsync("leading"), stop))))
+        {
+            await ReadAsync("own");
+            await Wait.UntilAsync(() => !expected.Except(traces).Any());
+        }
+        Assert.Equal(expected, traces.Distinct().Order(StringComparer.Ordinal));
+
+        Task ReadAsync(string name) => client.ExistsAsync($"{root}/{name}").AsTask();
+    }
+
+    [Fact]
+    public void Runs_of_many_jobs_keep_their_outcomes_within_two_thousand_series()
+    {
+        // A copy of the assembly, because the names of jobs are limited for the whole process.
+        var context = new AssemblyLoadContext("metrics");
+        var diagnostics = context.LoadFromAssemblyPath(typeof(ClientDiagnostics).Assembly.Location)
+            .GetType(typeof(ClientDiagnostics).FullName!)!;
+        var ended = diagnostics.GetMethod(nameof(ClientDiagnostics.JobEnded), BindingFlags.NonPublic | BindingFlags.Static)!
+            .CreateDelegate<Action<string, string>>();
+        object? counter = diagnostics.GetField("_jobRuns", BindingFlags.NonPublic | BindingFlags.Static)!.GetValue(null);
+        var runs = new List<(object? Job, object? Outcome)>();
+        using var listener = new MeterListener();
+        listener.SetMeasurementEventCallback<long>((_, _, tags, _) => runs.Add((tags[0].Value, tags[1].Value)));
+        listener.EnableMeasurementEvents((Instrument)counter!);
+
+        foreach (string outcome in (string[])["succeeded", "failed", "retried", "skipped", "abandoned"])
+        {
+            for (int job = 0; job < 2000; job++)
+                ended($"/{job}", outcome);
+        }
+
+        Assert.Equal(2000, runs.Count(static run => run.Outcome is "failed"));
+        Assert.InRange(runs.Distinct().Count(), 1000, 1999);
+        Assert.Contains(("/0", "failed"), runs);
+        Assert.Contains(("other", "failed"), runs);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using Coordination.Client.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
@@ -142,6 +143,7 @@ public sealed class ZnodeCache : IAsyncDisposable
 
     private async Task FollowAsync(TaskCompletionSource loaded)
     {
+        BackgroundRequests.Begin();
         int failures = 0;
         while (!_closing.IsCancellationRequested)
         {

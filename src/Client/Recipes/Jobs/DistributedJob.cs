@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Coordination.Client.Diagnostics;
 
 namespace Coordination.Client.Recipes;
 
@@ -110,6 +111,7 @@ public sealed class DistributedJob
         Func<JobTick, CancellationToken, Task> work, CancellationToken stoppingToken, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(work);
+        BackgroundRequests.Begin();
         WarnIfAmbiguous();
         if (Schedule.Next(Time.GetUtcNow()) is null)
             Log.ScheduleHasEnded(Path);
@@ -204,6 +206,7 @@ public sealed class DistributedJob
     internal async Task<bool> RunRequestAsync(
         TickRequest request, Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
+        BackgroundRequests.Begin();
         using var claimer = new TickClaimer(this, request);
         TickRun? run = null;
         Exception? failure = null;

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Client.Diagnostics;
 
 namespace Coordination.Client.Recipes;
 
@@ -104,6 +105,7 @@ public sealed class LeaderLatch : IAsyncDisposable
 
     private async Task RunAsync()
     {
+        BackgroundRequests.Begin();
         try
         {
             while (!_closing.IsCancellationRequested)

@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
@@ -38,13 +39,14 @@ public sealed class LeaderSelector
     public async Task LeadAsync(Func<Leadership, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
+        BackgroundRequests.Begin();
         var handle = await Attempts.PersistAsync(_client, () => Lock.AcquireAsync(cancellationToken), cancellationToken)
             .ConfigureAwait(false);
         await using (handle.ConfigureAwait(false))
         {
             var lead = new Leadership(handle, CancellationToken.None);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(lead.LostToken, cancellationToken);
-            await work(lead, linked.Token).ConfigureAwait(false);
+            await BackgroundRequests.RunCallbackAsync(() => work(lead, linked.Token)).ConfigureAwait(false);
         }
     }
 

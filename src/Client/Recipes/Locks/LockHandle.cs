@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
@@ -90,6 +91,7 @@ public sealed class LockHandle : IAsyncDisposable
     // Runs after the acquisition, which does not wait for it.
     private async Task WatchAsync()
     {
+        BackgroundRequests.Begin();
         try
         {
             await Attempts.PersistAsync(_client, SetWatchAsync, _node.Session.Ended).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Coordination.Client.Diagnostics;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
@@ -110,6 +111,7 @@ public sealed class PersistentNode : IAsyncDisposable
 
     private async Task KeepAsync()
     {
+        BackgroundRequests.Begin();
         int failures = 0, conflicts = 0;
         bool isParentMissing = false, isReported = false;
         while (!_closing.IsCancellationRequested)

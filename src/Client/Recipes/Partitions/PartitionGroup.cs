@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Coordination.Client.Diagnostics;
 
 namespace Coordination.Client.Recipes;
 
@@ -56,7 +57,7 @@ public sealed class PartitionGroup
     public Task RunAsync(Func<OwnedPartition, CancellationToken, Task> own, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(own);
-        return RunAsync(new PartitionWork(own, null), cancellationToken);
+        return RunAsync(new PartitionWork(AsCallback(own), null), cancellationToken);
     }
 
     /// <inheritdoc cref="RunAsync(Func{OwnedPartition, CancellationToken, Task}, CancellationToken)"/>
@@ -71,7 +72,7 @@ public sealed class PartitionGroup
     {
         ArgumentNullException.ThrowIfNull(own);
         ArgumentNullException.ThrowIfNull(standby);
-        return RunAsync(new PartitionWork(own, standby), cancellationToken);
+        return RunAsync(new PartitionWork(AsCallback(own), AsCallback(standby)), cancellationToken);
     }
 
     /// <summary>Returns the partition of a key, which is the same in all processes and versions: the first four bytes of the
@@ -106,8 +107,12 @@ public sealed class PartitionGroup
     internal async Task ReleaseAsync(Task deleting) => await deleting.WaitAsync(SchedulingRules.MaxStopTime, Client.TimeProvider)
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    private static Func<T, CancellationToken, Task> AsCallback<T>(Func<T, CancellationToken, Task> work) =>
+        (partition, token) => BackgroundRequests.RunCallbackAsync(() => work(partition, token));
+
     private async Task RunAsync(PartitionWork work, CancellationToken cancellationToken)
     {
+        BackgroundRequests.Begin();
         // The workers outlast a membership, so that two callbacks of one partition never run in this member at the same time.
         var workers = new PartitionWorkers(this, work);
         try

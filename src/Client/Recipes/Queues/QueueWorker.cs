@@ -20,6 +20,7 @@ internal sealed class QueueWorker(
 
     internal async Task RunAsync()
     {
+        BackgroundRequests.Begin();
         if (queue.Options.MaxAttempts is null)
             throw new InvalidOperationException($"a worker needs the option MaxAttempts for the queue {queue.Path}");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, cancelled);
