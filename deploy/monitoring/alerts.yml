@@ -93,7 +93,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: {{ $labels.task }} has been failing for five minutes"
+          summary: "{{ $labels.instance }}: {{ $labels.task }} has been failing or hanging for five minutes"
           description: "/healthz names the cause."
 
       - alert: CoordinationSlowCommits

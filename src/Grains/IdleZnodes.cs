@@ -8,7 +8,8 @@ namespace Coordination.Grains;
 /// <summary>Bounds and counts the activations of znode grains without subscribers.</summary>
 /// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so
 /// fill the memory with those of a queue's deleted items.</remarks>
-internal sealed class IdleZnodes(TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null) : BackgroundService
+internal sealed class IdleZnodes(
+    TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null, BackgroundTasks? tasks = null) : BackgroundService
 {
     public const int MaxCount = 2000;
 
@@ -17,6 +18,8 @@ internal sealed class IdleZnodes(TimeProvider time, ActivationMemory activations
     private const int MaxCountUnderPressure = 100;
     private const int MaxIdleSeconds = 10;
     private const int ChecksPerActivation = 4;
+
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<ZnodeGrain> _oldestFirst = new();
     private int _count;
@@ -34,13 +37,16 @@ internal sealed class IdleZnodes(TimeProvider time, ActivationMemory activations
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        var task = (tasks ?? new BackgroundTasks(time)).Get("deactivation of idle grains");
         while (!stoppingToken.IsCancellationRequested)
         {
-            await Polling.PauseAsync(TimeSpan.FromSeconds(1), time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            task.Progressed(_interval);
+            await Polling.PauseAsync(_interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             int maxIdle = IsUnderPressure ? 0 : MaxIdleSeconds;
             Check(_oldestFirst.Count, grain => !grain.IsBusy && grain.IdleSeconds++ >= maxIdle);
         }
+        // The silo continues without Orleans.
+        task.Idle();
     }
 
     private void Check(int count, Func<ZnodeGrain, bool> mayLeave)

@@ -60,6 +60,8 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
+        ("watch the certificates", Do(() => Get<SiloTasks>().Run(Get<CertificateChecks>().RunAsync))),
+        ("log the tasks that hang", Do(() => Get<SiloTasks>().Run(Get<HangLog>().RunAsync))),
         ("watch the jobs and queues", Do(() => Get<SiloTasks>().Run(Get<TreeMonitor>().RunAsync))),
         // ZooKeeper clients need not wait for it: their requests use no grains, and sessions use none before this stage.
         ("start Orleans", token => mode.Setup.RunsOrleans ? Get<OrleansSupervisor>().StartAsync(token) : Task.CompletedTask),

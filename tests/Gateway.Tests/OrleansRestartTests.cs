@@ -7,6 +7,7 @@ using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
 using Coordination.Server.Background;
+using Coordination.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Runtime;

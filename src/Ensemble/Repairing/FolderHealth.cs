@@ -1,4 +1,5 @@
 using Coordination.Ensemble.Messages;
+using Coordination.Storage;
 
 namespace Coordination.Ensemble.Repairing;
 
@@ -24,6 +25,9 @@ internal sealed class FolderHealth
 
     /// <summary>How often both files were verified completely, and found intact.</summary>
     public long Verifications => Volatile.Read(ref _verifications);
+
+    /// <summary>Whether the search for damage makes progress. What it finds is the <see cref="Cause"/>.</summary>
+    public BackgroundTask Verifier { get; } = new("search for damage", TimeProvider.System);
 
     public TreeDigests Digests { get; } = new();
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Storage;
 
 namespace Coordination.Gateway.Tls;
 
@@ -42,10 +43,12 @@ internal sealed class TlsFiles
             {
                 try
                 {
+                    _task.Progressed();
                     ReloadIfChanged();
                 }
                 finally
                 {
+                    _task.Idle();
                     Volatile.Write(ref _lastCheck, Stopwatch.GetTimestamp());
                     _lock.Exit();
                 }

@@ -1,5 +1,7 @@
 using System.Threading.Channels;
 using Coordination.Grains.Messages;
+using Coordination.Server.Background;
+using Coordination.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans;
@@ -12,7 +14,8 @@ namespace Coordination.Grains.Subscriptions;
 /// not exist: that makes a grain read its record, and silos of earlier versions accept it.</remarks>
 internal sealed partial class SubscriptionKeeper(
     SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
-    SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger) : BackgroundService, IZnodeObserver
+    SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger, BackgroundTasks? tasks = null)
+    : BackgroundService, IZnodeObserver
 {
     private const int MaxCalls = 32;
     // The second, a period later, finds what a silo has stored after it was declared dead.
@@ -23,6 +26,7 @@ internal sealed partial class SubscriptionKeeper(
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
+    private readonly BackgroundTask _task = (tasks ?? new BackgroundTasks(time)).Get("activation of grains with subscribers");
 
     public Task ZnodeChangedAsync(ZnodeEvent znodeEvent) => Task.CompletedTask;
 
@@ -33,6 +37,7 @@ internal sealed partial class SubscriptionKeeper(
         bool coversAll = false;
         for (var delay = s_period; !stoppingToken.IsCancellationRequested;)
         {
+            _task.Idle();
             var change = WaitForChangeAsync(delay, stoppingToken);
             await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // The other silos do not know that a grain has left this one.
@@ -47,14 +52,23 @@ internal sealed partial class SubscriptionKeeper(
                 rounds = Math.Max(0, rounds - 1);
                 coversAll = false;
                 delay = s_period;
+                _task.Succeeded();
             }
             catch (Exception failure)
             {
                 // Calls fail while a silo dies, and storage providers throw exceptions of any type.
-                LogFailed(delay == s_period / 2 ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                // So only a failure that has outlasted the retries of half a minute is reported.
+                bool isLasting = delay == s_period / 2;
+                LogFailed(isLasting ? LogLevel.Warning : LogLevel.Debug, failure.Message);
+                // The message can contain a client's path, and every client can read the findings.
+                if (isLasting)
+                    _task.Failed(failure.GetType().Name);
                 delay = delay >= s_period ? s_firstRetry : TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_period.Ticks / 2));
             }
         }
+        // The silo continues without Orleans, whose next run begins with a complete round.
+        _task.Idle();
+        _task.Succeeded();
         await watching.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -86,6 +100,7 @@ internal sealed partial class SubscriptionKeeper(
         var own = new List<string>();
         for (int part = 0; part < SubscribedPaths.PartCount && rank >= 0; part++)
         {
+            _task.Progressed();
             var paths = await index.ReadAsync(part).WaitAsync(cancellationToken);
             own.AddRange(coversAll || part % silos.Count == rank ? paths : []);
         }
@@ -97,6 +112,7 @@ internal sealed partial class SubscriptionKeeper(
                 // After a change of the silos, the next round begins at once. It does not wait for a frozen silo again.
                 if (failure is not null && _changes.Reader.Count > 0)
                     return;
+                _task.Progressed();
                 try
                 {
                     await grains.GetGrain<IZnodeGrain>(path).UnsubscribeAsync(unused).WaitAsync(s_callTimeout, time, token);

@@ -10,7 +10,7 @@ namespace Coordination.Hosting.Activity;
 
 /// <summary>The znode in which all silos find the restrictions of clients. Its parent's ACL keeps clients from creating
 /// it.</summary>
-internal sealed class StoredRestrictions(Replica replica, ClientRestrictions restrictions, TimeProvider time)
+internal sealed class StoredRestrictions(Replica replica, ClientRestrictions restrictions, TimeProvider time, BackgroundTasks tasks)
 {
     private static readonly byte[] _path = [.. "/zookeeper/config/restrictions"u8];
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
@@ -21,8 +21,10 @@ internal sealed class StoredRestrictions(Replica replica, ClientRestrictions res
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var task = tasks.Get("update of the restrictions");
         while (true)
         {
+            task.Progressed(_interval);
             Apply();
             await Polling.PauseAsync(_interval, time, cancellationToken);
         }

@@ -22,7 +22,7 @@ internal sealed partial class OrleansSupervisor(
     // After a failure, grains have this time to deactivate, which removes their watches from the tree.
     private static readonly TimeSpan _grace = TimeSpan.FromSeconds(5);
 
-    private readonly BackgroundTask _health = tasks.Get("Orleans runtime");
+    private readonly BackgroundTask _health = tasks.Get("Orleans runtime", maxStep: 2 * _maxFirstStart);
     private readonly TaskCompletionSource _firstStart = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _supervising = Task.CompletedTask;
     private OrleansIncarnation? _incarnation;
@@ -76,7 +76,9 @@ internal sealed partial class OrleansSupervisor(
             Exception failure;
             try
             {
+                _health.Progressed();
                 await StartIncarnationAsync(ending);
+                _health.Idle();
                 long started = time.GetTimestamp();
                 failure = await _incarnation!.WaitForFailureAsync(ending);
                 ExtendSessionsOfOrleansClients();

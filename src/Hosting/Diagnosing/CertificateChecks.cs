@@ -10,21 +10,36 @@ using static Coordination.Hosting.Diagnosing.Amounts;
 namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>Finds certificates of this silo that expire soon.</summary>
-internal sealed class CertificateChecks(SiloOptions options, DiagnosisLimits limits, TimeProvider time, TlsFiles? clients = null)
-    : IChecks
+internal sealed class CertificateChecks(
+    SiloOptions options, DiagnosisLimits limits, TimeProvider time, BackgroundTasks tasks, TlsFiles? clients = null) : IChecks
 {
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(5);
+
     private TlsFiles[]? _files;
     private volatile Expiry[] _expiries = [];
 
     /// <summary>When the first certificate expires; null without TLS.</summary>
     public DateTimeOffset? FirstExpiry => _expiries.Min(static expiry => (DateTimeOffset?)expiry.Time);
 
-    /// <summary>Notices renewed files, also without a handshake. One thread calls it.</summary>
-    /// <exception cref="InvalidDataException">The files are invalid at the first call.</exception>
-    public void Refresh()
+    /// <summary>Notices renewed files, also without a handshake, until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
-        _files ??= [.. new[] { clients, Open(options.SiloTls), Open(options.Console.Tls) }.OfType<TlsFiles>()];
-        _expiries = [.. _files.Select(FindFirstExpiry)];
+        var task = tasks.Get("check of the certificates");
+        while (true)
+        {
+            task.Progressed(_interval);
+            try
+            {
+                _files ??= [.. new[] { clients, Open(options.SiloTls), Open(options.Console.Tls) }.OfType<TlsFiles>()];
+                _expiries = [.. _files.Select(FindFirstExpiry)];
+                task.Succeeded();
+            }
+            catch (InvalidDataException failure)
+            {
+                task.Failed(failure);
+            }
+            await Task.Delay(_interval, time, cancellationToken);
+        }
     }
 
     public IEnumerable<Finding> Find(string address)

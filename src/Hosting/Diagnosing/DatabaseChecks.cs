@@ -30,6 +30,7 @@ internal sealed class DatabaseChecks(
         var task = tasks.Get("database check");
         while (true)
         {
+            task.Progressed(_interval);
             var pause = _shortInterval;
             try
             {

@@ -17,7 +17,7 @@ internal static class DiagnosisServices
         services.AddChecks<CertificateChecks>().AddChecks<DiskChecks>().AddChecks<SharingChecks>();
         services.AddChecks<QueueMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<QueueMonitor>());
-        services.AddSingleton<SiloDiagnosis>().AddSingleton<SiloHealth>();
+        services.AddSingleton<SiloDiagnosis>().AddSingleton<SiloHealth>().AddSingleton<HangLog>();
         services.AddSingleton<IMetricSource, SiloMetrics>().AddSingleton<IMetricSource, DiagnosisMetrics>();
         services.AddSingleton<IMetricSource, CommitHistograms>();
         services.AddChecks<JobMonitor>()

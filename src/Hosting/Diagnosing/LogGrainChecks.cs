@@ -1,11 +1,12 @@
 using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Background;
 using Coordination.Server.Terms;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;
 
 /// <summary>Finds out why silos with <c>--forward-writes</c> take turns.</summary>
-internal sealed class LogGrainChecks(TermDriver terms, TimeProvider time) : IChecks
+internal sealed class LogGrainChecks(TermDriver terms, TimeProvider time, BackgroundTasks tasks) : IChecks
 {
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(5);
 
@@ -17,8 +18,10 @@ internal sealed class LogGrainChecks(TermDriver terms, TimeProvider time) : IChe
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var task = tasks.Get("check of the log grain");
         while (!cancellationToken.IsCancellationRequested)
         {
+            task.Progressed(_interval);
             _turns = terms.FindReasonForTurns() is { } reason ? new Turns(reason, _turns?.Since ?? time.GetTimestamp()) : null;
             await Task.Delay(_interval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

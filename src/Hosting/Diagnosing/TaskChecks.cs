@@ -1,11 +1,12 @@
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
+using Coordination.Storage;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;
 
-/// <summary>Finds background tasks that fail or fall behind.</summary>
+/// <summary>Finds background tasks that fail, hang or fall behind.</summary>
 internal sealed class TaskChecks(
     BackgroundTasks tasks, Checkpointer checkpointer, CheckpointOptions options, ScheduledBackups? backups = null) : IChecks
 {
@@ -34,17 +35,19 @@ internal sealed class TaskChecks(
         }
         foreach (var task in stuck.Values)
         {
-            yield return Describe(task, address, static (text, evidence) => Finding.Warning(
-                Causes.FailingTask, text, evidence, "Remove the cause; the silo retries by itself. Its log has the details."));
+            string action = task.IsHanging
+                ? "Check the disk, the volume or the service that the task uses. If they respond, restart the silo."
+                : "Remove the cause; the silo retries by itself. Its log has the details.";
+            yield return Describe(task, address, (text, evidence) => Finding.Warning(Causes.FailingTask, text, evidence, action));
         }
     }
 
     public static Finding Describe(BackgroundTask task, string address, Func<string, string, Finding> create) => create(
-        $"On {address}, the {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Cause}",
+        $"On {address}, the {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Problem}",
         $"Failed attempts since the start: {Count(task.Failures)}.");
 
     private static string Failure(BackgroundTask task) =>
-        $"The {task.Name} has been failing for {Duration(task.FailingFor)}: {task.Cause}";
+        $"The {task.Name} has been failing for {Duration(task.FailingFor)}: {task.Problem}";
 
     private string? FindCheckpointDelay(BackgroundTask? failing) =>
         failing is not null ? Failure(failing)

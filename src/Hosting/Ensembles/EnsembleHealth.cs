@@ -7,13 +7,15 @@ using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Writing;
+using Coordination.Storage;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Connects the health of the silo and that of its member.</summary>
 internal sealed class EnsembleHealth(
     EnsembleStore store, ServingState serving, IHostApplicationLifetime lifetime, CommitMetrics commits, RepairMonitor repairs,
-    ClusterView cluster, VanishedSilos vanished, SampleHistory history, SlowLinks links) : ModeHealth(commits), IChecks
+    ClusterView cluster, VanishedSilos vanished, SampleHistory history, SlowLinks links, BackgroundTasks tasks)
+    : ModeHealth(commits), IChecks
 {
     private static readonly TimeSpan _roundTripInterval = TimeSpan.FromSeconds(1);
 
@@ -47,8 +49,10 @@ internal sealed class EnsembleHealth(
         var (started, stopping) = (lifetime.ApplicationStarted, lifetime.ApplicationStopping);
         store.ReportServing(() =>
             started.IsCancellationRequested && !stopping.IsCancellationRequested && serving.Mode == ServingMode.ReadWrite);
+        var task = tasks.Get("measurement of the links");
         while (!cancellationToken.IsCancellationRequested)
         {
+            task.Progressed(_roundTripInterval);
             store.MeasureRoundTrips();
             await Polling.PauseAsync(_roundTripInterval, TimeProvider.System, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

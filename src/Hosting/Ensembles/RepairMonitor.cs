@@ -4,11 +4,13 @@ using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Storage;
 
 namespace Coordination.Hosting.Ensembles;
 
 /// <summary>Shows damage, and trees that differ, in the health check, the metrics and the console.</summary>
-internal sealed partial class RepairMonitor(FolderHealth health, TimeProvider time, ILogger<RepairMonitor> logger) : IChecks
+internal sealed partial class RepairMonitor(
+    FolderHealth health, BackgroundTasks tasks, TimeProvider time, ILogger<RepairMonitor> logger) : IChecks
 {
     private static readonly TimeSpan _poll = TimeSpan.FromSeconds(2);
 
@@ -37,9 +39,12 @@ internal sealed partial class RepairMonitor(FolderHealth health, TimeProvider ti
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        tasks.Add(health.Verifier);
+        var task = tasks.Get("report of damage");
         using var timer = new PeriodicTimer(_poll);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
+            task.Progressed(_poll);
             Show(_verification, health.Cause);
             string? difference = health.Digests.Differing is [_, ..] servers
                 ? $"the tree of this server differs from that of server {string.Join(" and ", servers)}"

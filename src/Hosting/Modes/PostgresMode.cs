@@ -4,6 +4,7 @@ using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Server;
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Terms;
 using Coordination.Storage;
@@ -74,6 +75,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void StartTasks(SiloTasks tasks)
     {
         SharedLog.StartTasks(tasks);
+        tasks.Get<BackgroundTasks>().Add(_database.PausedSessions.Health);
         tasks.Run(_database.PausedSessions.RunAsync);
         tasks.Run(tasks.Get<DatabaseChecks>().RunAsync);
         if (UsesLogGrain)

@@ -3,14 +3,17 @@ using Coordination.Engine.Tree;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Inspection;
 using Coordination.Inspection.Diagnosing;
+using Coordination.Server.Background;
+using Coordination.Storage;
 
 namespace Coordination.Hosting.Monitoring;
 
 /// <summary>Reports znodes whose counters of 32 bits approach their overflow, which breaks the recipes of most clients.</summary>
-internal sealed partial class CounterMonitor(ILogger<CounterMonitor> logger) : IChecks
+internal sealed partial class CounterMonitor(BackgroundTasks tasks, ILogger<CounterMonitor> logger) : IChecks
 {
     private const uint MinReported = 1 << 30;
 
+    private readonly BackgroundTask _task = tasks.Get("check of the counters");
     private HashSet<(string Path, string Problem)> _logged = [];
     private volatile int _count;
 
@@ -63,10 +66,15 @@ internal sealed partial class CounterMonitor(ILogger<CounterMonitor> logger) : I
             foreach (var (path, counter) in _log.TakeNew())
                 LogHighCounter(logger, counter, Printable.Line(path));
             monitor._logged = _log.Logged;
+            monitor._task.Succeeded();
             return Task.CompletedTask;
         }
 
-        public void Fail(Exception failure) => LogCounterCheckFailed(logger, failure);
+        public void Fail(Exception failure)
+        {
+            monitor._task.Failed(failure.GetType().Name);
+            LogCounterCheckFailed(logger, failure);
+        }
 
         private void Add(string path, string counter)
         {

@@ -6,6 +6,7 @@ using Coordination.Inspection;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Storage;
 using static Coordination.Hosting.Monitoring.Metric;
 
 namespace Coordination.Hosting.Monitoring;

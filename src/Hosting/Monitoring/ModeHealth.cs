@@ -1,5 +1,5 @@
-using Coordination.Server.Background;
 using Coordination.Server.Writing;
+using Coordination.Storage;
 
 namespace Coordination.Hosting.Monitoring;
 

@@ -7,6 +7,7 @@ using Coordination.Inspection.Scheduling;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.Storage;
 using static Coordination.Hosting.Monitoring.Metric;
 
 namespace Coordination.Hosting.Monitoring;

@@ -43,5 +43,5 @@ internal sealed class SiloHealth(
 
     private static string Describe(BackgroundTask task) => string.Create(
         CultureInfo.InvariantCulture,
-        $"degraded: {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Cause}");
+        $"degraded: {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Problem}");
 }

@@ -76,7 +76,7 @@ internal sealed class SiloMetrics(
     private IEnumerable<Metric> ReadTasks()
     {
         var all = health.ReadConditions()
-            .Select(static task => (Label: $"task=\"{task.Name}\"", task.Cause, Task: task)).ToList();
+            .Select(static task => (Label: $"task=\"{task.Name}\"", Cause: task.Problem, Task: task)).ToList();
         return
         [
             Labelled(

@@ -1,5 +1,7 @@
 using Coordination.Engine.Tree;
 using Coordination.Server;
+using Coordination.Server.Background;
+using Coordination.Storage;
 
 namespace Coordination.Hosting.Monitoring;
 
@@ -20,7 +22,8 @@ internal interface ITreeCheck
 }
 
 /// <summary>Walks the whole tree periodically for the monitors of jobs, queues and counters, which can have any path.</summary>
-internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor queues, CounterMonitor counters, TimeProvider time)
+internal sealed class TreeMonitor(
+    Replica replica, JobMonitor jobs, QueueMonitor queues, CounterMonitor counters, TimeProvider time, BackgroundTasks tasks)
 {
     // The walks take 0.2 % of a core, or up to 2 % where the results would otherwise be older than _maxUsualPause.
     private const int UsualPausePerWork = 500;
@@ -33,11 +36,13 @@ internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var task = tasks.Get("search for jobs, queues and counters");
         for (var pause = _minPause; ;)
         {
+            task.Progressed(pause);
             await Task.Delay(pause, time, cancellationToken);
             long began = time.GetTimestamp();
-            await WalkAsync(replica, [jobs.BeginCheck(), queues.BeginCheck(), counters.BeginCheck()], cancellationToken);
+            await WalkAsync(replica, [jobs.BeginCheck(), queues.BeginCheck(), counters.BeginCheck()], cancellationToken, task);
             pause = NextPause(pause, time.GetElapsedTime(began));
         }
     }
@@ -52,7 +57,8 @@ internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor
 
     /// <summary>Walks the tree once. It throws only if it is cancelled: all silos read the same znodes, so an exception would end
     /// them all.</summary>
-    internal static async Task WalkAsync(Replica replica, IEnumerable<ITreeCheck> checks, CancellationToken cancellationToken)
+    internal static async Task WalkAsync(
+        Replica replica, IEnumerable<ITreeCheck> checks, CancellationToken cancellationToken, BackgroundTask? task = null)
     {
         var running = checks.ToList();
         var cursor = new TreeCursor(replica);
@@ -61,6 +67,7 @@ internal sealed class TreeMonitor(Replica replica, JobMonitor jobs, QueueMonitor
             while (!cursor.IsAtEnd)
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                task?.Progressed();
                 cursor.Advance(Visit);
                 await ForEachAsync(check => check.ExamineAsync(cancellationToken));
                 await Task.Yield();

@@ -6,15 +6,18 @@ namespace Coordination.Server.Cluster;
 /// <remarks>Orleans considers such a silo alive, because the other silos can reach it, and would leave its grains there. If the
 /// database is unavailable to all silos, none of them serves and none stops. When it is available again, each waits for as long
 /// as silos may differ in noticing it.</remarks>
-internal sealed class IsolationDetector(ServingPermission permission, SiloLease lease, IServingSilos silos, TimeProvider time)
+internal sealed class IsolationDetector(
+    ServingPermission permission, SiloLease lease, IServingSilos silos, TimeProvider time, BackgroundTasks? tasks = null)
 {
     /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="SiloIsolatedException">This silo may not serve, and another silo serves.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var task = (tasks ?? new BackgroundTasks(time)).Get("check for isolation");
         long? isolatedSince = null;
         while (true)
         {
+            task.Progressed(lease.HeartbeatInterval);
             await Polling.PauseAsync(lease.HeartbeatInterval, time, cancellationToken).ConfigureAwait(
                 ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (cancellationToken.IsCancellationRequested)

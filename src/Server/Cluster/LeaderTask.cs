@@ -1,6 +1,7 @@
 using Coordination.Engine.Requests;
 using Coordination.Server.Background;
 using Coordination.Server.Writing;
+using Coordination.Storage;
 
 namespace Coordination.Server.Cluster;
 
@@ -20,6 +21,7 @@ internal sealed class LeaderTask(ClusterView cluster, SiloWriter writer, SiloLea
         {
             while (true)
             {
+                task.Progressed(lease.HeartbeatInterval);
                 if (cluster.IsLeader && due() is { } write)
                     await WriteAsync(write, written, cancellationToken);
                 else

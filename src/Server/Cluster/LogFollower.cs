@@ -31,6 +31,7 @@ internal sealed partial class LogFollower(
         PendingTail? unapplied = null;
         while (!cancellationToken.IsCancellationRequested)
         {
+            task.Progressed();
             try
             {
                 long notified = await notices.WaitAsync(isIdle ? _idleWait : _maxWait, cancellationToken);

@@ -15,7 +15,8 @@ internal sealed partial class SiloLiveness(
     VanishedSilos? vanished = null, SiloTableTimes? times = null)
 {
     private readonly SiloFailureDetector _detector = new(silos, replica.Identity, lease, permission, logger);
-    private readonly SessionAdoption _adoption = new(replica, tracker, logger);
+    private readonly SessionAdoption _adoption = new(
+        replica, tracker, logger, (tasks ?? new BackgroundTasks(time)).Get("adoption of sessions"));
     private readonly StallDetector _stall = new(replica, tracker, permission, lease);
     private Task _adopting = Task.CompletedTask;
     private long? _lastHeartbeat;
@@ -33,6 +34,7 @@ internal sealed partial class SiloLiveness(
         bool hasFailed = false, wasStalled = false;
         do
         {
+            task.Progressed(lease.HeartbeatInterval);
             try
             {
                 string? stall = await BeatUnlessStalledAsync(cancellationToken);

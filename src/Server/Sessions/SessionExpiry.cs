@@ -1,4 +1,5 @@
 using Coordination.Server.Background;
+using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Sessions;
@@ -34,6 +35,8 @@ internal sealed partial class SessionExpiry(
                 if (!closing.IsCompleted)
                     continue;
                 await closing;
+                // Not at every tick: this loop continues while the closing of sessions hangs.
+                _task.Progressed(tracker.TickTime);
                 closing = CloseAsync(silent, cancellationToken);
             }
         }
@@ -51,6 +54,7 @@ internal sealed partial class SessionExpiry(
         foreach (var batch in silent.Chunk(MaxConcurrent))
         {
             cancellationToken.ThrowIfCancellationRequested();
+            _task.Progressed(tracker.TickTime);
             long started = time.GetTimestamp();
             var results = await Task.WhenAll(batch.Select(session => ExpireAsync(session, usesGrains)));
             // Otherwise grains that hang would delay each batch.

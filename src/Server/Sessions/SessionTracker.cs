@@ -50,6 +50,8 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     /// <inheritdoc cref="ServingPermission.Now"/>
     public long Now => permission.Now;
 
+    public TimeSpan TickTime => TimeSpan.FromMilliseconds(_tick);
+
     public TimeSpan UntilNextTick => TimeSpan.FromMilliseconds(_tick - Now % _tick);
 
     /// <summary>When each session expires if its client remains silent, by session id.</summary>

@@ -2,6 +2,7 @@ using Coordination.Engine.Requests;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Writing;
+using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Sweeping;
@@ -26,9 +27,14 @@ internal sealed partial class Sweeper(
         {
             while (true)
             {
+                _task.Progressed(options.Interval);
                 await Task.Delay(options.Interval, time, cancellationToken);
                 if (!cluster.IsLeader)
+                {
+                    // The leader repeats what has failed here.
+                    _task.Succeeded();
                     continue;
+                }
                 int removed = await SweepAsync(cancellationToken);
                 if (removed > 0)
                     LogRemoved(removed);
@@ -53,8 +59,10 @@ internal sealed partial class Sweeper(
             remaining = FindUnused(remaining, unused);
             foreach (byte[][] batch in unused.Chunk(_batchSize))
             {
+                var pause = TimeSpan.FromMinutes((double)batch.Length / options.MaxPerMinute);
+                _task.Progressed(pause);
                 removed += await RemoveAsync(batch, cancellationToken);
-                await Task.Delay(TimeSpan.FromMinutes((double)batch.Length / options.MaxPerMinute), time, cancellationToken);
+                await Task.Delay(pause, time, cancellationToken);
             }
         }
         while (remaining > 0);

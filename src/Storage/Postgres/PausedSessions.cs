@@ -29,19 +29,23 @@ internal sealed class PausedSessions(PostgresConnections connections)
     // Shorter than each lock timeout, so that a check meets the waiting statement.
     private static readonly TimeSpan _interval = TimeSpan.FromSeconds(1);
 
+    public BackgroundTask Health { get; } = new("search for paused database sessions", TimeProvider.System);
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(_interval);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
+            Health.Progressed(_interval);
             try
             {
                 await EndAsync(cancellationToken);
+                Health.Succeeded();
             }
-            catch (LogUnavailableException)
+            catch (LogUnavailableException failure)
             {
-                // The heartbeat reports an outage, and the waiting statement its timeout.
+                Health.Failed(failure);
             }
         }
     }

@@ -5,6 +5,7 @@ using Coordination.Client.Tests.ThroughGrains;
 using Coordination.Engine.Validation;
 using Coordination.Hosting.Monitoring;
 using Coordination.Server;
+using Coordination.Server.Background;
 using Coordination.Server.Writing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -130,7 +131,7 @@ public sealed class LongUseTests : IAsyncLifetime
     public async Task Finding_warns_from_2_to_the_30_until_the_znodes_are_deleted()
     {
         var log = new RecordedLog();
-        var monitor = new CounterMonitor(new Logger<CounterMonitor>(log));
+        var monitor = new CounterMonitor(new BackgroundTasks(TimeProvider.System), new Logger<CounterMonitor>(log));
         await SetCounterAsync("/old/lock", (1 << 30) - 1);
         await TreeMonitor.WalkAsync(Replica, [monitor.BeginCheck()], default);
         Assert.Empty(monitor.Find(""));

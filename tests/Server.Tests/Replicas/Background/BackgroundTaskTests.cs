@@ -1,4 +1,5 @@
 using Coordination.Server.Background;
+using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Background;
 
@@ -27,5 +28,25 @@ public sealed class BackgroundTaskTests
         Assert.Equal((null, TimeSpan.Zero, 2), (task.Cause, task.FailingFor, task.Failures));
         task.Failed("another cause");
         Assert.Equal(TimeSpan.Zero, task.FailingFor);
+    }
+
+    [Fact]
+    public void Task_hangs_while_its_next_step_is_overdue()
+    {
+        var task = new BackgroundTask("checkpoint", _time);
+        var pause = TimeSpan.FromMinutes(5);
+        task.Progressed(pause);
+        _time.Advance(pause + task.MaxStep);
+        Assert.Equal((false, null, TimeSpan.Zero), (task.IsStuck, task.Problem, task.FailingFor));
+
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Equal((true, BackgroundTask.Hangs), (task.IsStuck, task.Problem));
+        Assert.Equal(task.MaxStep + TimeSpan.FromHours(1), task.FailingFor);
+
+        task.Progressed();
+        Assert.Equal((false, null, TimeSpan.Zero), (task.IsStuck, task.Problem, task.FailingFor));
+        task.Idle();
+        _time.Advance(TimeSpan.FromDays(1));
+        Assert.False(task.IsStuck);
     }
 }
