@@ -135,9 +135,8 @@ internal sealed class SqliteDatabase : IDisposable
 
     /// <summary>Copies the WAL into the database, up to the first page that a reader still needs.</summary>
     /// <returns>The length of the WAL in pages, and how many of them were copied.</returns>
-    /// <remarks>SQLite before 3.51.3 can lose a commit that resets the WAL while a WAL checkpoint starts on a completely copied WAL
-    /// (sqlite.org/wal.html#walresetbug). So either no write may run during this call, or at least one must have been committed
-    /// since the last call.</remarks>
+    /// <remarks>Commits may run during this call. That needs SQLite 3.51.3 or later: earlier versions can lose a commit that resets
+    /// the WAL meanwhile (sqlite.org/wal.html#walresetbug).</remarks>
     public (int Length, int Copied) CheckpointWal()
     {
         int result = sqlite3_wal_checkpoint_v2(

@@ -24,7 +24,6 @@ internal sealed class WalCheckpointer : IDisposable
     // The thread's copies of the current WAL, and the value of _pages when the last one began.
     private int _copies;
     private int _pagesAtCopy;
-    private bool _hasSeenEndOfCopy;
 
     /// <param name="database">A connection for the thread.</param>
     /// <param name="latch">Receives a failure after which the file must not be used any more.</param>
@@ -49,16 +48,10 @@ internal sealed class WalCheckpointer : IDisposable
         if (_copying || _pages < _limitPages)
             return;
         bool copiesAgain = _copies is > 0 and < MaxCopies && _pages - pages - _pagesAtCopy > MaxRemainderPages;
-        // CheckpointWal requires a commit between two calls. The copy that has just ended can have included this one.
-        if (copiesAgain && (!_hasSeenEndOfCopy || pages == 0))
-        {
-            _hasSeenEndOfCopy = true;
-            return;
-        }
         if (_copies == 0 || copiesAgain)
         {
-            // This commit is the one that CheckpointWal requires.
-            (_copies, _pagesAtCopy, _hasSeenEndOfCopy) = (_copies + 1, _pages, false);
+            _copies++;
+            _pagesAtCopy = _pages;
             _copying = true;
             _due.Set();
             return;
