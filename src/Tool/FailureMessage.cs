@@ -23,6 +23,8 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         AccessDeniedException e => new(Tool.ExitCode.AccessDenied, $"the ACL of {e.Path} does not allow this"),
         AuthenticationFailedException { InnerException: { } cause } when cause is CoordinationException => Of(cause),
         ReadOnlyServerException => new(Tool.ExitCode.NoConnection, "the server is read-only at the moment"),
+        SessionExpiredException { Outcome: RequestOutcome.Unknown } =>
+            new(Tool.ExitCode.NoConnection, "the session has expired, and the write may have been applied"),
         SessionExpiredException => new(Tool.ExitCode.NoConnection, "the session has expired"),
         ConnectionLossException { Outcome: RequestOutcome.Unknown } e when !e.Operation.StartsWith("get") =>
             new(Tool.ExitCode.NoConnection, $"the connection was lost, and the write may have been applied: {e.Message}"),

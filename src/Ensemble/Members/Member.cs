@@ -194,7 +194,7 @@ internal sealed partial class Member
                 turn.Position = grant.Position;
                 break;
             case CommandResponse response when Find<PendingCommand>(response.Number) is { } command:
-                command.Response = response.Result;
+                command.Receive(response.Result);
                 break;
             // A leader that ignores Raft must lose its quorum, so these do not count as contact.
             case ForwardRequest when _guard.Contradiction is not null:

@@ -22,6 +22,8 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
         new ServerCheck(gate, ReadAsync).RunAsync(cancellationToken);
 
     /// <summary>Adds, changes and removes servers, one at a time. It ends at the first error.</summary>
+    /// <returns>OperationTimeout instead of that error if earlier steps have changed the servers: every other error means that
+    /// nothing was applied.</returns>
     /// <param name="joining">The servers to add or change.</param>
     /// <param name="leaving">The ids to remove; null for all that are not joining.</param>
     /// <param name="version">The version that the list of servers must have; null for any.</param>
@@ -37,6 +39,7 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
             return Rejected(result, ErrorCode.BadVersion, "the servers have changed since that version");
         if (FindMistake(current, joining, removed) is { } mistake)
             return Rejected(result, ErrorCode.BadArguments, mistake);
+        bool hasChanged = false;
         // New voters first, so that the ensemble never has fewer than before or after.
         var (voters, observers) = (joining.Where(IsParticipant).ToList(), joining.Where(static server => !IsParticipant(server)));
         await RunAsync(voters.Select(static server => new Command(CommandKind.Add) { Server = server }));
@@ -46,12 +49,14 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
             result = await ReadAsync(cancellationToken);
         }
         if (result.Error == ErrorCode.Ok && removed.Count > 0 && Behind() is { } behind)
-            return Rejected(result, ErrorCode.NewConfigNoQuorum, $"server {behind.Id} has not caught up yet, so none was removed");
+            result = Rejected(result, ErrorCode.NewConfigNoQuorum, $"server {behind.Id} has not caught up, so none was removed");
         await RunAsync(observers.Select(static server => new Command(CommandKind.Add) { Server = server }));
         // This server last, because its silo ends when it is removed.
         int own = gate.Read(static member => member.Id.Server);
         await RunAsync(removed.OrderBy(id => id == own).Select(static id => new Command(CommandKind.Remove) { ServerId = id }));
-        return result;
+        return result.Error != ErrorCode.Ok && hasChanged
+            ? Rejected(result, ErrorCode.OperationTimeout, $"only the first steps of the change were made: {result.Reason}")
+            : result;
 
         EnsembleServer? Behind() => voters.Find(server => result.State.Find(server.Id) is not { IsVoter: true });
 
@@ -61,6 +66,7 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
             {
                 result = await ExecuteAsync(command with { Version = version }, cancellationToken);
                 version = null;
+                hasChanged |= result.Error == ErrorCode.Ok && !Listed(result.State).SequenceEqual(Listed(current));
             }
         }
     }
@@ -90,6 +96,9 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
         new Dictionary<int, long>()));
 
     private static bool IsParticipant(EnsembleServer server) => server.Role == SiloRole.Participant;
+
+    private static IEnumerable<(int, string, SiloRole, string?)> Listed(EnsembleState state) =>
+        state.Servers.Select(static server => (server.Id, server.Address, server.Role, (string?)server.ListedAddress));
 
     private static CommandResult Rejected(CommandResult status, ErrorCode error, string reason) =>
         status with { Error = error, Reason = reason };

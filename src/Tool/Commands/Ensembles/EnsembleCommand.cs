@@ -72,7 +72,7 @@ internal static class EnsembleCommand
     {
         ErrorCode.Ok => result,
         ErrorCode.OperationTimeout => throw new ToolException(
-            ExitCode.NoConnection, $"{result.Reason}. The change may have been made"),
+            ExitCode.NoConnection, $"{result.Reason}. The change may have been made. See 'coordination ensemble status'"),
         _ => throw new ToolException(ExitCode.ConditionFailed, result.Reason),
     };
 }

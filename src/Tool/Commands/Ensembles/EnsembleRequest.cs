@@ -10,12 +10,16 @@ namespace Coordination.Tool.Commands.Ensembles;
 /// <summary>A request to any silo of an ensemble.</summary>
 internal sealed class EnsembleRequest(OperatorCommand command, string servers) : PendingRequest<CommandResult>
 {
+    private int _transmissions;
+
     internal override string Name => "ensemble";
 
     internal override OperationCode Operation => OperationCode.Ensemble;
 
-    // Repeating a command has no further effect.
-    internal override bool IsSafeToResend => true;
+    // A second replacement would give up the folder that the first has admitted, and a second transfer to any voter would move the
+    // leader again. The other commands have no further effect.
+    internal override bool IsSafeToResend =>
+        (command, servers) is not ((OperatorCommand.Replace, _) or (OperatorCommand.Transfer, ""));
 
     /// <exception cref="ToolException">The server is not a member of an ensemble, or the client may not change it.</exception>
     public static async Task<CommandResult> SendAsync(
@@ -43,10 +47,18 @@ internal sealed class EnsembleRequest(OperatorCommand command, string servers) :
 
     protected override void WriteBody(JuteBuffer buffer)
     {
+        _transmissions++;
         buffer.WriteInt((int)command);
         buffer.WriteString(servers);
     }
 
-    protected override CommandResult Read(ErrorCode error, ref JuteReader body) =>
-        EnsembleJson.Decode<CommandResult>(body.Take(body.Remaining));
+    protected override CommandResult Read(ErrorCode error, ref JuteReader body)
+    {
+        var result = EnsembleJson.Decode<CommandResult>(body.Take(body.Remaining));
+        // The silo of a lost connection can have applied the command, whatever the response to its repetition says.
+        bool isUnknown = result.Error != ErrorCode.Ok && _transmissions > 1 && command != OperatorCommand.Status;
+        return isUnknown
+            ? result with { Error = ErrorCode.OperationTimeout, Reason = $"the connection was lost, and then {result.Reason}" }
+            : result;
+    }
 }

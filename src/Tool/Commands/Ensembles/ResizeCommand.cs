@@ -15,6 +15,8 @@ internal sealed class ResizeCommand(CommandScope scope, IReadOnlyList<EnsembleSe
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(500);
 
     private string? _obstacle;
+    // Whether a step was sent, and neither a response nor a later list of the servers has shown its outcome.
+    private bool _isStepUnknown;
 
     public static Command Create()
     {
@@ -54,8 +56,10 @@ internal sealed class ResizeCommand(CommandScope scope, IReadOnlyList<EnsembleSe
         }
         catch (OperationCanceledException) when (!scope.CancellationToken.IsCancellationRequested)
         {
-            throw new ToolException(
-                ExitCode.ConditionFailed, $"gave up after {wait.TotalSeconds:0.#} s: {_obstacle ?? "no server has responded"}");
+            string message = $"gave up after {wait.TotalSeconds:0.#} s: {_obstacle ?? "no server has responded"}";
+            throw _isStepUnknown
+                ? new ToolException(ExitCode.NoConnection, $"{message}. The last step may have been made")
+                : new ToolException(ExitCode.ConditionFailed, message);
         }
     }
 
@@ -80,6 +84,8 @@ internal sealed class ResizeCommand(CommandScope scope, IReadOnlyList<EnsembleSe
     private async Task<bool> TryStepAsync(CoordinationClient client, CancellationToken cancellationToken)
     {
         var result = await EnsembleRequest.SendAsync(client, OperatorCommand.Status, "", cancellationToken);
+        if (result.Error == ErrorCode.Ok)
+            _isStepUnknown = false;
         switch (ResizeStep.Next(result, wanted, needsHealth))
         {
             case null:
@@ -89,7 +95,9 @@ internal sealed class ResizeCommand(CommandScope scope, IReadOnlyList<EnsembleSe
                 Report(obstacle);
                 return false;
             case var step:
+                _isStepUnknown = true;
                 result = await EnsembleRequest.SendAsync(client, step.Command, step.Server, cancellationToken);
+                _isStepUnknown = result.Error == ErrorCode.OperationTimeout;
                 if (result.Error is ErrorCode.OperationTimeout or ErrorCode.NewConfigNoQuorum)
                     Report(result.Reason);
                 else if (result.Error != ErrorCode.Ok)
