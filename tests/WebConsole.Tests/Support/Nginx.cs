@@ -22,10 +22,20 @@ public sealed class Nginx : IAsyncDisposable
         StartAsync($"location / {{ proxy_pass http://{console.Authority}; {directives} }}");
 
     /// <param name="locations">The content of the server block.</param>
-    public static async Task<Nginx> StartAsync(string locations)
+    public static Task<Nginx> StartAsync(string locations) => StartAsync(nginx => nginx.Configure(locations));
+
+    /// <summary>Starts with the configuration of the Compose files. A group of servers stands in for Docker's DNS.</summary>
+    /// <param name="servers">The content of the upstream block.</param>
+    public static Task<Nginx> StartComposeProxyAsync(string servers) => StartAsync(nginx =>
+        File.ReadAllText(Path.Combine(RepositoryRoot.Path, "docker", "console", "nginx.conf"))
+            .Replace("/tmp/", "").Replace("daemon off;", "daemon off; user root root; master_process off;")
+            .Replace("listen 8080", $"listen {nginx.Url.Authority}").Replace("$silos:8080", "$silos")
+            .Replace("resolver 127.0.0.11", "# resolver").Replace("http {", $"http {{ upstream silos-inner {{ {servers} }}"));
+
+    private static async Task<Nginx> StartAsync(Func<Nginx, string> configure)
     {
         var nginx = new Nginx();
-        nginx.Launch(locations);
+        nginx.Launch(configure(nginx));
         try
         {
             // nginx writes the file after it has opened its port.
@@ -49,21 +59,23 @@ public sealed class Nginx : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private void Launch(string locations)
+    // Before 1.29.7, the default version is 1.0.
+    private string Configure(string locations) => $$"""
+        user root root; daemon off; master_process off; pid nginx.pid; events {}
+        http {
+          access_log off; client_body_temp_path t; proxy_temp_path t;
+          fastcgi_temp_path t; scgi_temp_path t; uwsgi_temp_path t;
+          server {
+            listen {{Url.Authority}};
+            proxy_http_version 1.1;
+            {{locations}}
+          }
+        }
+        """;
+
+    private void Launch(string configuration)
     {
-        // Before 1.29.7, the default version is 1.0.
-        File.WriteAllText(_folder.Combine("nginx.conf"), $$"""
-            user root root; daemon off; master_process off; pid nginx.pid; events {}
-            http {
-              access_log off; client_body_temp_path t; proxy_temp_path t;
-              fastcgi_temp_path t; scgi_temp_path t; uwsgi_temp_path t;
-              server {
-                listen {{Url.Authority}};
-                proxy_http_version 1.1;
-                {{locations}}
-              }
-            }
-            """);
+        File.WriteAllText(_folder.Combine("nginx.conf"), configuration);
         _process.StartInfo = new ProcessStartInfo("nginx", ["-p", _folder.Path, "-e", "stderr", "-c", "nginx.conf"])
         {
             RedirectStandardError = true,
