@@ -15,7 +15,7 @@ internal static class DatabaseRestore
         string connectionString, string cluster, RestoredContent content, CancellationToken cancellationToken)
     {
         string schema = SchemaName.Of(cluster);
-        await using var connections = PostgresConnections.To(connectionString, schema);
+        await using var connections = await PostgresConnections.ToAsync(connectionString, schema, cancellationToken);
         try
         {
             // Checked first, since the preparation would upgrade the tables of an earlier version.

@@ -29,7 +29,7 @@ internal sealed class StoreReader : IAsyncDisposable
     public static async Task<StoreReader> OpenDatabaseAsync(
         string connectionString, string cluster, CancellationToken cancellationToken)
     {
-        var connections = PostgresConnections.To(connectionString, SchemaName.Of(cluster));
+        var connections = await PostgresConnections.ToAsync(connectionString, SchemaName.Of(cluster), cancellationToken);
         if (!await PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(cluster), cancellationToken))
         {
             await connections.DisposeAsync();

@@ -76,6 +76,32 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>The server, the database and the schema, for the operator.</summary>
     public required string Description { get; init; }
 
+    /// <summary>Creates the sources of connections, with the form of the password that the server accepts.</summary>
+    /// <remarks>Only SCRAM normalizes passwords, and only those without certain characters. So the password as it is comes
+    /// first.</remarks>
+    /// <exception cref="DatabaseException">The connection string is invalid.</exception>
+    public static async Task<PostgresConnections> ToAsync(
+        string connectionString, string cluster, CancellationToken cancellationToken)
+    {
+        var connections = To(connectionString, cluster);
+        if (ScramPassword.TryNormalize(connectionString) is not { } normalized)
+            return connections;
+        await using (connections)
+        {
+            try
+            {
+                await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
+            }
+            catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
+            {
+                // The caller meets any other failure again, and reports it.
+                if (ScramPassword.IsWrong(failure))
+                    return To(normalized, cluster);
+            }
+        }
+        return To(connectionString, cluster);
+    }
+
     /// <summary>Creates the sources of connections. Does not connect.</summary>
     /// <exception cref="DatabaseException">The connection string is invalid.</exception>
     public static PostgresConnections To(string connectionString, string cluster)

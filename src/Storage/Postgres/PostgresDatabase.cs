@@ -99,7 +99,7 @@ internal sealed class PostgresDatabase : IDataStore
     /// <exception cref="DatabaseException">The database cannot be used.</exception>
     public static async Task<bool> ExistsAsync(string connectionString, string cluster, CancellationToken cancellationToken)
     {
-        await using var connections = PostgresConnections.To(connectionString, cluster);
+        await using var connections = await PostgresConnections.ToAsync(connectionString, cluster, cancellationToken);
         try
         {
             await using var command = connections.Pool.CreateCommand("SELECT to_regclass($1) IS NOT NULL");
@@ -118,7 +118,7 @@ internal sealed class PostgresDatabase : IDataStore
         SchemaLimits limits, CancellationToken cancellationToken, bool isAssumedDurable = false)
     {
         string schema = SchemaName.Of(cluster);
-        var connections = PostgresConnections.To(connectionString, schema);
+        var connections = await PostgresConnections.ToAsync(connectionString, schema, cancellationToken);
         try
         {
             await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);

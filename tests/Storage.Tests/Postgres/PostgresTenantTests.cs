@@ -57,6 +57,22 @@ public sealed class PostgresTenantTests(PostgresFixture fixture) : IAsyncLifetim
         Assert.Equal(sessions, await ReadSessionsAsync());
     }
 
+    [Theory]
+    [InlineData("grüß密码")]
+    [InlineData("密码！～ａ￥\u3000\u00a0\u2009\u202f\u00b5\u00b4¹²³ªº¼½¾…№™")]
+    [InlineData("an emoji prevents the normalization of ！ \U0001f600")]
+    public async Task Password_with_special_characters_logs_in(string password)
+    {
+        await QueryAsync(_administrator, $"ALTER ROLE {_role} PASSWORD '{password}'");
+        await fixture.Server.RequirePasswordAsync(_role);
+        await Wait.UntilAsync(async () => await Record.ExceptionAsync(async () =>
+            await (await OpenAsync($"{Login};Password=wrong！")).DisposeAsync()) is DatabaseException);
+
+        await using var database = await OpenAsync($"{Login};Password={password}");
+
+        await WorkAsync(database, concurrency: 5);
+    }
+
     [Fact]
     public async Task Password_in_a_file_changes_without_a_restart()
     {
