@@ -11,14 +11,18 @@ public sealed class ReminderTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("reminders-").FullName;
     private readonly ManualTimeProvider _time = new();
+    private string _name = "reminders.db";
 
-    private string Database => Path.Combine(_folder, "reminders.db");
+    private string Database => Path.Combine(_folder, _name);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
-    public async Task A_reminder_continues_after_a_restart()
+    [Theory]
+    [InlineData("reminders.db")]
+    [InlineData("re m#%41é密.db")]
+    public async Task A_reminder_continues_after_a_restart(string name)
     {
+        _name = name;
         DateTime start = _time.GetUtcNow().UtcDateTime;
         await using (LocalHost before = await StartAsync())
         {

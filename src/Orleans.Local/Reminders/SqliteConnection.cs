@@ -26,8 +26,10 @@ internal sealed class SqliteConnection : IDisposable
     public static SqliteConnection OpenOrCreate(string path) => new(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
 
     /// <summary>Opens a file for reading, and creates no files beside it.</summary>
+    /// <remarks>SQLite decodes every escape of the URI, so the whole path is escaped, including its separators. A
+    /// <see cref="Uri"/> would take <c>%41</c> in a file's name for an escape, and the server of a UNC path for a host.</remarks>
     public static SqliteConnection OpenImmutable(string path) =>
-        new($"{new Uri(Path.GetFullPath(path)).AbsoluteUri}?immutable=1", SQLITE_OPEN_READONLY);
+        new($"file:{Uri.EscapeDataString(Path.GetFullPath(path))}?immutable=1", SQLITE_OPEN_READONLY);
 
     /// <summary>Runs one statement, whose parameters are strings and longs.</summary>
     public void Execute(string sql, params ReadOnlySpan<object> parameters) => Query(sql, static _ => true, parameters);
