@@ -117,11 +117,12 @@ services:
     deploy:
       replicas: ${COORDINATION_EXTRA_SILOS:-0}
 
-  # It has the port instead of a silo, and starts last, so that a port in use stops no silo.
+  # It has the port instead of a silo, and starts last, so that a port in use stops no silo. It does not depend on
+  # extra: without this file, `docker compose start` does not find a service that has no containers.
   console:
     build: docker/console
     restart: unless-stopped
-    depends_on: [silo1, silo2, silo3, extra]
+    depends_on: [silo1, silo2, silo3]
     ports:
       - "127.0.0.1:${COORDINATION_CONSOLE_PORT:-8080}:8080"
     networks:
