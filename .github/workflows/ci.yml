@@ -50,7 +50,7 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.level }}
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: results of ${{ matrix.level }}
           path: TestResults

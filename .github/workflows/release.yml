@@ -27,7 +27,7 @@ jobs:
           dotnet-version: 10.0.x
       - uses: azure/setup-helm@v4
       - run: deploy/release.sh "$RUNNER_TEMP/release"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: coordination-${{ github.ref_name }}
           path: ${{ runner.temp }}/release
