@@ -23,6 +23,13 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes() =>
         output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current));
 
+    [Fact]
+    public async Task Upgrade_and_downgrade_with_value_files_keep_sessions_and_writes()
+    {
+        var released = (await ReleasedVersion.LatestAsync()).Silo.With("--value-files", "true");
+        output.WriteLine(await UpgradeStandaloneAndBackAsync(released, SiloVersion.Current.With("--value-files", "true")));
+    }
+
     [Theory]
     [InlineData(ClusterMode.Postgres)]
     [InlineData(ClusterMode.Ensemble)]

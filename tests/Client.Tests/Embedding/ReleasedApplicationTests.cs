@@ -120,4 +120,7 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
 
     public sealed class FifthRelease()
         : ReleasedApplicationTests("d4f0b3ed", "Silo_38e37", new(2027, 1, 1, 11, 4, 9, TimeSpan.Zero), tickCount: 6);
+
+    public sealed class SixthRelease()
+        : ReleasedApplicationTests("fda70cc3", "Silo_883e2", new(2027, 1, 3, 3, 23, 45, TimeSpan.Zero), tickCount: 6);
 }

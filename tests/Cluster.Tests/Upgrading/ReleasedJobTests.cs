@@ -24,6 +24,11 @@ public sealed class ReleasedJobTests
         await ShareAsync(await ReleasedVersion.FourthAsync(), writesRecord: false);
 
     [Fact]
+    [Trait("Length", "release")]
+    [Trait("Part", "upgrades")]
+    public async Task Fifth_release_shares_a_job() => await ShareAsync(await ReleasedVersion.FifthAsync(), writesRecord: true);
+
+    [Fact]
     public async Task Versions_depend_on_each_other_below_roots_and_rerun_together()
     {
         string folder = Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!;

@@ -6,13 +6,14 @@ using Coordination.Storage;
 namespace Coordination.Cluster.Tests.Upgrading;
 
 /// <summary>Version 0.4.0, which knows no value files, beside silos that have them.</summary>
-[Trait("Length", "long")]
+[Trait("Length", "release")]
+[Trait("Part", "upgrades")]
 public sealed class ReleasedValueFileTests(ITestOutputHelper output)
 {
     [Fact]
     public async Task Release_shares_an_ensemble_and_opens_a_folder_only_after_the_way_back()
     {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
+        var released = (await ReleasedVersion.FifthAsync()).Silo;
         await using var ensemble =
             await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts.WithReferences() with { Version = released });
         await using var load = await WriteLoad.StartAsync(
@@ -48,12 +49,10 @@ public sealed class ReleasedValueFileTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
     public async Task Release_restores_backups_of_a_log_with_references()
     {
-        string tool = await ReleasedVersion.LatestToolAsync();
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
+        string tool = await ReleasedVersion.FifthToolAsync();
+        var released = (await ReleasedVersion.FifthAsync()).Silo;
         using var files = new TemporaryDirectory();
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts.WithReferences() with
         {

@@ -13,7 +13,8 @@ internal sealed class ReleasedVersion
     private const string SecondCommit = "d91c693bffebe813f030023f66e717216a14f874";
     private const string ThirdCommit = "bb7997ad8a32d2c5c975bc44a62d7af7d7626577";
     private const string FourthCommit = "ad3b60aba651535e19b10daf0c814fd4995530a6";
-    private const string LatestCommit = "d4f0b3ed806f512358c4bed265549cbd7e0d0039";
+    private const string FifthCommit = "d4f0b3ed806f512358c4bed265549cbd7e0d0039";
+    private const string LatestCommit = "fda70cc3f6f53a72b98b8143f640c5d4af97a43e";
     private const string ToolProject = "src/Tool";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
@@ -55,12 +56,15 @@ internal sealed class ReleasedVersion
     /// <summary>0.3.0. It has no format level 7 and no record of ticks.</summary>
     internal static Task<ReleasedVersion> FourthAsync() => OfAsync(FourthCommit, SiloProject, ClientProject);
 
-    /// <summary>0.4.0.</summary>
+    /// <summary>0.4.0. It has no value files.</summary>
+    internal static Task<ReleasedVersion> FifthAsync() => OfAsync(FifthCommit, SiloProject, ClientProject);
+
+    /// <summary>0.5.0.</summary>
     internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
 
-    /// <summary>The assembly of its tool. That is a build of its own, which only the part <c>upgrades</c> waits for.</summary>
-    internal static async Task<string> LatestToolAsync() =>
-        Path.Combine(await GetAsync(LatestCommit, ToolProject), ToolProject, "coordination.dll");
+    /// <summary>The assembly of the tool of 0.4.0, which is a build of its own.</summary>
+    internal static async Task<string> FifthToolAsync() =>
+        Path.Combine(await GetAsync(FifthCommit, ToolProject), ToolProject, "coordination.dll");
 
     private static async Task<ReleasedVersion> OfAsync(string commit, params string[] projects) =>
         new(await s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => Task.Run(() => GetAsync(commit, projects)))).Value);

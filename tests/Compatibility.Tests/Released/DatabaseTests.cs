@@ -43,4 +43,6 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
     public sealed class FourthRelease() : DatabaseTests("ad3b60ab/database");
 
     public sealed class FifthRelease() : DatabaseTests("d4f0b3ed/database");
+
+    public sealed class SixthRelease() : DatabaseTests("fda70cc3/database");
 }

@@ -62,6 +62,8 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     public sealed class FifthRelease() : WithMemberFile("d4f0b3ed", level: 7);
 
+    public sealed class SixthRelease() : WithMemberFile("fda70cc3", level: 7);
+
     /// <summary>These folders have format level 6 or higher, and the file <c>member</c>.</summary>
     public abstract class WithMemberFile(string release, int level) : EnsembleFolderTests(release)
     {

@@ -25,4 +25,13 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
     public sealed class FifthRelease() : StandaloneFolderTests("d4f0b3ed");
 
     public sealed class FifthReleaseWithLargeRows() : StandaloneFolderTests("d4f0b3ed", "large-folder");
+
+    public sealed class SixthRelease() : StandaloneFolderTests("fda70cc3");
+
+    public sealed class SixthReleaseWithValueFiles() : StandaloneFolderTests("fda70cc3", "values-folder")
+    {
+        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
+    }
+
+    public sealed class SixthReleaseAfterValueFilesAreTurnedOff() : StandaloneFolderTests("fda70cc3", "values-folder");
 }

@@ -43,4 +43,19 @@ public abstract class ToolFileTests(string release)
     public sealed class FourthRelease() : ToolFileTests("ad3b60ab");
 
     public sealed class FifthRelease() : ToolFileTests("d4f0b3ed");
+
+    public sealed class SixthRelease() : ToolFileTests("fda70cc3")
+    {
+        [Fact]
+        public async Task Chain_of_change_files_restores_all_persistent_znodes()
+        {
+            using var backups = new TemporaryDirectory();
+            using var folder = new TemporaryDirectory();
+            await ReleasedContents.ExtractAsync("fda70cc3/values-backups.tgz", backups);
+            await RunAsync("", "verify", backups.Path);
+            await RunAsync("", "restore", backups.Path, "--data-dir", folder.Path);
+            await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Path });
+            await ReleasedContents.Read("fda70cc3/values-folder.json.gz").ExpectAsync(silo, isRestored: true);
+        }
+    }
 }
