@@ -9,7 +9,8 @@ namespace Coordination.Grains;
 /// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so
 /// fill the memory with those of a queue's deleted items.</remarks>
 internal sealed class IdleZnodes(
-    TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null, BackgroundTasks? tasks = null) : BackgroundService
+    TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null, BackgroundTasks? tasks = null)
+    : BackgroundService
 {
     public const int MaxCount = 2000;
 

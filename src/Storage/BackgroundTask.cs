@@ -1,6 +1,7 @@
 namespace Coordination.Storage;
 
-/// <summary>The health of a background task: the result of its last attempts, and when it last made progress. Thread-safe.</summary>
+/// <summary>The health of a background task: the result of its last attempts, and when it last made progress.
+/// Thread-safe.</summary>
 /// <remarks>A task that hangs reports nothing. So each step announces when the next one is due, and the readers compare that with
 /// their own clock. They take no lock, and use no disk, folder or connection for which the task could be waiting.</remarks>
 internal sealed class BackgroundTask(string name, TimeProvider time)
@@ -24,7 +25,8 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     /// <summary>How long a step may take before the task counts as hanging. The usual step takes a fraction of a second.</summary>
     public TimeSpan MaxStep { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Runs on the task's thread at the end of <see cref="Progressed"/>. Tests block there to make the task hang.</summary>
+    /// <summary>Runs on the task's thread at the end of <see cref="Progressed"/>. Tests block there to make the task
+    /// hang.</summary>
     public Action? OnStep { get; set; }
 
     /// <summary>The number of failed attempts since the start.</summary>

@@ -5,10 +5,10 @@ using Coordination.Storage;
 namespace Coordination.Ensemble.Members;
 
 /// <summary>Has the leader execute a command. It is repeated while another change is in progress.</summary>
-/// <remarks>A leader executes each repetition by itself, and the repetitions can reach different leaders. So an error in one response
-/// says nothing about the others: an earlier one can have been applied although its response was lost, and a later one can still be
-/// on its way. An operator's command therefore ends with an error only if every repetition was answered with one. Otherwise its
-/// outcome is reported as unknown.</remarks>
+/// <remarks>A leader executes each repetition by itself, and the repetitions can reach different leaders. So an error in one
+/// response says nothing about the others: an earlier one can have been applied although its response was lost, and a later one can
+/// still be on its way. An operator's command therefore ends with an error only if every repetition was answered with one.
+/// Otherwise its outcome is reported as unknown.</remarks>
 internal sealed class PendingCommand(RaftDriver raft, Command command) : LeaderRequest<CommandResult>(raft)
 {
     // A success, if any repetition had one; otherwise the last response.

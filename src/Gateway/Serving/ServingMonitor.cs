@@ -4,7 +4,8 @@ namespace Coordination.Gateway.Serving;
 
 /// <summary>Ends the read-only sessions of a silo that no longer serves in read-only mode, so that their clients reconnect, here or
 /// to another silo.</summary>
-internal sealed class ServingMonitor(ServingState state, ReadOnlySessions sessions, TimeProvider time, BackgroundTasks? tasks = null)
+internal sealed class ServingMonitor(
+    ServingState state, ReadOnlySessions sessions, TimeProvider time, BackgroundTasks? tasks = null)
 {
     private static readonly TimeSpan _period = TimeSpan.FromMilliseconds(100);
 

@@ -3,8 +3,8 @@ using Npgsql;
 namespace Coordination.Storage.Postgres;
 
 /// <summary>Normalizes a password as PostgreSQL does for SCRAM (SASLprep, RFC 4013).</summary>
-/// <remarks>Npgsql leaves that to <see cref="string.Normalize()"/>, which changes nothing in a program without ICU, such as the silo.
-/// This class knows the affected characters that common keyboards produce, and not all of Unicode.</remarks>
+/// <remarks>Npgsql leaves that to <see cref="string.Normalize()"/>, which changes nothing in a program without ICU, such as the
+/// silo. This class knows the affected characters that common keyboards produce, and not all of Unicode.</remarks>
 internal static class ScramPassword
 {
     private const int FullWidthOffset = 0xff01 - '!';
