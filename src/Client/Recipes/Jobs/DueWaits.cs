@@ -4,7 +4,7 @@ namespace Coordination.Client.Recipes;
 /// with a pause, and when no instance waits any more. Otherwise a tick could start days after its time.</summary>
 internal static class DueWaits
 {
-    /// <summary>The waits that end with a pause. They stay until then, so that an operator can cancel or mark their ticks.</summary>
+    /// <summary>The waits that end with a pause. Until its end, an operator can cancel or mark their ticks.</summary>
     internal static IEnumerable<TickWait> Of(JobState state, JobControl control) =>
         control.Waits.Where(wait => wait.Tick > state.Cursor && !wait.IsCancelled);
 

@@ -43,6 +43,8 @@ internal sealed class JobModel(DistributedJobOptions options)
 
     public bool IsReady(int tick) => Dependencies.TrueForAll(other => other.Serves(tick, Multiple(tick)));
 
+    public bool IsWaiting(int tick) => _waiting.Contains(tick);
+
     public bool MayStart(int tick) => _forced.Contains(tick) || IsReady(tick);
 
     public void SetSchedule(int period, (int First, int Last) dates, int now)

@@ -251,6 +251,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
     {
         var change = TickRecorder.Apply(instance.Job, snapshot, write, GetUtcNow());
         bool mayStart = write.Claim is not { Attempt: 1 } first || job.Model.MayStart(MinuteOf(first.Tick));
+        bool wasWaiting = write.Claim is { } waited && job.Model.IsWaiting(MinuteOf(waited.Tick));
         bool isCertain = job.IsCertain;
         bool wasReady = isCertain && change.Results is [var result, ..] && job.Model.IsReady(MinuteOf(result.Tick));
         instance.IsAwake = static () => true;
@@ -271,6 +272,9 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
                 Note(job, claim.Attempt > 1 ? "restart" : number == 0 ? "start" : "requested start", MinuteOf(claim.Tick));
                 JobModel.Require(mayStart, "too early: before the success of a dependency");
                 JobModel.Require(job.Options.Slots is null || HasFreeSlot, "too early: without a slot");
+                // The last other waiter can stop between the decision and its commit.
+                if (wasWaiting)
+                    job.Model.Wait(MinuteOf(claim.Tick), isNew: true, _now);
                 job.Model.Start(MinuteOf(claim.Tick), number, claim.Attempt, write.Until is { } end ? MinuteOf(end) : null, _now);
                 if (claim.Attempt == 1 || number > 0)
                     job.Model.CheckTurns(number, isCertain);
