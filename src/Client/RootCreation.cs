@@ -1,6 +1,7 @@
 using Coordination.Client.Recipes;
 using Coordination.Client.Requests;
 using Coordination.Client.Watching;
+using Coordination.Protocol;
 
 namespace Coordination.Client;
 
@@ -16,8 +17,40 @@ internal sealed class RootCreation(CoordinationClient client, WatchTable watches
         // The parents do not get the default ACL, because other applications create their roots there.
         for (int slash = root.IndexOf('/', 1); slash > 0; slash = root.IndexOf('/', slash + 1))
             await EnsureServerPathAsync(root[..slash], options, cancellationToken).ConfigureAwait(false);
-        await EnsureServerPathAsync(root, client.DefaultAcl.Apply(options), cancellationToken).ConfigureAwait(false);
+        var own = client.DefaultAcl.Apply(options);
+        if (!ReferenceEquals(own.Acl, options.Acl))
+            await RequireUsableAsync(root, own.Acl, cancellationToken).ConfigureAwait(false);
+        await EnsureServerPathAsync(root, own, cancellationToken).ConfigureAwait(false);
     }
+
+    // A root with a mistyped default ACL would exclude the application even after the correction. Only the server knows whether an
+    // entry matches, so this tries the root in a transaction whose last operation always fails.
+    private async Task RequireUsableAsync(string root, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)
+    {
+        var trial = client.BeginTransaction().Create(root, options: new CreateOptions { Acl = acl }).Create($"{root}/trial")
+            .Check(root, version: int.MaxValue);
+        try
+        {
+            await IdempotentWrite.RepeatAsync(client, SendAsync, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TransactionFailedException failure) when (failure is { Index: > 0, Reason: AccessDeniedException })
+        {
+            string identities = string.Join(", ", acl.Select(static entry => Describe(entry.Identity)));
+            throw new AccessDeniedException(
+                "create", root, "a DefaultAcl that lets this client read its root and create znodes in it",
+                $"one for {identities} that does not. Correct DefaultAcl or the login; the root was not created");
+        }
+        catch (TransactionFailedException)
+        {
+            // The creation reports any other error.
+        }
+
+        Task SendAsync() =>
+            client.SendAsync(new MultiRequest(string.Empty, [.. trial.Operations], null), cancellationToken).AsTask();
+    }
+
+    private static string Describe(Identity identity) =>
+        $"{identity.Scheme}:{(identity.Scheme == "digest" ? identity.Id.Split(':')[0] : identity.Id)}";
 
     // Checks first whether the znode exists, since the ACL of its parent may not allow creating it.
     private async ValueTask EnsureServerPathAsync(string path, CreateOptions options, CancellationToken cancellationToken)

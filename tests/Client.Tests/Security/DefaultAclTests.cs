@@ -60,6 +60,22 @@ public sealed class DefaultAclTests(SiloWithUsers server) : IClassFixture<SiloWi
         await new DistributedJobController(client, "/job").ResumeAsync();
     }
 
+    [Theory]
+    [InlineData("Billing", Permissions.All)]
+    [InlineData("billing", Permissions.Read)]
+    [InlineData("billing", Permissions.Create)]
+    public async Task Default_that_excludes_its_client_creates_no_root(string user, Permissions permissions)
+    {
+        await using var mistyped = new CoordinationClient(
+            server.Billing(_root) with { DefaultAcl = [new(permissions, new("sasl", user))] });
+        var failure = await Assert.ThrowsAsync<AccessDeniedException>(() => mistyped.EnsurePathAsync("/jobs").AsTask());
+        Assert.Contains($"sasl:{user} that does not. Correct DefaultAcl", failure.Message);
+
+        await using var corrected = Billing(hasOption: true);
+        await corrected.EnsurePathAsync("/jobs");
+        Assert.Equal(["jobs"], (await corrected.GetChildrenAsync("/")).Names);
+    }
+
     [Fact]
     public async Task Operator_who_sees_a_masked_ACL_changes_nothing()
     {
