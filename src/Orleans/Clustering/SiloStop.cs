@@ -1,8 +1,11 @@
 using Coordination.Client;
 using Coordination.Hooks;
+using Coordination.Providers.Hosting;
 using Coordination.Providers.Records;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
@@ -35,7 +38,7 @@ internal sealed class SiloStop(
         }
         // An earlier call may have wrapped it.
         if (!services.Any(static service => service.ImplementationFactory is Func<IServiceProvider, SiloStop>))
-            throw OrleansHook.Failure(nameof(SiloStop), "SiloHostedService is not registered");
+            services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, NotInstalled>());
     }
 
     public Task StartAsync(CancellationToken cancellationToken)
@@ -81,5 +84,18 @@ internal sealed class SiloStop(
             if (change.State == SessionState.Closed)
                 return;
         }
+    }
+
+    /// <summary>Only a stop without servers needs the hook, so its absence must not prevent an update of Orleans.</summary>
+    private sealed class NotInstalled(ILogger<CoordinationMembershipTable> logger) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            const string Finding = "SiloHostedService is not registered, so a stop can take minutes if no server responds";
+            ProviderServices.LogWarning(logger, OrleansHook.Describe(nameof(SiloStop), Finding));
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -27,7 +27,7 @@ internal static partial class ProviderServices
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
-    private static partial void LogWarning(ILogger logger, string warning);
+    internal static partial void LogWarning(ILogger logger, string warning);
 
     private sealed class Validator<TOptions>(IServiceProvider services, string name) : IConfigurationValidator
         where TOptions : CoordinationProviderOptions

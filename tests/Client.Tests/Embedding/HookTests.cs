@@ -81,8 +81,28 @@ public sealed class HookTests : IDisposable
     {
         AssertFails("0 listeners", static () => OrleansListeners.Install(new ServiceCollection(), null!));
         AssertFails("reminder table", static () => SharedReminderTable.Install(new ServiceCollection()));
-        AssertFails("SiloHostedService", static () => new ServiceCollection().AddOrleans(
-            static silo => silo.ConfigureServices(static all => all.RemoveAll<IHostedService>()).UseCoordinationClustering()));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Silo_of_an_application_only_warns_if_its_stop_cannot_be_wrapped(bool isChanged, int warnings)
+    {
+        await using var application = new EmbeddedApplication([$"DataDir={_folder.Path}"], builder =>
+        {
+            builder.UseOrleans(static _ => { });
+            var own = builder.Services.Single(static service => service.ImplementationType?.Name == "SiloHostedService");
+            if (isChanged)
+            {
+                builder.Services[builder.Services.IndexOf(own)] = ServiceDescriptor.Singleton(
+                    provider => (IHostedService)ActivatorUtilities.CreateInstance(provider, own.ImplementationType!));
+            }
+            EmbeddedApplication.AddSilo(builder);
+        });
+
+        await application.StartAsync();
+
+        Assert.Equal(warnings, application.Log.Warnings.Count(static line => line.Contains("SiloStop of Coordination.Orleans")));
     }
 
     [Fact]

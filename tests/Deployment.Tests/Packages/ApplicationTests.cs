@@ -43,6 +43,30 @@ public sealed class ApplicationTests(PackedLibraries packages, ITestOutputHelper
         Assert.Contains("served with DataDir\nserved with Database", output);
     }
 
+    [Fact]
+    public async Task Packages_without_a_server_work_with_the_newest_minor_version_of_Orleans()
+    {
+        string folder = await packages.CreateFolderAsync("newest-orleans");
+        string gatewayPort = $"{FreePort.Take()}";
+        await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--gateway-port", gatewayPort] });
+        var orleans = ReadmeProgram.HookedPackages.Where(static package => package != "Npgsql").ToList();
+        foreach (string package in ReadmeProgram.OrleansClientPackages)
+        {
+            var program = await ReadmeProgram.ReadAsync($"src/{package["Coordination.".Length..]}/README.md");
+            program = program with
+            {
+                Packages = [.. program.Packages.Union(orleans)],
+                ChooseVersion = name => orleans.Contains(name)
+                    ? $"{Version.Parse(ReadmeProgram.VersionOf(name)).Major}.*" : ReadmeProgram.VersionOf(name),
+            };
+            await program.WriteAsync(folder, isClone: false, silo.ConnectionString.Split(':')[1], gatewayPort);
+            // NuGet only warns about a version outside a range.
+            string build = $"dotnet build -c {BuiltProgram.Configuration} -warnaserror:NU1608 && dotnet list package --no-restore";
+            log.WriteLine(await packages.Machine.RunWithNewPackagesAsync(Path.Combine(folder, program.Name), build, s_timeout));
+            await program.RunAsync(folder);
+        }
+    }
+
     // NuGet takes the lowest version of a range, unless that floats.
     private static string NewestVersionOf(string package) => ReadmeProgram.HookedPackages.Contains(package)
         ? $"{Version.Parse(ReadmeProgram.VersionOf(package)).ToString(2)}.*"

@@ -71,20 +71,24 @@ public sealed class PackageTests(PackedLibraries packages)
     }
 
     [Fact]
-    public void Packages_need_no_SQLite_and_allow_only_patches_of_hooked_ones()
+    public void Packages_need_no_SQLite_and_only_servers_limit_hooked_ones_to_patches()
     {
         var versions = Directory.GetFiles(packages.Folder).SelectMany(static file =>
         {
             using var package = ZipFile.OpenRead(file);
-            return Specification(package).Where(static element => element.Name.LocalName == "dependency");
-        }).ToLookup(static element => element.Attribute("id")!.Value, static element => element.Attribute("version")!.Value);
+            bool isClient = ReadmeProgram.OrleansClientPackages.Contains(PropertiesOf(package)["id"].Single());
+            return Specification(package).Where(static element => element.Name.LocalName == "dependency")
+                .Select(one => (Id: one.Attribute("id")!.Value, Range: one.Attribute("version")!.Value, IsClient: isClient));
+        }).ToLookup(static dependency => dependency.Id);
         Assert.DoesNotContain(versions, static package => package.Key.Contains("sqlite", StringComparison.OrdinalIgnoreCase));
-        Assert.NotEmpty(versions["Microsoft.Orleans.Core"]);
+        Assert.Equal([false, true], versions["Microsoft.Orleans.Core"].Select(static one => one.IsClient).Distinct().Order());
         Assert.NotEmpty(versions["Npgsql"]);
         foreach (string package in ReadmeProgram.HookedPackages)
         {
             var lowest = Version.Parse(ReadmeProgram.VersionOf(package));
-            Assert.All(versions[package], range => Assert.Equal($"[{lowest}, {lowest.Major}.{lowest.Minor + 1}.0)", range));
+            Assert.All(versions[package], one => Assert.Equal(
+                one.IsClient ? $"[{lowest}, {lowest.Major + 1}.0.0)" : $"[{lowest}, {lowest.Major}.{lowest.Minor + 1}.0)",
+                one.Range));
         }
     }
 

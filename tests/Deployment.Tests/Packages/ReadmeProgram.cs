@@ -18,12 +18,17 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
     private static readonly string s_version = typeof(TestSilo).Assembly.GetName().Version!.ToString(3);
 
     private static readonly Lazy<Dictionary<string, string>> s_versions = new(static () =>
-        XDocument.Load(Path.Combine(RepositoryRoot.Path, "Directory.Packages.props")).Descendants("PackageVersion").ToDictionary(
-            static package => package.Attribute("Include")!.Value, static package => package.Attribute("Version")!.Value));
+        XDocument.Load(Path.Combine(RepositoryRoot.Path, "Directory.Packages.props")).Descendants("PackageVersion")
+            .Where(static package => package.Attribute("Include") is not null).ToDictionary(
+                static package => package.Attribute("Include")!.Value, static package => package.Attribute("Version")!.Value));
 
     /// <summary>The packages on whose internals we depend, and whose version an application chooses.</summary>
     public static IEnumerable<string> HookedPackages =>
         s_versions.Value.Keys.Where(static package => package.Split('.') is ["Microsoft", "Orleans", ..] or ["Npgsql"]);
+
+    /// <summary>The packages that contain no server, and accept every later minor version of Orleans.</summary>
+    public static IReadOnlyList<string> OrleansClientPackages { get; } =
+        ["Coordination.Client.Orleans", "Coordination.Grains.Abstractions", "Coordination.Orleans"];
 
     public Func<string, string> ChooseVersion { get; init; } = VersionOf;
 
