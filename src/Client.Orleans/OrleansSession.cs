@@ -124,7 +124,8 @@ public sealed class OrleansSession : IAsyncDisposable
     }
 
     /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
-    /// <remarks>This is a direct call, which has no order with the others. After a failure, the block may be unused.</remarks>
+    /// <remarks>This is a direct call, which has no order with the others. After a failure, the block may be unused.
+    /// Counters ignore the session's root, and have no ACL: all applications of a cluster share them.</remarks>
     public Task<NumberBlock> TakeNumbersAsync(string counter, int count, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(counter);

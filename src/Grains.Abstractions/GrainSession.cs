@@ -80,6 +80,7 @@ public sealed class GrainSession
     public async Task SyncAsync() => Saw(await Sequencer.GetLastZxidAsync().ConfigureAwait(false));
 
     /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
+    /// <remarks>All applications of a cluster share the counters, which have no ACL.</remarks>
     /// <exception cref="ArgumentException">The name or the count is out of bounds.</exception>
     /// <exception cref="ZnodeException">The write failed.</exception>
     public async Task<NumberBlock> TakeNumbersAsync(string counter, int count)

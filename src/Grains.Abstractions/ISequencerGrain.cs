@@ -5,6 +5,8 @@ using Orleans.Concurrency;
 namespace Coordination.Grains;
 
 /// <summary>Issues increasing numbers; its key is 0. Each block is an entry of the log, so no number is issued twice.</summary>
+/// <remarks>Counters ignore the root of a connection string, and have no ACL. All applications of a cluster share them, and every
+/// client that may call the grains can take numbers. Begin a counter's name with that of your application.</remarks>
 public interface ISequencerGrain : IGrainWithIntegerKey
 {
     /// <summary>Takes a block of numbers from a named counter, which starts at 0.</summary>
@@ -19,19 +21,24 @@ public interface ISequencerGrain : IGrainWithIntegerKey
     [AlwaysInterleave]
     Task<NumberBlock> TakeAsync(string counter, int count, SessionTicket? ticket);
 
-    /// <summary>Takes one number from a named counter, formatted as the ten-digit suffix of a sequential znode.</summary>
+    /// <summary>Takes one number from a named counter, formatted with ten digits.</summary>
+    /// <remarks>Do not build a lock, an election or a queue on it. Unlike the suffix of a sequential znode, the number is not taken
+    /// together with the creation of a znode. A caller with a lower number can create its znode after one with a higher number has
+    /// found itself first, so both would hold the lock. Create a sequential znode, or use the client's recipes.</remarks>
     /// <exception cref="ArgumentException">The name is out of bounds.</exception>
     /// <exception cref="ZnodeException">The write failed, or the number has more than ten digits.</exception>
     [AlwaysInterleave]
     Task<string> TakeSuffixAsync(string counter);
 
     /// <summary>Like <see cref="TakeSuffixAsync(string)"/>, with the login that a ticket proves. Needs silos of 0.4.0.</summary>
+    /// <remarks>Do not build a lock on it: two callers could hold that lock.</remarks>
     [AlwaysInterleave]
     Task<string> TakeSuffixAsync(string counter, SessionTicket? ticket);
 
-    /// <summary>Reads the zxid of the last entry of the log; the high 32 bits are the epoch. It never decreases, so it can serve as
-    /// a fencing token. A client that sets <see cref="SessionTicket.Seen"/> to it sees everything that was written before this
-    /// call.</summary>
+    /// <summary>Reads the zxid of the last entry of the log; the high 32 bits are the epoch. It never decreases. A client that
+    /// sets <see cref="SessionTicket.Seen"/> to it sees everything that was written before this call.</summary>
+    /// <remarks>It is not a fencing token: a former holder of a lock can call this, too, and gets a value that is at least as high
+    /// as that of the present holder. Use the <c>FencingToken</c> of the lock, which is the czxid of its znode.</remarks>
     /// <exception cref="ZnodeException">CONNECTIONLOSS: the log cannot be read now.</exception>
     [AlwaysInterleave]
     Task<long> GetLastZxidAsync();

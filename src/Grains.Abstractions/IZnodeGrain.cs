@@ -14,6 +14,8 @@ namespace Coordination.Grains;
 /// serve clients now, or its replica does not catch up within ten seconds. AUTHFAILED: the ticket was forged or changed.
 /// SESSIONEXPIRED: the session of the ticket has ended, and its identities with it.</para>
 /// <para>Without a ticket, a call has no session and no identities, and may return any earlier state.</para>
+/// <para>Direct calls ignore the root of a connection string and the client's default ACL. The key includes the root, and a
+/// creation must name its ACL.</para>
 /// </remarks>
 public interface IZnodeGrain : IGrainWithStringKey
 {
