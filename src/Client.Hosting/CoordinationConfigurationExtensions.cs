@@ -28,20 +28,24 @@ public static class CoordinationConfigurationExtensions
     /// <summary>Adds the znodes below a path as configuration, with a connection of its own. That has the transport, the root and
     /// the login of <c>AddCoordinationClient</c> or <c>AddCoordinationOrleansClient</c>, so call one of them first.</summary>
     /// <remarks>If the configuration has a connection string <c>Coordination</c> that neither call names, it connects to those
-    /// servers instead, over TCP and without a login.</remarks>
+    /// servers instead, over TCP and without a login. With neither, it uses the application's client without a key, which can be
+    /// that of an embedded server. The values are then loaded when the host starts.</remarks>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
     /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>
-    /// <exception cref="InvalidOperationException">The connection string is missing.</exception>
+    /// <exception cref="InvalidOperationException">The connection string is missing, and the builder is not that of a host.
+    /// </exception>
     /// <exception cref="FormatException">The connection string is invalid.</exception>
     public static IConfigurationBuilder AddCoordination(
         this IConfigurationBuilder builder, string path, TimeSpan? loadTimeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var configured = builder as IConfiguration ?? builder.Build();
-        var target = ClientRegistration.FindTarget(configured) ?? throw new InvalidOperationException(
-            $"the connection string {ClientRegistration.DefaultName} is missing; the configuration at {path} needs it, "
-            + "or an earlier call of AddCoordinationClient or AddCoordinationOrleansClient");
+        var target = ClientRegistration.FindTarget(configured, SettingsState.New);
+        // A HostBuilder begins the application's configuration with that of the host.
+        bool mayHaveHost = builder is IConfiguration || builder.Sources.OfType<ChainedConfigurationSource>().Any();
+        if (target is null && !mayHaveHost)
+            throw new InvalidOperationException(MissingConnection.Describe(path));
         return builder.Add(new CoordinationConfigurationSource(path, loadTimeout ?? _loadTimeout) { Target = target });
     }
 }

@@ -22,15 +22,13 @@ public static class CoordinationHostApplicationBuilderExtensions
         var sections = ClientSections.Of(builder.Configuration, connectionName);
         string reference = NamedConnectionString.Of(connectionName);
         builder.Services.AddCoordination(reference, (_, options) => sections.Apply(options, configure));
-        new ClientRegistration(connectionName, ReadTarget).AddTo(builder);
+        new ClientRegistration(connectionName, isTcp: true, ReadTarget).AddTo(builder);
 
         ClientTarget ReadTarget()
         {
             string servers = NamedConnectionString.Resolve(reference, builder.Configuration);
             var options = sections.Apply(new CoordinationClientOptions { ConnectionString = servers }, configure);
-            // The paths of live configuration are relative to the root in this string, also if the callback sets another.
-            bool keepsString = ClientRegistration.IsDefaultName(connectionName);
-            return new ClientTarget(servers, keepsString ? options with { ConnectionString = servers } : options);
+            return new ClientTarget(servers, options);
         }
     }
 

@@ -88,6 +88,7 @@ public static class CoordinationServiceCollectionExtensions
             throw new InvalidOperationException($"a Coordination client with the key '{serviceKey}' is already registered");
         }
         CloseBeforeOrleansClient(services);
+        DeferredSettings.Register(services);
         services.AddKeyedSingleton<ICoordinationClient>(
             serviceKey, (provider, _) => Create(provider, connectionString, configure ?? (static (_, options) => options)));
         services.AddKeyedSingleton(
@@ -138,6 +139,7 @@ public static class CoordinationServiceCollectionExtensions
     /// <returns>False if the application already has a client.</returns>
     private static bool TryRegister(this IServiceCollection services, object client)
     {
+        DeferredSettings.Register(services);
         if (!services.Any(static service => service.ServiceType == typeof(ICoordinationClient) && !service.IsKeyedService))
         {
             services.AddSingleton(new RegisteredClient(client, IsUsed: true));

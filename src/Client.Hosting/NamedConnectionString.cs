@@ -10,6 +10,10 @@ internal static class NamedConnectionString
 
     public static string Of(string name) => Prefix + name;
 
+    /// <returns>Null if the configuration does not contain the connection string.</returns>
+    public static string? Find(string name, IConfiguration? configuration) =>
+        configuration?.GetConnectionString(name) ?? configuration?[name];
+
     /// <summary>Returns the connection string from the configuration, or the text itself if it does not refer to one.</summary>
     /// <exception cref="InvalidOperationException">The configuration does not contain the connection string.</exception>
     public static string Resolve(string connectionString, IConfiguration? configuration)
@@ -17,7 +21,7 @@ internal static class NamedConnectionString
         if (!connectionString.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase))
             return connectionString;
         string name = connectionString[Prefix.Length..].Trim();
-        return configuration?.GetConnectionString(name) ?? configuration?[name]
+        return Find(name, configuration)
             ?? throw new InvalidOperationException($"the configuration does not contain the connection string {name}");
     }
 }

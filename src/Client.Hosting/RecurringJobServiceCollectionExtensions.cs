@@ -62,6 +62,8 @@ public static class RecurringJobServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(section);
         services.AddSingleton(new JobSection(typeof(TJob), section, PathOf(Root, parent ?? Root), defaults ?? new()));
         EnsureService(services);
+        // The application may have added its client without one of our calls.
+        DeferredSettings.Register(services);
         services.TryAddScoped<TJob>();
         services.TryAddScoped<ConfiguredJobScope>();
         services.TryAddScoped(static scope => scope.GetRequiredService<ConfiguredJobScope>().Job

@@ -1,3 +1,4 @@
+using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans;
@@ -7,7 +8,7 @@ namespace Coordination.Client;
 /// <summary>Closes the clients of an application before the Orleans client through which they connect stops.</summary>
 /// <remarks>The application disposes its services only afterwards. The sessions could not be closed then, and would keep their
 /// locks until their timeout.</remarks>
-internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleParticipant<IClusterClientLifecycle>
+internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleParticipant<IClusterClientLifecycle>, IOrleansClients
 {
     private readonly List<ICoordinationClient> _clients = [];
 
@@ -16,6 +17,7 @@ internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleP
     public static void Register(IServiceCollection services)
     {
         services.TryAddSingleton<OrleansClientStop>();
+        services.TryAddSingleton<IOrleansClients>(static provider => provider.GetRequiredService<OrleansClientStop>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<IClusterClientLifecycle>, OrleansClientStop>(
             static provider => provider.GetRequiredService<OrleansClientStop>()));
         services.TryAddSingleton<Action<CoordinationClientOptions, ICoordinationClient>>(
@@ -25,6 +27,12 @@ internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleP
     // The last stage stops first.
     public void Participate(IClusterClientLifecycle lifecycle) => lifecycle.Subscribe(
         nameof(OrleansClientStop), ServiceLifecycleStage.Last, static _ => Task.CompletedTask, CloseAllAsync);
+
+    public bool Contains(ICoordinationClient client)
+    {
+        lock (_clients)
+            return _clients.Contains(client);
+    }
 
     private void Add(CoordinationClientOptions options, ICoordinationClient client)
     {

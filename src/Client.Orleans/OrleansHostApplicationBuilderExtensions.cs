@@ -38,7 +38,8 @@ public static class OrleansHostApplicationBuilderExtensions
         {
             throw new InvalidOperationException(
                 "the application has an Orleans client or a silo already, and Orleans allows only one. Use AddOrleansSession "
-                + "with a client of Coordination's cluster, and otherwise the client port");
+                + "with a client of Coordination's cluster. Otherwise use AddCoordinationClient, and make this call in a second "
+                + "host if you need Coordination's grains");
         }
         string? name = connection.AsSpan().ContainsAny(':', ';') ? null
             : connection.StartsWith(NamePrefix, StringComparison.OrdinalIgnoreCase) ? connection[NamePrefix.Length..]
@@ -52,7 +53,7 @@ public static class OrleansHostApplicationBuilderExtensions
             var options = provider.GetRequiredService<GatewayTarget>().Options;
             return options with { LoggerFactory = options.LoggerFactory ?? defaults.LoggerFactory };
         });
-        new ClientRegistration(name, ReadTarget).AddTo(builder);
+        new ClientRegistration(name, isTcp: false, ReadTarget).AddTo(builder);
 
         GatewayTarget ReadTarget()
         {

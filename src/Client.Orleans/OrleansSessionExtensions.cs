@@ -1,3 +1,4 @@
+using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -25,6 +26,7 @@ public static class OrleansSessionExtensions
         this IServiceCollection services, Func<IServiceProvider, CoordinationClientOptions, CoordinationClientOptions> configure)
     {
         OrleansClientStop.Register(services);
+        DeferredSettings.Register(services);
         services.TryAddSingleton(provider =>
         {
             var grains = provider.GetRequiredService<IGrainFactory>();

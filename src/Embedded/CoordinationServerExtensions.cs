@@ -52,10 +52,19 @@ public static class CoordinationServerExtensions
         client.AddHealthCheck(services);
         // The host starts its services in their order, and stops them in reverse.
         services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => new ApplicationLifecycle(
-            FindServer(provider), provider.GetRequiredService<ICoordinationClient>(),
+            StartForSettings(provider), provider.GetRequiredService<ICoordinationClient>(),
             provider.GetRequiredService<IHostApplicationLifetime>(),
             provider.GetRequiredService<ILogger<ApplicationLifecycle>>())));
         services.ExcludeServerGrains();
+
+        // Live configuration waits for its values before the host starts any service. It must not wait for a failed server.
+        EmbeddedServer? StartForSettings(IServiceProvider provider)
+        {
+            var server = FindServer(provider);
+            if (DeferredSettings.Find(provider).Count > 0)
+                server?.StartAsync(CancellationToken.None).GetAwaiter().GetResult();
+            return server;
+        }
 
         // The configuration can change until the host is built.
         EmbeddedServer? FindServer(IServiceProvider provider) =>

@@ -9,8 +9,9 @@ namespace Coordination.Client.Hosting;
 
 /// <summary>The call that adds an application's client, with either transport. Live configuration connects as it does.</summary>
 /// <param name="name">The name of the connection string; null if the call has the string itself.</param>
+/// <param name="isTcp">Whether the client connects without Orleans.</param>
 /// <param name="read">Reads the target from the present configuration.</param>
-internal sealed class ClientRegistration(string? name, Func<ClientTarget> read)
+internal sealed class ClientRegistration(string? name, bool isTcp, Func<ClientTarget> read)
 {
     internal const string DefaultName = "Coordination";
 
@@ -19,18 +20,19 @@ internal sealed class ClientRegistration(string? name, Func<ClientTarget> read)
 
     private Func<ClientTarget> Read => read;
 
-    private bool HasDefaultName => IsDefaultName(name);
-
-    internal static bool IsDefaultName(string? name) => DefaultName.Equals(name, StringComparison.OrdinalIgnoreCase);
-
-    /// <summary>Finds the servers for live configuration; null if the application names none.</summary>
-    internal static ClientTarget? FindTarget(IConfiguration configuration)
+    /// <summary>Finds the servers to which live configuration connects from now on.</summary>
+    /// <returns>Null if it keeps its connection, or uses the application's client.</returns>
+    internal static ClientTarget? FindTarget(IConfiguration configuration, SettingsState state)
     {
         string? servers = configuration.GetConnectionString(DefaultName);
-        if (s_byConfiguration.TryGetValue(configuration, out var own) && (servers is null || own.HasDefaultName))
-            return own.Read();
-        // This string can name another cluster than the application's, so it does not get the application's login.
-        return servers is null ? null : new ClientTarget(servers, new CoordinationClientOptions { ConnectionString = servers });
+        s_byConfiguration.TryGetValue(configuration, out var own);
+        return SettingsRoutes.Choose(state, own?.FactsIn(configuration), hasDefaultString: servers is not null) switch
+        {
+            SettingsRoute.Registration => own!.Read(),
+            SettingsRoute.RegistrationWithConfiguredString => own!.Read().WithConfiguredString(),
+            SettingsRoute.DefaultString => new(servers!, new CoordinationClientOptions { ConnectionString = servers! }),
+            _ => null,
+        };
     }
 
     /// <summary>Adds the services that do not depend on the transport.</summary>
@@ -51,14 +53,21 @@ internal sealed class ClientRegistration(string? name, Func<ClientTarget> read)
     {
         foreach (var provider in (configuration as IConfigurationRoot)?.Providers.OfType<CoordinationConfigurationProvider>() ?? [])
         {
-            // Settings that name the application's servers stay where they are.
-            bool mayMove = provider.HasOwnClient && !provider.TryGet($"ConnectionStrings:{DefaultName}", out _);
-            if (mayMove && FindTarget(configuration) is { } target)
+            if (FindTarget(configuration, StateOf(provider)) is { } target)
                 provider.MoveTo(target);
             if (loggers is not null)
                 provider.Log.Adopt(loggers);
         }
     }
+
+    private static SettingsState StateOf(CoordinationConfigurationProvider provider) =>
+        !provider.HasOwnClient ? SettingsState.SharedClient
+        : provider.TryGet($"ConnectionStrings:{DefaultName}", out _) ? SettingsState.NamesServers
+        : SettingsState.OwnClient;
+
+    private RegistrationFacts FactsIn(IConfiguration configuration) => new(
+        isTcp, HasDefaultName: DefaultName.Equals(name, StringComparison.OrdinalIgnoreCase),
+        HasString: name is null || NamedConnectionString.Find(name.Trim(), configuration) is not null);
 
     /// <summary>Gives live configuration the final connection string and the application's log. It does so in its constructor,
     /// because the constructors of the other hosted services can read settings.</summary>

@@ -15,5 +15,8 @@ internal class ClientTarget(string connectionString, CoordinationClientOptions o
     /// <summary>Whether both lead to the same znodes, with the same login.</summary>
     internal bool IsSameAs(ClientTarget other) => Key.Equals(other.Key);
 
+    /// <summary>Ignores the servers and the root that the application's callback has set.</summary>
+    internal ClientTarget WithConfiguredString() => new(connectionString, options with { ConnectionString = connectionString });
+
     internal virtual ISettingsConnection Open() => new SettingsConnection(new CoordinationClient(options), ownsClient: true);
 }

@@ -24,6 +24,9 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
 
     internal bool HasOwnClient => _source.Target is not null;
 
+    /// <summary>Whether it waits for the application's client.</summary>
+    internal bool NeedsClient => _source is { Target: null, Client: null };
+
     /// <summary>The root of the configuration.</summary>
     internal string Path => _source.Path;
 
@@ -46,6 +49,8 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
     public override void Load()
     {
         Interlocked.Increment(ref _loads);
+        if (NeedsClient)
+            return;
         try
         {
             // Loading configuration is synchronous. The wait is limited, and blocks no thread of the client.
@@ -71,8 +76,21 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
         Reload();
     }
 
-    private SettingsLoop Start() =>
-        new(_source.Target?.Open() ?? new SettingsConnection(_source.Client!, ownsClient: false), _source.Path, Log, Reload);
+    /// <summary>Begins to read with the application's client. <see cref="Load"/> then waits for the values.</summary>
+    internal void Use(ICoordinationClient client)
+    {
+        _loop.Dispose();
+        _source.Client = client;
+        _loop = Start();
+        // The first values can arrive before their loop is the current one.
+        Reload();
+    }
+
+    private SettingsLoop Start() => new(Connect(), _source.Path, Log, Reload);
+
+    private ISettingsConnection Connect() => NeedsClient
+        ? new MissingConnection(Log)
+        : _source.Target?.Open() ?? new SettingsConnection(_source.Client!, ownsClient: false);
 
     private void Wait(SettingsLoop loop)
     {

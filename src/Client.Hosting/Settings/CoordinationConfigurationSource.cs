@@ -9,8 +9,8 @@ internal sealed class CoordinationConfigurationSource(string path, TimeSpan load
 
     internal TimeSpan LoadTimeout => loadTimeout;
 
-    /// <summary>The existing client; null if the source has one of its own.</summary>
-    internal ICoordinationClient? Client { get; init; }
+    /// <summary>The existing client; null if the source has one of its own, or waits for that of the application.</summary>
+    internal ICoordinationClient? Client { get; set; }
 
     /// <summary>Where the source's own client connects; null if it uses an existing one.</summary>
     internal ClientTarget? Target { get; set; }

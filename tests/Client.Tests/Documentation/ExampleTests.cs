@@ -9,9 +9,9 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
 {
     private static readonly string[] s_pages =
     [
-        .. "adapters client hosting jobs locks partitions protecting queues recipes watching".Split(' ')
+        .. "adapters client hosting jobs locks partitions protecting providers queues recipes watching".Split(' ')
             .Select(static name => $"{name}.md"),
-        "../reference/grains.md",
+        "../reference/connecting.md", "../reference/grains.md",
     ];
 
     private readonly Servers _servers = servers;

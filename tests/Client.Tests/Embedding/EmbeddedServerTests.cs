@@ -35,6 +35,28 @@ public sealed class EmbeddedServerTests : EmbeddingTest
     }
 
     [Fact]
+    public async Task Live_configuration_reads_from_the_server_when_the_host_starts()
+    {
+        var first = await StartAsync([]);
+        await first.Client.EnsurePathAsync("/conf");
+        await first.Client.CreateAsync("/conf/timeout", "30");
+        // The folder is in use, and the configuration must not wait for a server that has failed.
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => Wait.ForAsync(Task.Run(() => StartAsync([], Add))));
+        Assert.StartsWith("The Coordination server cannot start: ", failure.Message);
+        await DisposeAsync(first);
+
+        var second = await StartAsync([], Add);
+        var settings = second.Services.GetRequiredService<IConfiguration>();
+        Assert.Equal("30", settings["timeout"]);
+        await second.Client.SetDataAsync("/conf/timeout", "60");
+        await Wait.UntilAsync(() => settings["timeout"] == "60");
+        await second.StopAsync();
+        Assert.DoesNotContain(second.Log.Warnings, static line => line.Contains("Cannot read"));
+
+        static void Add(HostApplicationBuilder builder) => builder.Configuration.AddCoordination("/conf", Timeout.InfiniteTimeSpan);
+    }
+
+    [Fact]
     public async Task Options_open_ports_and_configure_the_client()
     {
         var (port, http) = (FreePort.Take(), FreePort.Take());

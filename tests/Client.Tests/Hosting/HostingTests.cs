@@ -95,7 +95,7 @@ public sealed class HostingTests(Servers servers) : ClientTest(servers)
         await client.EnsurePathAsync(path + "/jobs");
         await client.CreateAsync(path + "/jobs/Timeout", "30");
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        Assert.Throws<InvalidOperationException>(() => builder.Configuration.AddCoordination(path));
+        Assert.Throws<InvalidOperationException>(() => new ConfigurationBuilder().AddCoordination(path));
         builder.Configuration["ConnectionStrings:Coordination"] = Server(kind).HostAndPort;
         builder.Configuration.AddCoordination(path);
         Assert.Equal("30", builder.Configuration["jobs:timeout"]);

@@ -93,6 +93,85 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         Assert.Equal("30", Settings["timeout"]);
     }
 
+    [Theory]
+    [InlineData("string before")]
+    [InlineData("string")]
+    [InlineData("client")]
+    [InlineData("tcp")]
+    [InlineData("orleans")]
+    [InlineData("late string")]
+    public async Task Configuration_without_a_target_uses_the_client_of_the_application(string registration)
+    {
+        if (registration == "string before")
+            _builder.Services.AddCoordination("unused:1", _ => server.Billing(_root));
+        if (registration == "late string")
+            Register(isOrleans: false, "silos");
+        Settings.AddCoordination("/conf", Wait.Timeout);
+        Configure(registration == "orleans", "silos");
+        if (registration is "tcp" or "orleans")
+            Register(registration == "orleans", "silos");
+        if (registration == "client")
+            _builder.Services.AddCoordination(_billing);
+        if (registration == "string")
+            _builder.Services.AddCoordination("unused:1", _ => server.Billing(_root));
+        string? whenConstructed = null;
+        _builder.Services.AddHostedService(_ =>
+        {
+            whenConstructed = Settings["timeout"];
+            return new IgnoredClients([]);
+        });
+        using var host = _builder.Build();
+
+        await host.StartAsync();
+
+        Assert.Equal((registration == "orleans" ? null : "30", "30"), (whenConstructed, Settings["timeout"]));
+        await _billing.SetDataAsync("/conf/timeout", "60");
+        await Wait.UntilAsync(() => Settings["timeout"] == "60");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Configuration_of_a_HostBuilder_uses_the_client_of_the_application()
+    {
+        using var host = new HostBuilder().ConfigureAppConfiguration(static settings => settings.AddCoordination("/conf"))
+            .ConfigureServices(services => services.AddCoordination(_billing)).Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(() => host.Services.GetRequiredService<IConfiguration>()["timeout"] == "30");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Configuration_never_uses_a_client_with_a_key()
+    {
+        _builder.Services.AddKeyedCoordination("billing", server.Silo.ConnectionString);
+        Settings.AddCoordination("/conf");
+        using var host = _builder.Build();
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+        Assert.Contains("at /conf: no host with a client", failure.Message);
+    }
+
+    // Letters: the registration is over Tcp or through Orleans, has the Default name, and its String exists.
+    [Theory]
+    [InlineData("New", null, false, "ApplicationClient")]
+    [InlineData("New", null, true, "DefaultString")]
+    [InlineData("New", "T", false, "ApplicationClient")]
+    [InlineData("New", "OD", false, "ApplicationClient")]
+    [InlineData("New", "T", true, "DefaultString")]
+    [InlineData("New", "OS", true, "DefaultString")]
+    [InlineData("New", "TS", false, "Registration")]
+    [InlineData("New", "ODS", true, "Registration")]
+    [InlineData("New", "TDS", true, "RegistrationWithConfiguredString")]
+    [InlineData("OwnClient", null, true, "Unchanged")]
+    [InlineData("OwnClient", "TS", true, "DefaultString")]
+    [InlineData("OwnClient", "ODS", true, "Registration")]
+    [InlineData("NamesServers", "TDS", true, "Unchanged")]
+    [InlineData("SharedClient", "TDS", true, "Unchanged")]
+    public void Route_follows_the_rules_of_the_reference(string state, string? call, bool hasDefaultString, string route)
+    {
+        var facts = call is null ? null : new RegistrationFacts(call.Contains('T'), call.Contains('D'), call.Contains('S'));
+        Assert.Equal(route, $"{SettingsRoutes.Choose(Enum.Parse<SettingsState>(state), facts, hasDefaultString)}");
+    }
+
     [Fact]
     public async Task Separate_string_of_the_configuration_keeps_its_paths_and_gets_no_login()
     {

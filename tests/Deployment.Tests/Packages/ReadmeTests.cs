@@ -43,7 +43,7 @@ public sealed class ReadmeTests(PackedLibraries packages)
     {
         string[] fragments = await Task.WhenAll(
             DocumentationPage.ReadBlockAsync("docs/reference/grains.md", "UseAdoNetClustering"),
-            DocumentationPage.ReadBlockAsync("docs/develop/providers.md", "zoo3:2181\");"),
+            DocumentationPage.ReadBlockAsync("docs/develop/providers.md", "UseCoordinationReminderService()"),
             DocumentationPage.ReadBlockAsync("docs/operate/security.md", "UseTls"),
             DocumentationPage.ReadBlockAsync("src/Orleans.Local/README.md", "AddLocalOrleans"));
         var byIsUsing = string.Concat(fragments).Split('\n').ToLookup(static line => line.Split(' ') is ["using", _]);

@@ -1,3 +1,7 @@
+using Coordination.Client.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
 namespace Coordination.Client.Tests.Documentation.Examples;
 
 /// <summary>The examples of docs/develop/client.md.</summary>
@@ -6,13 +10,15 @@ internal static class ClientExamples
     public static async Task ConnectAsync(string servers)
     {
         // example: connect
-        var options = new CoordinationClientOptions
+        var builder = Host.CreateApplicationBuilder();
+        builder.Configuration["ConnectionStrings:Coordination"] = servers; // "zoo1:2181,zoo2:2181,zoo3:2181/taier"
+        builder.AddCoordinationClient("Coordination", options => options with
         {
-            ConnectionString = servers, // "zoo1:2181,zoo2:2181,zoo3:2181/taier"
             SessionTimeout = TimeSpan.FromSeconds(15),
             Credentials = [Credential.Digest("scheduler", "a secret")],
-        };
-        await using var client = await CoordinationClient.ConnectAsync(options);
+        });
+        using var host = builder.Build();
+        var client = host.Services.GetRequiredService<ICoordinationClient>();
 
         await client.EnsurePathAsync("/quota/daily-clean");
         var read = await client.GetDataAsync("/quota/daily-clean");
@@ -53,11 +59,14 @@ internal static class ClientExamples
 
     public static async Task ReadOnlyAsync(string servers)
     {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ConnectionStrings:Coordination"] = servers;
         // example: readonly
-        var options = new CoordinationClientOptions { ConnectionString = servers, AllowReadOnly = true };
-        await using var client = await CoordinationClient.ConnectAsync(options);
-        bool mayBeOld = client.State == SessionState.ConnectedReadOnly;
+        builder.AddCoordinationClient("Coordination", options => options with { AllowReadOnly = true });
+        using var host = builder.Build();
+        var client = host.Services.GetRequiredService<ICoordinationClient>();
         var quota = await client.GetDataAsync("/quota/daily-clean");
+        bool mayBeOld = client.State == SessionState.ConnectedReadOnly;
         Console.WriteLine($"{quota.Text}{(mayBeOld ? " (may be outdated)" : "")}");
         try
         {

@@ -83,12 +83,13 @@ internal static class HostingExamples
     {
         // example: clusters
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddCoordination(servers);
-        builder.Services.AddKeyedCoordination("billing", billingServers);
-        builder.Services.AddHealthChecks().AddCoordination().AddKeyedCoordination("billing", name: "coordination-billing");
+        builder.AddCoordinationClient("Coordination");
+        builder.AddKeyedCoordinationClient("billing");
         builder.Services.AddSingleton<Invoices>(); // class Invoices([FromKeyedServices("billing")] ICoordinationClient client)
         using var host = builder.Build();
         // end
+        builder.Configuration["ConnectionStrings:Coordination"] = servers;
+        builder.Configuration["ConnectionStrings:Billing"] = billingServers;
         var billing = host.Services.GetRequiredKeyedService<ICoordinationClient>("billing");
         Assert.Same(billing, host.Services.GetRequiredService<Invoices>().Client);
         Assert.NotSame(billing, host.Services.GetRequiredService<ICoordinationClient>());

@@ -18,12 +18,12 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
     [Fact]
     public async Task Order_is_charged()
     {
-        string connectionString = HostAndPort(ServerKind.Silo) + NewPath();
         var payments = new Payments();
         var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration["ConnectionStrings:Coordination"] = HostAndPort(ServerKind.Silo) + NewPath();
         builder.Services.AddSingleton<IPayments>(payments);
         // example: typedqueue
-        builder.Services.AddCoordination(connectionString);
+        builder.AddCoordinationClient("Coordination"); // Or AddCoordinationOrleansClient.
         builder.Services.AddQueueWorker<ChargeWorker, Order>("orders", ShopJson.Default.Order, concurrency: 4);
         using var host = builder.Build();
         await host.StartAsync();

@@ -49,7 +49,6 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     {
         await using var client = await ConnectAsync(Options(InRoot));
         var builder = CreateBuilder();
-        builder.Configuration["ConnectionStrings:Coordination"] = InRoot;
         // example: configuredjobs
         builder.Configuration.AddCoordination("/conf");
         builder.Services.AddRecurringJobs<Export>(builder.Configuration.GetSection("Exports"));
@@ -205,7 +204,8 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
     private HostApplicationBuilder CreateBuilder()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddCoordination(InRoot);
+        builder.Configuration["ConnectionStrings:Coordination"] = InRoot;
+        builder.AddCoordinationClient("Coordination");
         return builder;
     }
 
