@@ -7,8 +7,8 @@ namespace Coordination.Storage.Backups;
 /// <summary>A folder with the scheduled backups of a service.</summary>
 /// <param name="path">The folder, which is created when it is needed.</param>
 /// <param name="name">The beginning of the file names.</param>
-/// <param name="service">The end of the file names, which distinguishes services of one name. Other files are ignored.</param>
-internal sealed class BackupFolder(string path, string name, string service)
+/// <param name="services">The possible values of <see cref="Service"/>. The first one is for a folder without their files.</param>
+internal sealed class BackupFolder(string path, string name, params string[] services)
 {
     public const string Suffix = ".backup";
     public const string Temporary = ".tmp";
@@ -20,23 +20,31 @@ internal sealed class BackupFolder(string path, string name, string service)
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const int ServiceIdLength = 4;
 
-    private readonly string _ending = $"-{service}{Suffix}";
+    // Chosen at the first use: the start of a silo must not wait for the folder.
+    private string? _service = services is [var only] ? only : null;
 
     public string Location => Path.GetFullPath(path);
 
     public string Name => name;
 
-    public string Service { get; } = service;
+    /// <summary>The end of the file names, which distinguishes services of one name. Other files are ignored.</summary>
+    public string Service => _service ?? FindService() ?? services[0];
 
-    private string[] Endings => [_ending, _ending + Copying, _ending + Copied];
+    private string Ending => $"-{Service}{Suffix}";
+
+    private string[] Endings => [Ending, Ending + Copying, Ending + Copied];
 
     /// <summary>Returns the folder as the silos of one service see it.</summary>
     public static BackupFolder Of(string path, string cluster, IDataStore store)
     {
         // Only the silos of one service share the key, and a copy of a standalone silo's folder, which has another path.
-        string place = store is DataFolder folder ? folder.Path : "";
-        byte[] id = HMACSHA256.HashData(store.TicketKey.Span, Encoding.UTF8.GetBytes($"backups of {place}"));
-        return new BackupFolder(path, Uri.EscapeDataString(cluster), Convert.ToHexStringLower(id, 0, ServiceIdLength));
+        string place = store is DataFolder folder ? Path.TrimEndingDirectorySeparator(folder.Path) : "";
+        // Earlier versions have included a trailing separator. A service that has such files keeps their id.
+        string[] places = place == "" ? [place] : [place, place + Path.DirectorySeparatorChar];
+        return new BackupFolder(path, Uri.EscapeDataString(cluster), Array.ConvertAll(places, IdOf));
+
+        string IdOf(string text) => Convert.ToHexStringLower(
+            HMACSHA256.HashData(store.TicketKey.Span, Encoding.UTF8.GetBytes($"backups of {text}")), 0, ServiceIdLength);
     }
 
     public static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(
@@ -54,13 +62,13 @@ internal sealed class BackupFolder(string path, string name, string service)
 
     /// <summary>Lists the backups that were not copied, the latest first.</summary>
     public List<string> FindUncopied() =>
-        [.. Files(_ending).Select(static file => Path.GetFullPath(file.Path)).Where(static file => !File.Exists(file + Copied))];
+        [.. Files(Ending).Select(static file => Path.GetFullPath(file.Path)).Where(static file => !File.Exists(file + Copied))];
 
     /// <summary>Returns the mark of a backup that the program has moved without success, unless a later one was copied.</summary>
     public string? FindAbandoned()
     {
-        var copied = Files(_ending + Copied).FirstOrDefault().Time;
-        return Files(_ending + Copying).Find(mark => mark.Time > copied && !File.Exists(mark.Path[..^Copying.Length])).Path;
+        var copied = Files(Ending + Copied).FirstOrDefault().Time;
+        return Files(Ending + Copying).Find(mark => mark.Time > copied && !File.Exists(mark.Path[..^Copying.Length])).Path;
     }
 
     /// <summary>Runs the program that copies or moves a backup, and records the outcome.</summary>
@@ -88,7 +96,7 @@ internal sealed class BackupFolder(string path, string name, string service)
     {
         PrivateFiles.CreateFolder(path);
         // A silo that was killed may have left one.
-        foreach (var (left, _) in Files(_ending + Temporary))
+        foreach (var (left, _) in Files(Ending + Temporary))
             File.Delete(left);
         string file = StemOf(time) + Suffix;
         string written = file + Temporary;
@@ -126,6 +134,18 @@ internal sealed class BackupFolder(string path, string name, string service)
 
     // It is not flushed: without it, the backup is only written or copied again.
     public static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
+
+    // The one with the latest file. Without any file the choice stays open, because the volume may be mounted later.
+    private string? FindService()
+    {
+        if (!Directory.Exists(path))
+            return null;
+        var latest = services.Select(service => (
+            Service: service, File: Directory.EnumerateFiles(path, $"{name}-*Z-{service}*").Max(StringComparer.Ordinal)));
+        string? found = latest.Where(static one => one.File is not null).OrderBy(static one => one.File, StringComparer.Ordinal)
+            .LastOrDefault().Service;
+        return Interlocked.CompareExchange(ref _service, found, null) ?? found;
+    }
 
     // The latest first.
     private List<(string Path, DateTimeOffset Time)> Files(string ending)

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Coordination.Engine.Checkpoint;
 using Coordination.Storage.Backups;
 
@@ -76,16 +78,34 @@ public sealed class BackupFolderTests : IDisposable
         }
         Assert.Equal(s_time, first.FindLatest(s_time.AddHours(1)));
         Assert.Equal(4, Files().Count());
+    }
 
-        async Task<BackupFolder> OpenAsync(string data)
+    [Fact]
+    public async Task Trailing_slash_changes_no_id_and_an_id_of_an_earlier_version_stays()
+    {
+        string id = (await OpenAsync("data")).Service;
+        Assert.Equal(id, (await OpenAsync("data/")).Service);
+
+        string earlier;
+        await using (var store = DataFolder.Open(_temp.File("data"), Genesis.State, []))
         {
-            await using var store = DataFolder.Open(_temp.File(data), Genesis.State, Genesis.Znodes());
-            return BackupFolder.Of(Path, "one", store);
+            byte[] place = Encoding.UTF8.GetBytes($"backups of {_temp.File("data")}{System.IO.Path.DirectorySeparatorChar}");
+            earlier = Convert.ToHexStringLower(HMACSHA256.HashData(store.TicketKey.Span, place), 0, 4);
         }
+        await WriteAsync(new BackupFolder(Path, "one", earlier), 0);
+        Assert.Equal([earlier, earlier], [(await OpenAsync("data")).Service, (await OpenAsync("data/")).Service]);
+        await WriteAsync(new BackupFolder(Path, "one", id), 1);
+        Assert.Equal(id, (await OpenAsync("data/")).Service);
     }
 
     private static Task WriteAsync(BackupFolder folder, int hour) =>
         folder.WriteAsync(s_time.AddHours(hour), static stream => stream.WriteAsync(new byte[] { 1 }).AsTask());
+
+    private async Task<BackupFolder> OpenAsync(string data)
+    {
+        await using var store = DataFolder.Open(_temp.File(data), Genesis.State, Genesis.Znodes());
+        return BackupFolder.Of(Path, "one", store);
+    }
 
     private IEnumerable<string?> Files() => Directory.GetFiles(Path).Select(System.IO.Path.GetFileName).Order(StringComparer.Ordinal);
 }
