@@ -3,6 +3,7 @@ using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Cluster;
+using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
 
@@ -14,6 +15,9 @@ internal sealed partial class BackupCopies(
     BackupProgram program, BackupFolder folder, BackupSchedule schedule, ScheduledBackups backups, ClusterView cluster,
     Replica replica, BackgroundTasks tasks, ILogger<BackupCopies> logger, ChangeFolder? changes = null)
 {
+    // A slower check of a backup counts as hanging.
+    private const int MinBytesPerSecond = 1 << 20;
+
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -25,11 +29,12 @@ internal sealed partial class BackupCopies(
         {
             for (var pause = TimeSpan.FromSeconds(1); ;)
             {
+                task.Progressed(pause);
                 await backups.WaitForBackupAsync(pause, cancellationToken);
                 try
                 {
                     if (cluster.IsLeader && ClientWrites.AreIn(replica))
-                        await CopyAllAsync(cancellationToken);
+                        await CopyAllAsync(task, cancellationToken);
                     task.Succeeded();
                     pause = usual;
                 }
@@ -50,7 +55,7 @@ internal sealed partial class BackupCopies(
         static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
     }
 
-    private async Task CopyAllAsync(CancellationToken cancellationToken)
+    private async Task CopyAllAsync(BackgroundTask task, CancellationToken cancellationToken)
     {
         ExceptionDispatchInfo? damage = null;
         // The latest first. The schedule may delete older ones meanwhile.
@@ -58,6 +63,7 @@ internal sealed partial class BackupCopies(
         {
             try
             {
+                task.Progressed(TimeSpan.FromSeconds(new FileInfo(file).Length / MinBytesPerSecond));
                 await BackupReader.VerifyAsync(file, cancellationToken);
             }
             catch (InvalidBackupException e)
@@ -66,7 +72,7 @@ internal sealed partial class BackupCopies(
                 changes?.RemoveBackup(file);
                 continue;
             }
-            await BackupFolder.CopyAsync(file, () => program.RunAsync(file, cancellationToken));
+            await BackupFolder.CopyAsync(file, () => program.RunAsync(file, task, cancellationToken));
             LogCopied(file);
         }
         string? mark = folder.FindAbandoned();

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
 using Coordination.Inspection;
+using Coordination.Storage;
 
 namespace Coordination.Hosting;
 
@@ -13,9 +14,12 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
     // A child of the program can keep its output open.
     private static readonly TimeSpan _maxOutputWait = TimeSpan.FromSeconds(1);
 
+    /// <param name="file">Its argument.</param>
+    /// <param name="task">The calling task, which does not hang while the program is within its time.</param>
+    /// <param name="cancellationToken">Kills the program.</param>
     /// <exception cref="Win32Exception">The program cannot be started.</exception>
     /// <exception cref="IOException">It has failed, or has exceeded its time.</exception>
-    public async Task RunAsync(string file, CancellationToken cancellationToken)
+    public async Task RunAsync(string file, BackgroundTask task, CancellationToken cancellationToken)
     {
         using var process = Process.Start(new ProcessStartInfo(path, [file])
         {
@@ -23,6 +27,7 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         })!;
+        task.Progressed(timeout);
         process.StandardInput.Close();
         using StreamReader standardOutput = process.StandardOutput, standardError = process.StandardError;
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -30,6 +35,7 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
         await process.WaitForExitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        task.Progressed();
         int? exitCode = process.HasExited ? process.ExitCode : null;
         if (exitCode is null)
             process.Kill(entireProcessTree: true);

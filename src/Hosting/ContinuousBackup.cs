@@ -11,90 +11,154 @@ namespace Coordination.Hosting;
 /// <summary>The leader's tasks for <c>--backup-changes</c>: one writes change files, and one passes them to the program.</summary>
 /// <remarks>They are apart from those for backups, so that the hour that a large backup can take delays no change file.</remarks>
 internal sealed partial class ContinuousBackup(
-    ChangeRecorder recorder, ChangeFolder folder, ChangeOptions options, Replica replica, ClusterView cluster, TimeProvider time,
+    ChangeRecorder recorder, ChangeFolder folder, ChangeOptions options, Replica replica, ClusterView cluster,
     BackgroundTasks tasks, ILogger<ContinuousBackup> logger, BackupProgram? program = null)
 {
+    private const string CopyTaskName = "backup program for changes";
+    // The second one has what other silos have accepted meanwhile, in case that they stop, too.
+    private const int LastFiles = 2;
+
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _pauseInStop = TimeSpan.FromSeconds(1);
 
-    private readonly SemaphoreSlim _written = new(0, 1);
+    private readonly ManualResetEventSlim _wakeWriter = new(), _wakeCopier = new();
+    private volatile bool _isRunning, _hasLed;
+    // Null until this silo stops.
+    private volatile LastFile? _lastFile;
 
     public TimeSpan Interval => options.Interval;
 
     /// <summary>The age of the oldest write that is not copied; null unless this silo leads.</summary>
-    public TimeSpan? UncopiedAge => cluster.IsLeader ? recorder.UncopiedAge : null;
+    public TimeSpan? UncopiedAge => cluster.IsLeader ? recorder.Uncopied.Age : null;
 
-    private TimeSpan Pause => Interval < _maxPause ? Interval : _maxPause;
+    /// <summary>That age, if it is too high.</summary>
+    public TimeSpan? OverdueAge => recorder.IsOverdue ? UncopiedAge : null;
 
-    /// <summary>Runs until it is cancelled, on a thread of its own: the folder can be slow, or hang.</summary>
-    public Task WriteAsync(CancellationToken cancellationToken) => Task.Factory.StartNew(
-        () => Write(cancellationToken), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    // A leader that has lost its majority, because the other servers were stopped first, has no successor for its last writes.
+    private bool IsResponsible => cluster.IsLeader || _lastFile is not null || (_hasLed && cluster.Leader is null);
+
+    private TimeSpan Pause => _lastFile is not null ? _pauseInStop : Interval < _maxPause ? Interval : _maxPause;
 
     /// <summary>Runs until it is cancelled.</summary>
-    public async Task CopyAsync(CancellationToken cancellationToken)
+    public Task WriteAsync(CancellationToken cancellationToken)
     {
-        var task = tasks.Get("backup program for changes");
-        while (true)
+        _isRunning = true;
+        return RepeatAsync("backup of changes", WriteNext, _wakeWriter, LogNotWritten, cancellationToken);
+    }
+
+    /// <summary>Runs until it is cancelled.</summary>
+    public Task CopyAsync(CancellationToken cancellationToken) =>
+        RepeatAsync(CopyTaskName, CopyNext, _wakeCopier, e => LogChangesNotCopied(e.Message), cancellationToken);
+
+    /// <summary>Lets the tasks write and copy all applied writes at once, even if this silo then loses its lead.</summary>
+    public void BeginStop() => RequestLastFile();
+
+    /// <summary>Waits until the tasks have copied all writes, or until it is cancelled. Logs the writes that are missing.</summary>
+    public async Task FinishAsync(CancellationToken cancellationToken)
+    {
+        for (int i = 0; i < LastFiles; i++)
         {
-            try
+            if (RequestLastFile() is not { } copying)
+                return;
+            await copying.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (recorder.Uncopied.FirstZxid is not { } first)
+                return;
+            if (!copying.IsCompleted)
             {
-                var next = cluster.IsLeader ? FindNext() : null;
-                if (next is not null)
-                    await CopyAsync(next, cancellationToken);
-                task.Succeeded();
-                if (next is null)
-                    await _written.WaitAsync(Pause, cancellationToken);
+                LogChangesMissing(first, replica.LastZxid);
+                return;
             }
-            // Whatever the reason, the silo continues without the copy.
-            catch (Exception e)
+        }
+        if (recorder.Uncopied.FirstZxid is { } left)
+            LogChangesLeft(left, replica.LastZxid);
+    }
+
+    // Returns null if another silo is responsible.
+    private Task? RequestLastFile()
+    {
+        if (!_isRunning || !IsResponsible)
+            return null;
+        var file = new LastFile(replica.Tail.Position, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _lastFile = file;
+        _wakeWriter.Set();
+        _wakeCopier.Set();
+        return file.Copied.Task;
+    }
+
+    // Each step returns the pause until the next one. They have a thread of their own: the folder can be slow, or hang.
+    private Task RepeatAsync(
+        string name, Func<CancellationToken, TimeSpan> step, ManualResetEventSlim wake, Action<Exception> log,
+        CancellationToken cancellationToken)
+    {
+        return Task.Factory.StartNew(Repeat, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        void Repeat()
+        {
+            var task = tasks.Get(name);
+            for (var pause = TimeSpan.Zero; ;)
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                if (task.Cause != e.Message)
-                    LogChangesNotCopied(e.Message);
-                task.Failed(e);
-                await Task.Delay(Pause, time, cancellationToken);
+                task.Progressed(pause);
+                wake.Wait(pause, cancellationToken);
+                wake.Reset();
+                try
+                {
+                    pause = step(cancellationToken);
+                    task.Succeeded();
+                }
+                // Whatever the reason, the silo continues without the file.
+                catch (Exception e)
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    // Trimmed rows and damaged files are not retried, so each of them is news.
+                    if (task.Cause is null || e is LogHistoryChangedException or InvalidBackupException)
+                        log(e);
+                    task.Failed(e);
+                    // The load that has trimmed these rows would trim the next ones during a pause.
+                    pause = e is LogHistoryChangedException ? _poll : Pause;
+                }
             }
         }
     }
 
-    private void Write(CancellationToken cancellationToken)
+    private TimeSpan WriteNext(CancellationToken cancellationToken)
     {
-        var task = tasks.Get("backup of changes");
-        for (var pause = _poll; !cancellationToken.WaitHandle.WaitOne(pause);)
-        {
-            try
-            {
-                pause = WriteIfDue(cancellationToken);
-                task.Succeeded();
-            }
-            catch (LogHistoryChangedException e)
-            {
-                LogChangesTrimmed(e.Message);
-                task.Failed(e);
-            }
-            catch (Exception e)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                if (task.Cause is null)
-                    LogChangesNotWritten(e);
-                task.Failed(e);
-                pause = Pause;
-            }
-        }
-    }
-
-    // Returns the pause until the next call.
-    private TimeSpan WriteIfDue(CancellationToken cancellationToken)
-    {
-        if (!cluster.IsLeader || !ClientWrites.AreIn(replica))
+        var last = _lastFile;
+        _hasLed = IsResponsible;
+        if (!_hasLed || !ClientWrites.AreIn(replica))
         {
             recorder.Suspend();
+            last?.Copied.TrySetResult();
             return _poll;
         }
-        bool isWritten = recorder.WriteIfDue(cancellationToken);
-        if (isWritten && _written.CurrentCount == 0)
-            _written.Release();
-        return isWritten ? TimeSpan.Zero : _poll;
+        if (recorder.WriteIfDue(cancellationToken, urgentThrough: last?.Position ?? 0))
+        {
+            _wakeCopier.Set();
+            return TimeSpan.Zero;
+        }
+        if (last is { Copied.Task.IsCompleted: false } && recorder.IsCopiedThrough(last.Position, cancellationToken))
+            last.Copied.SetResult();
+        return _poll;
+    }
+
+    private TimeSpan CopyNext(CancellationToken cancellationToken)
+    {
+        if (!IsResponsible || FindNext() is not { } link)
+            return Pause;
+        try
+        {
+            ChangeReader.Verify(link.Path, cancellationToken);
+            var task = tasks.Get(CopyTaskName);
+            BackupFolder.CopyAsync(link.Path, () => program!.RunAsync(link.Path, task, cancellationToken)).GetAwaiter().GetResult();
+        }
+        // No retry can succeed. Without the file and its marks, the recorder writes its rows again.
+        catch (Exception e) when (e is InvalidBackupException || !File.Exists(link.Path))
+        {
+            ChangeFolder.Delete(link);
+            throw;
+        }
+        recorder.NoteCopy(cancellationToken);
+        return TimeSpan.Zero;
     }
 
     // The files after the latest copied backup come first, and in their order, so that the copies never have a gap there.
@@ -107,19 +171,12 @@ internal sealed partial class ContinuousBackup(
         return waiting.Find(link => link.Chain == chain && link.To > start) ?? waiting.FirstOrDefault();
     }
 
-    private async Task CopyAsync(ChainLink link, CancellationToken cancellationToken)
+    private void LogNotWritten(Exception failure)
     {
-        try
-        {
-            ChangeReader.Verify(link.Path, cancellationToken);
-            await BackupFolder.CopyAsync(link.Path, () => program!.RunAsync(link.Path, cancellationToken));
-        }
-        // No retry can succeed. Without the file and its marks, the chain has a gap, and so gets a new backup.
-        catch (Exception e) when (e is InvalidBackupException || !File.Exists(link.Path))
-        {
-            ChangeFolder.Delete(link);
-            throw;
-        }
+        if (failure is LogHistoryChangedException)
+            LogChangesTrimmed(failure.Message);
+        else
+            LogChangesNotWritten(failure);
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot write a change file; retrying")]
@@ -131,4 +188,14 @@ internal sealed partial class ContinuousBackup(
     [LoggerMessage(Level = LogLevel.Warning, Message = "Beginning a new chain of backups, because the log lacks the rows of the "
         + "next change file. Check the speed of --backup-dir, or raise --log-retention: {Cause}")]
     private partial void LogChangesTrimmed(string cause);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopping, although the copies of the backup can lack the writes from zxid "
+        + "0x{First:x} to 0x{Last:x}. Keep the data until a silo has copied them, or add them with 'coordination restore --log'")]
+    private partial void LogChangesMissing(long first, long last);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Leaving the backup of the zxids 0x{First:x} to 0x{Last:x} to the next "
+        + "leader: other silos have accepted these writes during the stop")]
+    private partial void LogChangesLeft(long first, long last);
+
+    private sealed record LastFile(long Position, TaskCompletionSource Copied);
 }

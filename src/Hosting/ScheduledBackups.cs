@@ -2,6 +2,7 @@ using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Cluster;
+using Coordination.Storage;
 using Coordination.Storage.Backups;
 
 namespace Coordination.Hosting;
@@ -23,15 +24,18 @@ internal sealed partial class ScheduledBackups(
     private volatile Progress _progress = new(null, null);
     // Whether the service had no data at the last check. A backup from an earlier version, or with other options, is then empty.
     private bool _wasEmpty;
+    // Whether the deletion of old backups is open. It is retried, so that its failure stays a finding.
+    private bool _needsTrim;
 
     /// <summary>The time of the latest backup; null if there is none, or another silo writes them.</summary>
     public DateTimeOffset? Latest => cluster.IsLeader ? _progress.Latest : null;
 
     /// <summary>For how long the current attempt has been running; null unless that is too long.</summary>
-    public TimeSpan? LateAttempt => _progress.Started is { } started && time.GetElapsedTime(started) is var elapsed
-        && elapsed.TotalSeconds > Math.Clamp(schedule.Interval.TotalSeconds, _allowedSeconds.Min, _allowedSeconds.Max)
-            ? elapsed
-            : null;
+    public TimeSpan? LateAttempt =>
+        _progress.Started is { } started && time.GetElapsedTime(started) is var elapsed && elapsed > AllowedTime ? elapsed : null;
+
+    private TimeSpan AllowedTime =>
+        TimeSpan.FromSeconds(Math.Clamp(schedule.Interval.TotalSeconds, _allowedSeconds.Min, _allowedSeconds.Max));
 
     /// <summary>Starts this task, and those that the further options of backups need.</summary>
     public static void StartAll(SiloTasks silo)
@@ -60,10 +64,11 @@ internal sealed partial class ScheduledBackups(
             while (true)
             {
                 var pause = schedule.Poll;
+                task.Progressed();
                 try
                 {
                     if (cluster.IsLeader)
-                        pause = await WriteIfDueAsync(cancellationToken);
+                        pause = await WriteIfDueAsync(task, cancellationToken);
                     task.Succeeded();
                 }
                 // Whatever the reason, the silo continues without the backup.
@@ -74,6 +79,7 @@ internal sealed partial class ScheduledBackups(
                     task.Failed(e);
                 }
                 _progress = _progress with { Started = null };
+                task.Progressed(schedule.Poll);
                 await Task.Delay(pause < schedule.Poll ? pause : schedule.Poll, time, cancellationToken);
             }
         }
@@ -83,7 +89,7 @@ internal sealed partial class ScheduledBackups(
     }
 
     // Returns the time until the next backup is due.
-    private async Task<TimeSpan> WriteIfDueAsync(CancellationToken cancellationToken)
+    private async Task<TimeSpan> WriteIfDueAsync(BackgroundTask task, CancellationToken cancellationToken)
     {
         // New machines must not displace the backups of the service that they are to restore.
         if ((schedule.HasProgram || changes is not null) && !ClientWrites.AreIn(replica))
@@ -98,15 +104,26 @@ internal sealed partial class ScheduledBackups(
         _progress = _progress with { Latest = folder.FindLatest(now) };
         var interval = _wasEmpty ? _minInterval : isNeeded ? schedule.ShortestInterval : schedule.Interval;
         if (_progress.Latest is { } latest && latest + interval > now)
+        {
+            TrimIfNeeded(now);
             return latest + interval - now;
+        }
+        task.Progressed(AllowedTime);
         string file = await OnThreadAsync(() => WriteAsync(now, cancellationToken)).Unwrap();
-        _wasEmpty = false;
+        (_wasEmpty, _needsTrim) = (false, true);
         _progress = _progress with { Latest = now };
-        folder.Trim(schedule.Kept, now);
+        TrimIfNeeded(now);
         LogWritten(file);
         if (_written.CurrentCount == 0)
             _written.Release();
         return schedule.Interval;
+    }
+
+    private void TrimIfNeeded(DateTimeOffset now)
+    {
+        if (_needsTrim)
+            folder.Trim(schedule.Kept, now);
+        _needsTrim = false;
     }
 
     // Reading the data folder occupies a thread.
@@ -124,12 +141,18 @@ internal sealed partial class ScheduledBackups(
             using var written = await BackupReader.OpenAsync(stream, "the new backup", cancellationToken);
             header = written.Header;
         });
-        changes?.AddBackup(now, header!.State);
+        bool hasSkippedRows = changes?.AddBackup(now, header!.State) ?? false;
+        if (hasSkippedRows)
+            LogChangesUnreadable(file);
         return file;
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Wrote the backup {File}")]
     private partial void LogWritten(string file);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Beginning a new chain with {File}, because rows of the log stay "
+        + "unreadable. A restore cannot reach the moments between the last change file and this backup")]
+    private partial void LogChangesUnreadable(string file);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Cannot write a backup; retrying")]
     private partial void LogFailed(Exception e);

@@ -32,6 +32,8 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     private static readonly TimeSpan _maxStop = TimeSpan.FromSeconds(25);
 
     private readonly CancellationTokenSource _ending = new(), _graceOver = new(), _orleansOver = new(), _abandoned = new();
+    // Ends the wait for the continuous backup, early enough for the later stages.
+    private readonly CancellationTokenSource _backupOver = new();
     private IDataStore? _store;
     private LoadedState? _state;
     private ListenEndpoints? _ports;
@@ -72,9 +74,12 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     private Stage[] StopStages =>
     [
         ("announce the stop", With<IServiceProvider>((services, token) => Do(() => mode.BeginStop(services))(token))),
+        ("begin the last change file", Do(() => _app?.Services.GetService<ContinuousBackup>()?.BeginStop())),
         ("close the console's sessions", With<ConsoleHost>(static (console, token) => console.StopAsync(token))),
         ("complete the requests of clients", token => _app?.StopAsync(token) ?? Task.CompletedTask),
         ("stop Orleans", With<OrleansSupervisor>(StopOrleansAsync)),
+        // The silo still has its lease and its tasks, and no client can write here any more.
+        ("copy the last changes", _ => FinishBackupAsync()),
         ("cancel the tasks", With<SiloTasks>(static (tasks, _) => tasks.CancelAsync())),
         // No client waits for these writes. Without the log, their outcome stays unknown.
         ("complete the silo's own writes", Within(1, With<CommitLoop>(static (commits, token) => commits.StopAsync(token)))),
@@ -143,6 +148,14 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         {
             LogOrleansOverdue(mode.Logging.CreateLogger<SiloLifecycle>(), _maxStopOfOrleans.TotalSeconds);
         }
+    }
+
+    // After a failure, or before a restart, the silo only logs what the copies lack.
+    private Task FinishBackupAsync()
+    {
+        bool isClean = stop.IsCancellationRequested && _failure is null;
+        var changes = _app?.Services.GetService<ContinuousBackup>();
+        return changes?.FinishAsync(isClean ? _backupOver.Token : new CancellationToken(canceled: true)) ?? Task.CompletedTask;
     }
 
     private Task FinishCheckpointAsync(Checkpointer checkpointer, CancellationToken token) =>
@@ -244,7 +257,13 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         End(_grace);
         // This also shortens a stop that has begun for a restart.
         if (mode.Setup.StopGrace is { } grace)
-            _graceOver.CancelAfter(grace);
+            LimitWaits(grace);
+    }
+
+    private void LimitWaits(TimeSpan grace)
+    {
+        _backupOver.CancelAfter(grace * 2 / 3);
+        _graceOver.CancelAfter(grace);
     }
 
     private void End(TimeSpan grace)
@@ -252,7 +271,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         if (Interlocked.Exchange(ref _isEnding, true))
             return;
         _state?.Tracker.BeginStop();
-        _graceOver.CancelAfter(grace);
+        LimitWaits(grace);
         _orleansOver.CancelAfter(_maxStopOfOrleans);
         _abandoned.CancelAfter(_maxStop);
         _ = _ending.CancelAsync();

@@ -5,6 +5,7 @@ using Coordination.Gateway;
 using Coordination.Gateway.Authentication;
 using Coordination.Gateway.Tls;
 using Coordination.Grains;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Modes;
 using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
@@ -87,7 +88,7 @@ internal static class ServiceSettings
         services.AddSingleton(folder).AddSingleton(schedule).AddSingleton<ScheduledBackups>();
         if (schedule.ChangeInterval is { } interval)
         {
-            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram));
+            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram)).AddChecks<BackupChecks>();
             services.AddSingleton<ChangeRecorder>().AddSingleton<ContinuousBackup>().AddSingleton(provider =>
             {
                 var checkpointer = provider.GetRequiredService<Checkpointer>();

@@ -14,6 +14,7 @@ internal static class Causes
     public const string Memory = "memory";
     public const string SessionExpiries = "session-expiries";
     public const string OverdueBackup = "overdue-backup";
+    public const string UncopiedWrites = "uncopied-writes";
     public const string ExpiringCertificate = "expiring-certificate";
     public const string DeadLetters = "dead-letters";
     public const string HangingClaim = "hanging-claim";
@@ -48,6 +49,6 @@ internal static class Causes
         UnsafeDatabase, BlockedVacuum,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, OtherEnsemble, LowDiskSpace, SlowedClient, TakingTurns, Jobs,
+        Damaged, DifferentTree, OtherEnsemble, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
     ];
 }

@@ -20,7 +20,7 @@ public sealed class HangingTaskTests : IDisposable
         "check of the certificates", "check of the memory", "deactivation of idle grains", "extensions", "format level",
         "reading of the certificates of the secure client port", "removal of containers and expired znodes",
         "sampling of the figures", "search for hanging tasks", "search for jobs, queues and counters", "session expiry",
-        "update of the restrictions",
+        "update of the restrictions", "backup", "backup of changes", "backup program", "backup program for changes",
     ];
 
     private static readonly string[] s_ofClusters =
@@ -172,6 +172,7 @@ public sealed class HangingTaskTests : IDisposable
             "--silo-port", $"{FreePort.Take()}", "--gateway-port", $"{FreePort.Take()}", "--silo-lease", "30000",
             "--secure-client-port", $"{FreePort.Take()}", "--tls-key-store", keyStore, "--tls-client-auth", "none",
             "--container-check-interval", "500", "--four-letter-words", "diag",
+            "--backup-dir", _folder.Combine("backups"), "--backup-changes", "1s", "--backup-program", Environment.ProcessPath!,
         ];
         var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
         var setup = new SiloSetup(SiloOptionsReader.Read(values)) { ConfigureServices = services => services.AddSingleton(tasks) };

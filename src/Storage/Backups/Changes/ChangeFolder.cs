@@ -11,12 +11,10 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
 {
     // An empty file with this suffix adds the backup of its time to a chain.
     private const string Start = ".start";
-    // For file systems that report no size.
-    private const long AssumedSpace = 4L << 30;
 
-    /// <summary>Measures the free bytes of the volume of a folder.</summary>
+    /// <summary>Measures the free bytes of the volume of a folder; 0 if the file system reports no size.</summary>
     public Func<string, long> MeasureSpace { get; init; } =
-        static path => DiskSpace.Measure(path, logFile: null) is { Size: > 0 } space ? space.Available : AssumedSpace;
+        static path => DiskSpace.Measure(path, logFile: null) is { Size: not 0 } space ? space.Available : 0;
 
     public long ReadAvailable() => MeasureSpace(PrivateFiles.CreateFolder(backups.Location).FullName);
 
@@ -59,6 +57,13 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
 
     public void AddBackup(uint chain, DateTimeOffset time, CheckpointState state) =>
         BackupFolder.Mark(StemOf(chain, time, state.Position, state.Position, state.Checksum) + Start);
+
+    /// <summary>Whether the backup of a time exists, or the program has moved it without success.</summary>
+    public bool HasBackup(DateTimeOffset time)
+    {
+        string file = backups.StemOf(time) + BackupFolder.Suffix;
+        return File.Exists(file) || File.Exists(file + BackupFolder.Copying);
+    }
 
     /// <summary>Removes a backup that cannot be copied from its chain.</summary>
     public void RemoveBackup(string backup) =>

@@ -8,11 +8,20 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
 {
     // Two weeks at the default interval. The silo lists the folder for each file.
     private const int MaxFiles = 20_000;
+    // Elastic file systems report about the largest number, or one that has overflowed.
+    private const ulong MaxSpace = 1UL << 50;
+    // For file systems that report no space.
+    private const long AssumedSpace = 4L << 30;
 
     private Dictionary<string, long> _lengths = [];
+    private long? _available;
+    private (uint Chain, long Position) _dropped;
 
     /// <summary>How many bytes all change files may have: a quarter of the space that is free without them.</summary>
     public long Budget { get; private set; }
+
+    /// <summary>The last position of a chain whose file has exceeded the budget; 0 if there is none.</summary>
+    public long DroppedThrough(uint chain) => _dropped.Chain == chain ? _dropped.Position : 0;
 
     /// <summary>The part of the budget that a link of the last <see cref="Trim"/> takes.</summary>
     public long WeightOf(ChainLink link) => Math.Max(_lengths.GetValueOrDefault(link.Path), Budget / MaxFiles);
@@ -22,7 +31,7 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
     {
         var links = folder.List();
         _lengths = links.Where(static link => link.Exists).ToDictionary(static link => link.Path, ReadLength);
-        Budget = (folder.ReadAvailable() + _lengths.Values.Sum()) / 4;
+        UpdateBudget(folder.ReadAvailable());
         var backups = links.Where(static link => link is { IsBackup: true, IsLost: false }).ToList();
         // As for the backups themselves, those from a wrong clock displace no others.
         var oldest = backups.Select(static link => (DateTimeOffset?)link.Time).Where(time => time <= now)
@@ -36,8 +45,11 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
         foreach (var link in newestFirst)
         {
             bytes += WeightOf(link);
-            if (bytes > Budget)
-                deleted.Add(link);
+            if (bytes <= Budget)
+                continue;
+            deleted.Add(link);
+            if (link.Chain == chain)
+                _dropped = (chain, Math.Max(DroppedThrough(chain), link.To));
         }
         foreach (var link in deleted)
             ChangeFolder.Delete(link);
@@ -46,6 +58,19 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
         // The current chain can still be waiting for its first backup.
         bool IsObsolete(ChainLink link) => (link.IsCopied || now - oldest > grace)
             && (starts.TryGetValue(link.Chain, out long start) ? link.To <= start : link.Chain != chain);
+    }
+
+    private void UpdateBudget(long available)
+    {
+        // A stale figure does not show the space that a deletion has freed, so each deletion would lower the budget again.
+        if (available == _available)
+            return;
+        _available = available;
+        long used = _lengths.Values.Sum();
+        // Zero is no reason to delete files: either the figure is wrong, or the next write fails and is reported.
+        Budget = available == 0
+            ? Math.Max(Budget, (AssumedSpace + used) / 4)
+            : ((long)Math.Min(unchecked((ulong)available), MaxSpace) + used) / 4;
     }
 
     private long ReadLength(ChainLink link) => _lengths.TryGetValue(link.Path, out long length) ? length

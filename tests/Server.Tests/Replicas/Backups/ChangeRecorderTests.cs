@@ -68,7 +68,7 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         Assert.Throws<LogHistoryChangedException>(() => Recorder.WriteIfDue(default));
         _service.Time.Advance(RecordedService.Interval);
         Assert.True(Recorder.NeedsBackup(default));
-        Assert.Equal(RecordedService.Interval, Recorder.UncopiedAge);
+        Assert.Equal(RecordedService.Interval + TimeSpan.FromSeconds(2), Recorder.Uncopied.Age);
     }
 
     [Fact]
@@ -86,18 +86,164 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lost_file_begins_a_new_chain_and_counts_until_that_is_copied()
+    public async Task Lost_file_is_written_again_and_counts_until_it_is_copied()
     {
         await _service.WriteAsync(Writes.Set("/a", "lost"));
         await _service.RecordAsync();
         File.Delete(Assert.Single(_service.Find("*.changes")));
         await _service.RecordAsync();
-        Assert.Single(_service.Find("*.backup"));
-        Assert.False(Recorder.NeedsBackup(default));
-        Assert.Equal(2 * RecordedService.Interval, Recorder.UncopiedAge);
-        await _service.CopyAsync();
         await _service.RecordAsync();
-        Assert.Equal(TimeSpan.Zero, Recorder.UncopiedAge);
+        Assert.Single(_service.Find("*.changes"));
+        Assert.Empty(_service.Find("*.backup"));
+        Assert.Equal(3 * RecordedService.Interval, Recorder.Uncopied.Age);
+        await _service.CopyAsync();
+        Assert.Equal(TimeSpan.Zero, Recorder.Uncopied.Age);
+    }
+
+    [Fact]
+    public async Task Program_that_damages_each_backup_causes_no_further_one_until_it_succeeds()
+    {
+        _service.Lead("second");
+        await _service.RecordAsync();
+        File.Delete(Assert.Single(_service.Find("*.start")));
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        await _service.RecordAsync();
+        string damaged = Assert.Single(_service.Find("*.backup"));
+        Array.ForEach(_service.Find("*.changes"), static file => File.WriteAllText($"{file}.copied", ""));
+        await _service.RecordAsync();
+        File.Delete(Assert.Single(_service.Find("*.start")));
+        Assert.False(Recorder.NeedsBackup(default));
+
+        // As the finding advises.
+        File.Delete(_service.Find("*.backup").Except([damaged]).Single());
+        Assert.True(Recorder.NeedsBackup(default));
+    }
+
+    [Fact]
+    public async Task Rows_that_stay_unreadable_begin_one_new_chain()
+    {
+        _service.Source.BeforeRead = static () => throw new LogCorruptException("read error");
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        Assert.False(FailAndCheck());
+        Assert.True(FailAndCheck());
+        await _service.BackUpAsync();
+        await _service.WriteAsync(Writes.Set("/a", "2"));
+        Assert.False(FailAndCheck() | FailAndCheck() | FailAndCheck());
+
+        _service.Source.BeforeRead = static () => Task.CompletedTask;
+        await _service.RecordAsync();
+        await _service.CopyAsync();
+        Assert.True(Recorder.IsCopiedThrough(_service.Replica.Tail.Position, default));
+        Assert.Equal(2, _service.Find("*.start").Length);
+    }
+
+    [Theory]
+    [InlineData("log")]
+    [InlineData("folder")]
+    public async Task Outage_begins_no_new_chain(string part)
+    {
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        string folder = _service.PathOf("first");
+        if (part == "log")
+            _service.Source.BeforeRead = _service.Source.BeforeTail = static () => throw new LogUnavailableException("down");
+        else
+            Directory.Move(folder, $"{folder}.away");
+        using (part == "log" ? null : File.Create(folder))
+        {
+            for (int i = 0; i < 3; i++)
+            {
+                _service.Time.Advance(RecordedService.Interval);
+                Assert.ThrowsAny<Exception>(() => Recorder.WriteIfDue(default));
+            }
+        }
+        Assert.Equal(3 * RecordedService.Interval, Recorder.Uncopied.Age);
+        _service.Source.BeforeRead = _service.Source.BeforeTail = static () => Task.CompletedTask;
+        if (part == "folder")
+        {
+            File.Delete(folder);
+            Directory.Move($"{folder}.away", folder);
+        }
+        Assert.False(Recorder.NeedsBackup(default));
+        Assert.True(Recorder.WriteIfDue(default));
+    }
+
+    [Theory]
+    [InlineData("log")]
+    [InlineData("folder")]
+    public async Task Age_rises_while_the_recorder_hangs(string part)
+    {
+        TaskCompletionSource reached = new(TaskCreationOptions.RunContinuationsAsynchronously), released = new();
+        if (part == "log")
+            _service.Source.BeforeRead = () => Task.FromResult(Hang());
+        else
+            _service.ReportedSpace = Hang;
+        await _service.WriteAsync(Writes.Create("/zookeeper/orleans"));
+        var hanging = Task.Run(() => Recorder.WriteIfDue(default) | Recorder.NeedsBackup(default));
+        await reached.Task.WaitAsync(Wait.Timeout);
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        var idle = Recorder.Uncopied.Age;
+        long zxid = await _service.WriteAsync(Writes.Set("/a", "1"));
+        await _service.WriteAsync(Writes.Set("/a", "2"));
+        _service.ClockError = TimeSpan.FromDays(-1);
+        _service.Time.Advance(TimeSpan.FromSeconds(39));
+        var seen = (idle, Recorder.Uncopied.Age, Recorder.Uncopied.FirstZxid);
+        bool wasOverdue = Recorder.IsOverdue;
+        _service.Time.Advance(3 * RecordedService.Interval);
+        bool isOverdue = Recorder.IsOverdue;
+        released.SetResult();
+        await hanging;
+        Assert.Equal((TimeSpan.Zero, TimeSpan.FromSeconds(40), zxid), seen);
+        Assert.Equal((false, true), (wasOverdue, isOverdue));
+
+        long Hang()
+        {
+            reached.TrySetResult();
+            released.Task.Wait();
+            return _service.VolumeSize;
+        }
+    }
+
+    [Fact]
+    public async Task Age_includes_the_files_and_writes_of_an_earlier_run()
+    {
+        long zxid = await _service.WriteAsync(Writes.Set("/a", "in a file"));
+        await _service.RecordAsync();
+        await _service.WriteAsync(Writes.Set("/a", "only in the log"));
+        _service.Lead("first");
+        Assert.True(Recorder.WriteIfDue(default));
+        Assert.Equal(RecordedService.Interval + TimeSpan.FromSeconds(1), Recorder.Uncopied.Age);
+        Assert.Equal(zxid, Recorder.Uncopied.FirstZxid);
+        await _service.CopyAsync();
+        Assert.True(Recorder.IsCopiedThrough(_service.Replica.Tail.Position, default));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(long.MaxValue)]
+    [InlineData(long.MinValue)]
+    public async Task Extreme_figure_of_the_free_space_deletes_nothing(long space)
+    {
+        _service.ReportedSpace = () => space;
+        for (int i = 0; i < 4; i++)
+        {
+            await _service.WriteAsync(Writes.Set("/a", new byte[600_000]));
+            await _service.RecordAsync();
+        }
+        Assert.Equal((4, 0), (_service.Find("*.changes").Length, _service.Find("*.backup").Length));
+    }
+
+    [Fact]
+    public async Task Stale_figure_of_the_free_space_deletes_files_only_once()
+    {
+        for (int i = 0; i < 9; i++)
+        {
+            await _service.WriteAsync(Writes.Set("/a", new byte[100_000]));
+            await _service.RecordAsync();
+        }
+        _service.ReportedSpace = static () => 10_000;
+        for (int i = 0; i < 3; i++)
+            Assert.True(Recorder.NeedsBackup(default));
+        Assert.Equal(2, _service.Find("*.changes").Length);
     }
 
     [Fact]
@@ -112,7 +258,7 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
             Assert.InRange(_service.BytesOf("*.changes"), 1, _service.VolumeSize / 4);
             Assert.False(Recorder.NeedsBackup(default));
         }
-        Assert.Equal(_service.Time.GetUtcNow() - first, Recorder.UncopiedAge);
+        Assert.Equal(_service.Time.GetUtcNow() - first, Recorder.Uncopied.Age);
         Assert.Equal(2, _service.Find("*.backup").Length);
     }
 
@@ -126,5 +272,13 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         Assert.False(Recorder.NeedsBackup(default));
         Assert.Single(_service.Find("*.changes*"));
         Assert.Equal(2, _service.Find("*.start").Length);
+    }
+
+    // Returns whether the chain needs a backup after one more failure.
+    private bool FailAndCheck()
+    {
+        _service.Time.Advance(RecordedService.Interval);
+        Assert.Throws<LogCorruptException>(() => Recorder.WriteIfDue(default));
+        return Recorder.NeedsBackup(default);
     }
 }

@@ -16,13 +16,15 @@ internal sealed class RecordedService : IAsyncDisposable
     private readonly TempFolder _temp = new();
     private readonly DataFolder _store;
     private readonly WriterInProcess _writer;
+    private readonly Clock _clock;
     private BackupFolder _backups = null!;
 
     public RecordedService(ManualTimeProvider? time = null)
     {
         Time = time ?? new ManualTimeProvider();
+        _clock = new Clock(this);
         _store = DataFolder.Open(PathOf("data"), Genesis.State, Genesis.Znodes());
-        _writer = new WriterInProcess(_store.Log, time: Time);
+        _writer = new WriterInProcess(_store.Log, time: _clock);
         _writer.Loop.Start();
         Bucket = Directory.CreateDirectory(PathOf("bucket")).FullName;
         Lead("first");
@@ -31,6 +33,15 @@ internal sealed class RecordedService : IAsyncDisposable
     public static TimeSpan Interval { get; } = TimeSpan.FromMinutes(1);
 
     public ManualTimeProvider Time { get; }
+
+    /// <summary>How far the wall clock of the service is ahead of <see cref="Time"/>.</summary>
+    public TimeSpan ClockError { get; set; }
+
+    /// <summary>The log as the recorder reads it.</summary>
+    public FaultyLog Source { get; private set; } = null!;
+
+    /// <summary>Replaces the figure for the free space of the folder.</summary>
+    public Func<long>? ReportedSpace { get; set; }
 
     public ILog Log => _store.Log;
 
@@ -55,9 +66,13 @@ internal sealed class RecordedService : IAsyncDisposable
     public void Lead(string folder, string service = "5f0c9a1e")
     {
         _backups = new BackupFolder(PathOf(folder), "shop", service);
-        var changes = new ChangeFolder(_backups, hasProgram: true) { MeasureSpace = _ => VolumeSize - BytesOf("*") };
+        var changes = new ChangeFolder(_backups, hasProgram: true)
+        {
+            MeasureSpace = _ => ReportedSpace?.Invoke() ?? VolumeSize - BytesOf("*"),
+        };
         var options = new ChangeOptions(Interval, KeptBackups: 2, () => LogRetention);
-        Recorder = new ChangeRecorder(new FaultyLog(Log) { IsShared = true }, Replica, changes, options, Time);
+        Source = new FaultyLog(Log) { IsShared = true };
+        Recorder = new ChangeRecorder(Source, Replica, changes, options, _clock);
     }
 
     /// <summary>Starts a copy of the disk that uses the same bucket.</summary>
@@ -101,7 +116,7 @@ internal sealed class RecordedService : IAsyncDisposable
 
     public async Task BackUpAsync()
     {
-        var (now, producer) = (Time.GetUtcNow(), new BackupProducer(Log, _store.Checkpoint, Time));
+        var (now, producer) = (_clock.GetUtcNow(), new BackupProducer(Log, _store.Checkpoint, _clock));
         await using var file = File.OpenRead(await _backups.WriteAsync(now, stream => producer.WriteAsync(stream, default)));
         using var backup = await BackupReader.OpenAsync(file, file.Name, default);
         Recorder.AddBackup(now, backup.Header.State);
@@ -113,6 +128,7 @@ internal sealed class RecordedService : IAsyncDisposable
     {
         foreach (string file in Find("*.backup").Concat(Find("*.changes")))
             await BackupFolder.CopyAsync(file, () => Task.Run(() => File.Move(file, Path.Combine(Bucket, Path.GetFileName(file)))));
+        Recorder.NoteCopy(default);
     }
 
     public async ValueTask DisposeAsync()
@@ -120,5 +136,17 @@ internal sealed class RecordedService : IAsyncDisposable
         await _writer.DisposeAsync();
         await _store.DisposeAsync();
         _temp.Dispose();
+    }
+
+    private sealed class Clock(RecordedService service) : TimeProvider
+    {
+        public override long TimestampFrequency => service.Time.TimestampFrequency;
+
+        public override long GetTimestamp() => service.Time.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => service.Time.GetUtcNow() + service.ClockError;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            service.Time.CreateTimer(callback, state, dueTime, period);
     }
 }
