@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Coordination.Testing.RawProtocol;
 using static Coordination.Tool.Tests.DataTesting;
 using static Coordination.Tool.Tests.PastTesting;
 
@@ -38,6 +39,7 @@ public sealed class BackupChainTests : IDisposable
             Assert.Equal(await ReadAsync(server, "/shop"), await ReadAsync(restored.ConnectionString, "/shop"));
         var early = JsonNode.Parse((await RestoreAsync(0, "early", "--until", zxid, "--output", "json")).Text)!;
         Assert.Equal($"{zxid} 7", $"{early["zxid"]} {early["znodes"]}");
+        Assert.Contains(": 6 znodes", (await RestoreAsync(0, "before", "--before", zxid)).Text);
         Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(1, "late", "--until", "0x900000000")).Error);
         Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(0, "now", "--until", "now")).Error);
 
@@ -61,11 +63,13 @@ public sealed class BackupChainTests : IDisposable
         string earlier = Directory.CreateDirectory(_files.Combine("earlier")).FullName;
         foreach (string file in Directory.GetFiles(silo.DataFolder))
             File.Copy(file, Path.Combine(earlier, Path.GetFileName(file)));
+        string moment = $"{DateTime.UtcNow:O}";
         await silo.RestartAsync();
         await SaveAsync(silo.ConnectionString, "/shop/third");
         File.Delete(missing);
 
         Assert.Contains(": 9 znodes", (await RestoreAsync(0, "bridged", "--log", silo.DataFolder)).Text);
+        Assert.Contains(": 8 znodes", (await RestoreAsync(0, "moment", "--log", silo.DataFolder, "--until", moment)).Text);
         // The first log ends too early, and the second has another history.
         foreach (string log in (string[])[earlier, _files.Combine("bridged")])
             Assert.Matches("has a gap.*--log does not continue", (await RestoreAsync(1, "gap", "--log", log)).Error);
@@ -96,11 +100,11 @@ public sealed class BackupChainTests : IDisposable
     }
 
     [Theory]
-    [InlineData("exit 1", false)]
-    [InlineData("while [ -e fault ]; do sleep 0.1; done", false)]
-    [InlineData("rm \"$1\"; exit 1", true)]
-    [InlineData("echo damage >>\"$1\"; exit 1", true)]
-    public async Task Faulty_program_raises_the_metric_and_the_chain_recovers(string fault, bool beginsNewChain)
+    [InlineData("exit 1")]
+    [InlineData("while [ -e fault ]; do sleep 0.1; done")]
+    [InlineData("rm \"$1\"; exit 1")]
+    [InlineData("echo damage >>\"$1\"; exit 1")]
+    public async Task Faulty_program_raises_the_metric_and_the_chain_recovers(string fault)
     {
         await using var silo = await StartAsync("--backup-changes", "1s");
         await SaveAsync(silo.ConnectionString, "/shop");
@@ -112,10 +116,95 @@ public sealed class BackupChainTests : IDisposable
         File.Delete(_files.Combine("fault"));
         await Wait.UntilAsync(async () => await ReadMetricAsync("backup_uncopied_age_seconds") == 0);
         Assert.Contains(": 8 znodes", (await RestoreAsync(0, "restored")).Text);
-        Assert.Equal(beginsNewChain, Copies("*.backup").Length > 1);
+        Assert.Single(Copies("*.backup"));
     }
 
-    private Task<TestSilo> StartAsync(params string[] arguments)
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Clean_stop_copies_the_last_writes(int writes)
+    {
+        await using var silo = await StartAsync("--backup-changes", "true");
+        // The first one gets a backup, the second a file at once, and the third would wait for a minute.
+        for (int i = 1; i < writes; i++)
+            await SaveAsync(silo.ConnectionString, $"/shop{i}");
+        await CreateAsync(silo.ConnectionString, "/last");
+        await silo.StopAsync();
+        Assert.Contains($": {5 + writes} znodes", (await RestoreAsync(0, "restored")).Text);
+    }
+
+    [Theory]
+    [InlineData(ClusterMode.Ensemble, false)]
+    [InlineData(ClusterMode.Ensemble, true)]
+    [InlineData(ClusterMode.Postgres, false)]
+    public async Task Clean_stop_of_a_cluster_copies_the_last_writes(ClusterMode mode, bool stopsLeaderLast)
+    {
+        string[] arguments = [.. Prepare(), "--backup-changes", "true"];
+        var options = ClusterOptions.LongTimeouts with { Arguments = _ => arguments };
+        await using var cluster = await TestCluster.StartAsync(mode, options);
+        var leader = cluster.Silos[await cluster.FindLeaderAsync()];
+        var others = cluster.Silos.Except([leader]).ToList();
+        await SaveAsync(leader.HostAndPort, "/shop");
+        await SaveAsync(leader.HostAndPort, "/shop/first");
+        await CreateAsync(others[0].HostAndPort, "/shop/last");
+        var stopping = Task.WhenAll(others.Select(static silo => silo.TerminateAsync(Wait.Timeout)));
+        if (stopsLeaderLast)
+        {
+            await stopping;
+            await Wait.UntilAsync(
+                async () => !(await FourLetterWord.AskAsync(leader.ClientEndPoint, "srvr", Wait.Timeout)).Contains("Mode: leader"));
+        }
+        await Task.WhenAll(stopping, leader.TerminateAsync(Wait.Timeout));
+        await RestoreAsync(0, "restored");
+        await using var restored = await BackupSilo.StartInAsync(_files.Combine("restored"));
+        Assert.Contains("/shop/last", await ReadAsync(restored.ConnectionString, "/shop"));
+    }
+
+    [Fact]
+    public async Task Stop_with_a_hanging_program_logs_the_missing_zxids()
+    {
+        await using var silo = await BackupSilo.StartProcessAsync([.. Prepare(), "--backup-changes", "true"]);
+        await SaveAsync(silo.HostAndPort, "/shop");
+        await SaveAsync(silo.HostAndPort, "/shop/first");
+        await File.WriteAllTextAsync(_files.Combine("fault"), "sleep 600");
+        await CreateAsync(silo.HostAndPort, "/shop/last");
+        long zxid;
+        await using (var session = await ConnectAsync(silo.HostAndPort))
+            zxid = (await session.ExistsAsync("/shop/last")).Value.Czxid;
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        Assert.Contains($"lack the writes from zxid 0x{zxid:x} to 0x", silo.Output);
+        Assert.DoesNotContain("Abandoning", silo.Output);
+        Assert.Contains(": 7 znodes", (await RestoreAsync(0, "copies")).Text);
+        Assert.Contains(": 8 znodes", (await RestoreAsync(0, "log", "--log", silo.DataDirectory)).Text);
+    }
+
+    [Fact]
+    public async Task New_zxids_are_above_the_option_and_the_files_of_other_services()
+    {
+        await using var silo = await StartAsync("--backup-changes", "true");
+        await SaveAsync(silo.ConnectionString, "/shop");
+        string original = Assert.Single(Copies("*.backup"));
+        const long token = 0x5000_0000_0000_0007;
+        long first = await FindFirstZxidAsync(Bucket, "first", "--above", $"{token}");
+        Assert.True(first > token);
+
+        await using (var restored = await BackupSilo.StartInAsync(_files.Combine("first")))
+            await BackupSilo.RunAsync(restored.ConnectionString, "backup", Path.Combine(Bucket, "first.backup"));
+        Assert.True(await FindFirstZxidAsync(Bucket, "second", "--last", original) > first);
+        Assert.True(await FindFirstZxidAsync(original, "third") > first);
+
+        async Task<long> FindFirstZxidAsync(string source, string folder, params string[] arguments)
+        {
+            var run = await RunAsync(0, "", ["restore", source, "--data-dir", _files.Combine(folder), .. arguments]);
+            return Convert.ToInt64(Regex.Match(run.Text, @"begin at (\w+)").Groups[1].Value, 16);
+        }
+    }
+
+    private Task<TestSilo> StartAsync(params string[] arguments) =>
+        BackupSilo.StartAsync([.. Prepare(), "--http-port", $"{_port}", .. arguments]);
+
+    // Writes the program, and returns the options of a silo.
+    private string[] Prepare()
     {
         string program = _files.Combine("copy");
         Directory.CreateDirectory(Bucket);
@@ -126,8 +215,7 @@ public sealed class BackupChainTests : IDisposable
             cp "$1" $$ && mv $$ "bucket/${1##*/}"
             """);
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        return BackupSilo.StartAsync(
-            ["--backup-dir", _files.Combine("local"), "--backup-program", program, "--http-port", $"{_port}", .. arguments]);
+        return ["--backup-dir", _files.Combine("local"), "--backup-program", program];
     }
 
     private async Task SaveAsync(string server, string path)

@@ -58,6 +58,13 @@ public sealed class InvalidArgumentTests
         "--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '01/02/2026'")]
     [InlineData("restore file --data-dir new --log old --log Password=x", "--log needs data folders, or one connection string")]
     [InlineData("restore file --database Host=127.0.0.1 --allow-founding", "--allow-founding needs --data-dir")]
+    [InlineData("restore file --data-dir new --before 0x5", "--before needs --log, or a folder of backups")]
+    [InlineData("restore file --data-dir new --before 0x5 --until 0x4", "--until and --before exclude each other")]
+    [InlineData("restore file --data-dir new --above 10m", "--above needs a zxid, such as 0x100000002 or 4294967298, not '10m'")]
+    [InlineData(
+        "restore file --data-dir new --above 0x7fffffff00000000",
+        "--above 0x7fffffff00000000 is too high: too few zxids are left above it")]
+    [InlineData("restore file --servers 127.0.0.1:1 --above 0x5", "--above needs --data-dir or --database")]
     [InlineData("backup file --accept-loss", "--accept-loss needs --data-dir")]
     [InlineData("ensemble recover --data-dir a --data-dir ''", "--data-dir needs a value")]
     [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]

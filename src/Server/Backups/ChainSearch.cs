@@ -6,9 +6,20 @@ namespace Coordination.Server.Backups;
 /// <summary>Chooses the files for a restore, and verifies them.</summary>
 /// <remarks>It goes back from the last file that is needed. Each step compares a checksum of the log, which stands for all earlier
 /// rows, so the result is one history even if the folder has several.</remarks>
+/// <param name="limit">Its time, if it has one, is converted to a zxid by <see cref="Times"/>.</param>
 /// <param name="onLoss">Receives each known loss or damage. If it returns, the search continues with what is left.</param>
 internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Action<string> onLoss)
 {
+    // The limit's zxid, or that of its time.
+    private long? _zxid = limit.Zxid;
+
+    public DateTimeOffset Now { get; init; } = DateTimeOffset.UtcNow;
+
+    public Action<string> OnWarning { get; init; } = static _ => { };
+
+    /// <summary>Receives the files of the chosen history; null unless the limit is a time.</summary>
+    public TimeSearch? Times { get; init; }
+
     /// <summary>Receives each gap. By default, a gap is a loss.</summary>
     public Action<ChainGap>? OnGap { get; init; }
 
@@ -17,31 +28,36 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
     public async Task<BackupChain> RunAsync(string? last, CancellationToken cancellationToken)
     {
         if (last is null)
-            catalog.CheckOneHistory();
+            catalog.CheckOneHistory(Now, OnWarning);
+        if (Times is not null)
+        {
+            var files = last is null ? catalog.Files.Select(static file => (file, file.To.Position)) : FindHistory(Find(last));
+            Times.AddFiles(files, cancellationToken);
+            _zxid = Times.Decide();
+        }
         // Each further round has fewer files.
         for (int reported = 0; ;)
         {
             foreach (string damage in catalog.Damage.Skip(reported))
                 onLoss(damage);
             reported = catalog.Damage.Count;
-            var chain = last is null ? FindLatest() : FindEndingWith(last);
+            var chain = last is null ? FindLatest() : FindEndingWith(Find(last));
             bool isIntact = await catalog.VerifyAsync(chain.Files, cancellationToken);
             if (isIntact)
                 return chain;
         }
     }
 
-    private BackupChain FindEndingWith(string name)
-    {
-        var last = catalog.Files.Find(file => file.Name == name)
-            ?? throw new InvalidBackupException($"the folder has no intact file {name}");
-        return FollowBack(last, out var first) ?? throw NoBackup($"that is continued by {first}");
-    }
+    private CatalogFile Find(string name) => catalog.Files.Find(file => file.Name == name)
+        ?? throw new InvalidBackupException($"the folder has no intact file {name}");
+
+    private BackupChain FindEndingWith(CatalogFile last) =>
+        FollowBack(last, out var first) ?? throw NoBackup($"that is continued by {first}");
 
     private BackupChain FindLatest()
     {
         // Only a file that goes beyond a time shows that no write up to that time is missing.
-        var last = catalog.Files.Find(file => file.To.LastZxid >= limit.Zxid || file.Time > limit.Time)
+        var last = catalog.Files.Find(file => file.To.LastZxid > _zxid || (file.To.LastZxid == _zxid && !(file.Time <= limit.Time)))
             ?? catalog.Files.LastOrDefault();
         var end = last;
         CatalogFile? afterGap = null;
@@ -70,10 +86,10 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
     // Returns null if no file precedes the first one, and no backup was found.
     private BackupChain? FollowBack(CatalogFile last, out CatalogFile first)
     {
-        var backups = catalog.Files.FindAll(file => file.IsBackup && !(file.To.LastZxid > limit.Zxid || file.Time > limit.Time));
+        var backups = catalog.Files.FindAll(file => file.IsBackup && !(file.To.LastZxid > _zxid));
         var changes = new Stack<(CatalogFile, long)>();
-        var (current, through) = (last, last.To.Position);
-        while (true)
+        first = last;
+        foreach (var (current, through) in FindPredecessors(last))
         {
             first = current;
             var backup = backups.FindLast(file => file.To.Position <= through && current.Contains(file.To));
@@ -81,13 +97,34 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
                 changes.Push((current, through));
             if (backup is not null)
                 return new BackupChain(backup, [.. changes]);
+        }
+        return null;
+    }
+
+    // A file and those that it continues, each with the position up to which it is of the same history.
+    private IEnumerable<(CatalogFile File, long Through)> FindPredecessors(CatalogFile last)
+    {
+        long through = last.To.Position;
+        for (var current = last; current is not null;)
+        {
+            yield return (current, through);
             var start = current.From;
-            if (catalog.Files.Find(file => file.From.Position < start.Position && file.Contains(start)) is not { } earlier)
-                return null;
-            (current, through) = (earlier, start.Position);
+            through = start.Position;
+            current = catalog.Files.Find(file => file.From.Position < start.Position && file.Contains(start));
         }
     }
 
-    private InvalidBackupException NoBackup(string which) =>
-        new($"the folder has no intact backup {(limit == default ? "" : "from before --until ")}{which}");
+    private IEnumerable<(CatalogFile File, long Through)> FindHistory(CatalogFile last)
+    {
+        var parts = FindPredecessors(last).ToList();
+        var backups = catalog.Files.Where(
+            file => file.IsBackup && parts.Exists(part => file.To.Position <= part.Through && part.File.Contains(file.To)));
+        return parts.Concat(backups.Select(static file => (file, file.To.Position)));
+    }
+
+    private InvalidBackupException NoBackup(string which)
+    {
+        string age = limit.IsBefore ? "from before that zxid " : limit == default ? "" : "from before --until ";
+        return new($"the folder has no intact backup {age}{which}");
+    }
 }

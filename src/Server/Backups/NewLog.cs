@@ -43,6 +43,9 @@ internal static class NewLog
             : throw new IOException($"no epoch is left after epoch {last} at the time {now:u}. Check the clock of this machine");
     }
 
+    /// <summary>Whether <see cref="NextEpoch"/> can follow a zxid.</summary>
+    public static bool LeavesEpochs(long zxid) => Zxid.EpochOf(zxid) <= MaxEpoch - SkippedEpochs;
+
     private static long Clock(DateTimeOffset time) => Math.Max(0, (long)(time - _clockStart).TotalSeconds);
 
     private static ulong RandomNumber() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));

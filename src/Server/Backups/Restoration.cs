@@ -20,14 +20,17 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
     /// <summary>The chain that begins with the backup; null for the backup alone.</summary>
     public BackupChain? Chain { get; init; }
 
-    /// <summary>The known files of the service. New zxids are also above those that are not restored.</summary>
+    /// <summary>Files of any service. New zxids are also above those that are not restored.</summary>
     public IEnumerable<CatalogFile> KnownFiles { get; init; } = [];
+
+    /// <summary>A further zxid that new ones are above.</summary>
+    public long Above { get; init; }
 
     /// <summary>The log from which later entries are applied, too; null for none. It must continue the backup or chain.</summary>
     public ILogSource? Log { get; init; }
 
-    /// <summary>Which entries of <see cref="Chain"/> and <see cref="Log"/> are applied.</summary>
-    public ReplayLimit Limit { get; init; }
+    /// <summary>The last zxid of <see cref="Chain"/> and <see cref="Log"/> that is applied; null for all.</summary>
+    public long? Until { get; init; }
 
     /// <summary>The last zxid of the original service that is restored. Valid after all changes were read.</summary>
     public long LastZxid { get; private set; } = backup.Header.State.Zxid;
@@ -56,6 +59,7 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
             epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf((await Log.ReadTailAsync(cancellationToken)).LastZxid), now));
         foreach (var file in KnownFiles)
             epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf(file.To.LastZxid), now, file.Time));
+        epoch = Math.Max(epoch, NewLog.NextEpoch(Zxid.EpochOf(Above), now));
         // Any level can store the backup of a lower one, and the rows of the log may need a higher one.
         var (log, state) = NewLog.BeginAt(Zxid.FirstOf(epoch), LogFormat.InitialLevel, now);
         return new RestoredContent(log, state, ReadAsync(state, cancellationToken));
@@ -63,13 +67,13 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
 
     public static CheckpointDelta Delta(
         CheckpointState state, IReadOnlyCollection<ZnodeChange> znodes, IReadOnlyDictionary<string, long> counters) => new()
-    {
-        Base = state,
-        Target = state,
-        Znodes = znodes,
-        Sessions = new Dictionary<long, SessionRecord?>(),
-        Counters = counters,
-    };
+        {
+            Base = state,
+            Target = state,
+            Znodes = znodes,
+            Sessions = new Dictionary<long, SessionRecord?>(),
+            Counters = counters,
+        };
 
     private async IAsyncEnumerable<CheckpointDelta> ReadAsync(
         CheckpointState state, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -92,10 +96,9 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
     private async IAsyncEnumerable<CheckpointDelta> ReplayAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var builder = new CheckpointBuilder(backup.Header.State);
-        long bytes = 0;
+        long bytes = 0, last = Until ?? long.MaxValue;
         await foreach (var row in ReadRowsAsync(cancellationToken))
         {
-            long last = Limit.LastZxidIn(row);
             builder.Fold(row.Position, row.Checksum, row.Body, last);
             Count(row, last);
             LastZxid = builder.Zxid;
@@ -114,8 +117,7 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
 
     private async IAsyncEnumerable<LogRow> ReadRowsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var saved = backup.Header.State;
-        var tail = new LogTail(saved.Position, saved.Zxid, saved.Checksum);
+        var tail = backup.Header.Tail;
         foreach (var row in Chain?.ReadRows() ?? [])
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -179,24 +181,11 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
 
 /// <summary>Limits the entries that are applied after a backup. By default, all are.</summary>
 /// <param name="Zxid">The last zxid; null for no limit.</param>
-/// <param name="Time">The entries end before the first one that is later than this; null for no limit.</param>
+/// <param name="Time">The last time, which a <see cref="TimeSearch"/> converts to a zxid; null for no limit.</param>
 internal readonly record struct ReplayLimit(long? Zxid = null, DateTimeOffset? Time = null)
 {
-    /// <summary>Returns the last zxid of a row that is within the limit, or a higher one if all are.</summary>
-    public long LastZxidIn(in LogRow row)
-    {
-        if (Zxid is { } zxid)
-            return zxid;
-        if (Time is not { } time)
-            return long.MaxValue;
-        long last = row.FirstZxid - 1;
-        var entries = new BatchReader(row.Body);
-        while (entries.TryRead(out var entry))
-        {
-            if (entry.Header.Time > time.ToUnixTimeMilliseconds())
-                return last;
-            last = entry.Header.Zxid;
-        }
-        return last;
-    }
+    /// <summary>Whether the operator has named the next zxid instead.</summary>
+    public bool IsBefore { get; init; }
+
+    public string Option => IsBefore ? "--before" : "--until";
 }

@@ -6,7 +6,10 @@ namespace Coordination.Storage.Backups;
 /// <param name="State">The last entry of the log that the backup contains. The position is 0 if there was no log.</param>
 /// <param name="Time">A time after the last write that the backup contains.</param>
 /// <param name="Origin">How the znodes were read.</param>
-internal sealed record BackupHeader(CheckpointState State, DateTimeOffset Time, BackupOrigin Origin);
+internal sealed record BackupHeader(CheckpointState State, DateTimeOffset Time, BackupOrigin Origin)
+{
+    public LogTail Tail => new(State.Position, State.Zxid, State.Checksum);
+}
 
 /// <summary>How the znodes of a backup were read. The numbers are part of the format.</summary>
 internal enum BackupOrigin

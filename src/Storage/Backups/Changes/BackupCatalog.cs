@@ -56,6 +56,28 @@ internal sealed partial class BackupCatalog
         return catalog;
     }
 
+    /// <summary>Reads the headers of the files of all services in a folder, as far as they are readable.</summary>
+    public static async Task<List<CatalogFile>> ReadHeadersAsync(string folder, CancellationToken cancellationToken)
+    {
+        var files = new List<CatalogFile>();
+        var options = new EnumerationOptions { IgnoreInaccessible = true, AttributesToSkip = 0 };
+        foreach (var file in new DirectoryInfo(folder).EnumerateFiles("*", options).Where(static file => IsOfBackup(file.Name)))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            try
+            {
+                // Opening a pipe would wait for its writer.
+                if ((file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file).Length > 0)
+                    files.Add(await CatalogFile.ReadAsync(file.FullName, cancellationToken));
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // If the restore needs this file, it reports the failure.
+            }
+        }
+        return files;
+    }
+
     /// <summary>Reads files to their ends, and moves the damaged ones to <see cref="Damage"/>.</summary>
     /// <returns>Whether all are intact.</returns>
     public async Task<bool> VerifyAsync(IEnumerable<CatalogFile> files, CancellationToken cancellationToken)
@@ -89,32 +111,43 @@ internal sealed partial class BackupCatalog
         }
     }
 
+    /// <param name="now">A later time is known to be wrong, and so says nothing about the history.</param>
+    /// <param name="warn">Receives a message if such a time would otherwise show a fork.</param>
     /// <exception cref="InvalidBackupException">Two files contradict each other.</exception>
-    public void CheckOneHistory()
+    public void CheckOneHistory(DateTimeOffset now, Action<string> warn)
     {
         var contradictions = Files.SelectMany(static file => file.Checksums).Distinct().CountBy(static known => known.Key)
             .Where(static position => position.Value > 1).Select(static position => position.Key);
         // No checksum spans a gap. But within one history, zxids and times rise with the positions.
-        var reversals = FindGaps()
-            .Where(static gap => gap.After.From.LastZxid <= gap.Before.To.LastZxid
-                || gap.Before.Time - gap.After.Time > _maxClockDifference)
+        var gaps = FindGaps().ToList();
+        var reversals = gaps
+            .Where(gap => gap.After.From.LastZxid <= gap.Before.To.LastZxid || GoesBack(FindCredible(gap.Before), gap.After))
             .Select(static gap => gap.Before.To.Position);
+        foreach (var (before, _) in gaps.Where(gap => gap.Before.Time > now && GoesBack(gap.Before, gap.After)))
+            warn($"ignoring the time of {before}, which is in the future: a clock was wrong");
         if (contradictions.Concat(reversals).Min(static position => (long?)position) is not { } fork)
             return;
         var continued = Files.SelectMany(static file => file.Checksums.Where(known => known.Key < file.To.Position)).ToHashSet();
         var ends = Files.Where(file => file.To.Position >= fork && !continued.Contains(new(file.To.Position, file.To.Checksum)))
             .DistinctBy(static file => file.To).OrderByDescending(static file => file.Time);
         throw new InvalidBackupException(
-            $"the files of {Service} have a fork: a copy of the service has written some, or the service has gone back in time. "
+            $"the files of {Service} have a fork: a copy of the service has written some, the service has gone back in time, "
+            + "or its clock was wrong. "
             + "A later zxid or time does not identify the original: look for these names in the --backup-dir of its servers, or "
             + "restore each history and compare the data. "
             + $"Choose the end of one history with --last FILE:{List(ends.Select(static file => file.ToString()))}");
+
+        CatalogFile? FindCredible(CatalogFile last) =>
+            Files.FindLast(file => file.Time <= now && file.To.Position <= last.To.Position);
     }
+
+    private static bool GoesBack(CatalogFile? before, CatalogFile after) => before?.Time - after.Time > _maxClockDifference;
+
+    private static bool IsOfBackup(string file) => Path.GetExtension(file) is BackupFolder.Suffix or ChangeHeader.Suffix;
 
     private static IGrouping<string, string> ChooseService(string folder, string? service)
     {
-        var all = Directory.EnumerateFiles(folder)
-            .Where(static file => Path.GetExtension(file) is BackupFolder.Suffix or ChangeHeader.Suffix)
+        var all = Directory.EnumerateFiles(folder).Where(IsOfBackup)
             .OrderDescending(StringComparer.Ordinal).GroupBy(ServiceOf).ToList();
         if (all.Count == 0)
             throw new InvalidBackupException($"{folder} has no file that ends with {BackupFolder.Suffix}");

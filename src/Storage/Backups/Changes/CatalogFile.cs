@@ -31,9 +31,7 @@ internal sealed class CatalogFile(string path, LogTail from, LogTail to, DateTim
         }
         await using var stream = File.OpenRead(path);
         using var backup = await BackupReader.OpenAsync(stream, path, cancellationToken);
-        var state = backup.Header.State;
-        var tail = new LogTail(state.Position, state.Zxid, state.Checksum);
-        return new CatalogFile(path, tail, tail, backup.Header.Time);
+        return new CatalogFile(path, backup.Header.Tail, backup.Header.Tail, backup.Header.Time);
     }
 
     /// <summary>Whether the file has the beginning or the end of another one, in the same history.</summary>

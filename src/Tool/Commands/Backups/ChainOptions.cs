@@ -40,11 +40,14 @@ internal sealed class ChainOptions
 
     /// <exception cref="ToolException">A file is damaged or missing, and that is not accepted.</exception>
     public Task<BackupChain> FindAsync(
-        CommandScope scope, BackupCatalog catalog, ReplayLimit limit, bool acceptsLoss, Action<ChainGap>? onGap = null)
+        CommandScope scope, BackupCatalog catalog, ReplayLimit limit, bool acceptsLoss, Action<ChainGap>? onGap = null,
+        TimeSearch? times = null)
     {
         var search = new ChainSearch(
             catalog, limit, damage => ReportLoss($"{damage}. Nothing is lost if other files or --log have its writes", acceptsLoss))
         {
+            Times = times,
+            OnWarning = Messages.Warning,
             OnGap = onGap ?? (gap => ReportLoss($"{gap.Description}. {LogAdvice}", acceptsLoss)),
         };
         return search.RunAsync(Path.GetFileName(scope.Arguments.GetValue(_last)), scope.CancellationToken);

@@ -3,14 +3,35 @@ using Coordination.Server.Backups;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary>Parses the value of <c>--until</c>: a zxid or a time.</summary>
+/// <summary>Parses the values of <c>--until</c>, <c>--before</c> and <c>--above</c>.</summary>
 internal static class ReplayLimits
 {
-    /// <exception cref="ToolException">The text is neither.</exception>
-    public static ReplayLimit Parse(string? text)
+    /// <exception cref="ToolException">Both are given, or one is invalid.</exception>
+    public static ReplayLimit Parse(string? until, string? before)
     {
-        if (text is null)
-            return default;
+        if (before is null)
+            return until is null ? default : ParseUntil(until);
+        return until is null
+            ? new ReplayLimit(ParseZxid("--before", before) - 1) { IsBefore = true }
+            : throw new ToolException(ExitCode.Usage, "--until and --before exclude each other");
+    }
+
+    /// <returns>0 for null.</returns>
+    /// <exception cref="ToolException">The text is no zxid, or no epoch can follow it.</exception>
+    public static long ParseAbove(string? text)
+    {
+        long zxid = text is null ? 0 : ParseZxid("--above", text);
+        return NewLog.LeavesEpochs(zxid)
+            ? zxid
+            : throw new ToolException(ExitCode.Usage, $"--above {text} is too high: too few zxids are left above it");
+    }
+
+    private static long ParseZxid(string option, string text) => MomentText.TryParseZxid(text, out long zxid)
+        ? zxid
+        : throw new ToolException(ExitCode.Usage, $"{option} needs a zxid, such as 0x100000002 or 4294967298, not '{text}'");
+
+    private static ReplayLimit ParseUntil(string text)
+    {
         if (MomentText.FindAmbiguity(text, DateTimeOffset.UtcNow) is { } ambiguity)
             throw new ToolException(ExitCode.Usage, $"--until {text} is ambiguous. {ambiguity}");
         // Unlike other options, this one takes a small decimal number for a zxid.
@@ -19,6 +40,7 @@ internal static class ReplayLimits
         return MomentText.TryParse(text, DateTimeOffset.UtcNow, out var moment, TimeZoneInfo.Local)
             ? new ReplayLimit(moment.Zxid, moment.Time)
             : throw new ToolException(
-                ExitCode.Usage, $"--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '{text}'");
+                ExitCode.Usage,
+                $"--until needs a zxid, such as 0x100000002, or a time, such as 2026-01-31T12:00:00Z, not '{text}'");
     }
 }

@@ -27,8 +27,20 @@ internal sealed class RestoreCommand
     private readonly Option<string?> _until = new("--until")
     {
         Description = "with a folder or --log: restore up to and including this zxid (0x...) or time (2026-01-31T12:00:00Z, "
-            + "14:05, 10m); to leave a mistake out, subtract 1 from its zxid",
+            + "14:05, 10m)",
         HelpName = "ZXID|TIME",
+    };
+
+    private readonly Option<string?> _before = new("--before")
+    {
+        Description = "with a folder or --log: restore the state just before this change, whose zxid 'history' shows",
+        HelpName = "ZXID",
+    };
+
+    private readonly Option<string?> _above = new("--above")
+    {
+        Description = "let new zxids begin above this one, such as the last fencing token of another restored service",
+        HelpName = "ZXID",
     };
 
     private readonly ChainOptions _chain = new();
@@ -49,6 +61,8 @@ internal sealed class RestoreCommand
         command.Options.Add(restore._log);
         command.Options.Add(restore._logCluster);
         command.Options.Add(restore._until);
+        command.Options.Add(restore._before);
+        command.Options.Add(restore._above);
         restore._chain.AddTo(command);
         command.Options.Add(restore._pausesJobs);
         command.Options.Add(restore._acceptsLoss);
@@ -64,9 +78,10 @@ internal sealed class RestoreCommand
         string file = arguments.GetValue(_file)!;
         var target = _store.Read(arguments);
         var log = ReadLog(arguments);
-        var limit = ReplayLimits.Parse(arguments.GetValue(_until));
+        var limit = ReplayLimits.Parse(arguments.GetValue(_until), arguments.GetValue(_before));
+        long above = ReplayLimits.ParseAbove(arguments.GetValue(_above));
         if (log is null && limit != default && !Directory.Exists(file))
-            throw new ToolException(ExitCode.Usage, "--until needs --log, or a folder of backups");
+            throw new ToolException(ExitCode.Usage, $"{limit.Option} needs --log, or a folder of backups");
         if (target.IsGiven == ConnectionOptions.AreServersGiven(arguments))
             throw new ToolException(ExitCode.Usage, "restore needs one of --data-dir, --database and --servers");
         if (!target.IsGiven && log is not null)
@@ -75,32 +90,59 @@ internal sealed class RestoreCommand
             throw new ToolException(ExitCode.Usage, "--allow-founding needs --data-dir");
         if (!target.IsGiven && arguments.GetValue(_pausesJobs))
             throw new ToolException(ExitCode.Usage, "--pause-jobs needs --data-dir or --database");
+        if (!target.IsGiven && arguments.GetValue(_above) is not null)
+            throw new ToolException(ExitCode.Usage, "--above needs --data-dir or --database");
         bool acceptsLoss = arguments.GetValue(_acceptsLoss);
+        var times = limit.Time is { } time ? new TimeSearch(time, DateTimeOffset.UtcNow) : null;
         var catalog = await _chain.ReadCatalogAsync(scope, file);
         List<ChainGap> gaps = [];
         Action<ChainGap>? onGap = log is null ? null : gaps.Add;
-        var chain = catalog is null ? null : await _chain.FindAsync(scope, catalog, limit, acceptsLoss, onGap);
+        var chain = catalog is null ? null : await _chain.FindAsync(scope, catalog, limit, acceptsLoss, onGap, times);
         if (!target.IsGiven && chain?.Changes.Count > 0)
             throw new ToolException(ExitCode.Usage, $"the change files in {file} need --data-dir or --database");
         if (chain is not null && log is null)
             CheckReach(limit, chain.Last, acceptsLoss);
         using var input = await BackupInput.OpenAsync(chain?.Backup.Path ?? file, scope.CancellationToken);
+        await using var source = log is null ? null : await StoreFiles.OpenAsync(log, Messages.Warning, scope.CancellationToken);
+        if (times is not null)
+            limit = limit with { Zxid = await FindZxidAsync(times, input.Backup.Header, chain, source, scope.CancellationToken) };
         CheckLimit(limit, input.Backup.Header, file);
         if (!target.IsGiven)
             return await new ClientRestore(scope, input.Backup).RunAsync(arguments.GetValue(_resumes));
         scope.InterruptionMessage = "interrupted; repeat the command to restore the backup";
-        await using var source = log is null ? null : await StoreFiles.OpenAsync(log, Messages.Warning, scope.CancellationToken);
         foreach (var gap in gaps)
             await CheckGapAsync(gap, source!.Log, acceptsLoss, scope.CancellationToken);
         var restoration = new Restoration(input.Backup, TimeProvider.System)
         {
             Chain = chain,
-            KnownFiles = catalog?.Files ?? [],
+            KnownFiles = await ReadVisibleFilesAsync(file, scope.CancellationToken),
+            Above = above,
             Log = source?.Log,
-            Limit = limit,
+            Until = limit.Zxid,
         };
         await RestoreAsync(scope, restoration, target, catalog?.Service);
         return BackupSummary.ReportOmission(input.Backup);
+    }
+
+    private static async Task<long> FindZxidAsync(
+        TimeSearch times, BackupHeader backup, BackupChain? chain, StoreReader? source, CancellationToken cancellationToken)
+    {
+        times.AddBackup(backup.State.Zxid, backup.Time);
+        if (source is not null)
+            await times.AddLogAsync(source.Log, chain?.Last.To ?? backup.Tail, cancellationToken);
+        long zxid = times.Decide();
+        foreach (string warning in times.Warnings)
+            Messages.Warning(warning);
+        return zxid;
+    }
+
+    // Those of other services count, too: a restored service has a new id, but its clients keep their fencing tokens.
+    private static async Task<List<CatalogFile>> ReadVisibleFilesAsync(string source, CancellationToken cancellationToken)
+    {
+        if (source == BackupInput.StandardInput)
+            return [];
+        string folder = Directory.Exists(source) ? source : Path.GetDirectoryName(Path.GetFullPath(source))!;
+        return await BackupCatalog.ReadHeadersAsync(folder, cancellationToken);
     }
 
     private static async Task CheckGapAsync(ChainGap gap, ILogSource log, bool acceptsLoss, CancellationToken cancellationToken)
@@ -114,7 +156,7 @@ internal sealed class RestoreCommand
 
     private static void CheckReach(ReplayLimit limit, CatalogFile last, bool acceptsLoss)
     {
-        string end = $"the chain ends before --until, with {last}";
+        string end = $"the chain ends before {limit.Option}, with {last}";
         if (last.To.LastZxid < limit.Zxid)
             ChainOptions.ReportLoss($"{end}. {ChainOptions.LogAdvice}", acceptsLoss);
         // An idle service writes no files, so this loss is only possible.
@@ -124,11 +166,11 @@ internal sealed class RestoreCommand
 
     private static void CheckLimit(ReplayLimit limit, BackupHeader backup, string file)
     {
-        if (limit.Zxid < backup.State.Zxid || limit.Time < backup.Time)
+        if (limit.Zxid < backup.State.Zxid)
         {
             throw new ToolException(
                 ExitCode.Usage,
-                $"{file} contains later writes than --until: it ends at zxid {ZnodeText.Hex(backup.State.Zxid)}, "
+                $"{file} contains later writes than {limit.Option} allows: it ends at zxid {ZnodeText.Hex(backup.State.Zxid)}, "
                 + $"{ZnodeText.Time(backup.Time.ToUnixTimeMilliseconds())}. Use an earlier backup");
         }
     }

@@ -173,10 +173,12 @@ public sealed class BackupTests : IAsyncLifetime
         await SetAsync("/b", "3");
         Assert.Equal(("1", null), await RestoreAsync(log: null, default));
         Assert.Equal(("2", "3"), await RestoreAsync(_silo.Log, default));
-        Assert.Equal(("2", null), await RestoreAsync(_silo.Log, new ReplayLimit(Zxid: second)));
-        Assert.Equal(("2", null), await RestoreAsync(_silo.Log, new ReplayLimit(Time: betweenWrites)));
+        Assert.Equal(("2", null), await RestoreAsync(_silo.Log, second));
+        var times = new TimeSearch(betweenWrites, DateTimeOffset.UtcNow);
+        await times.AddLogAsync(_silo.Log, after: default, default);
+        Assert.Equal(second, times.Decide());
 
-        async Task<(string? A, string? B)> RestoreAsync(ILog? log, ReplayLimit limit)
+        async Task<(string? A, string? B)> RestoreAsync(ILog? log, long? limit)
         {
             using var target = new TempFolder();
             await this.RestoreAsync(backup, target.Path, log, limit);
@@ -206,10 +208,10 @@ public sealed class BackupTests : IAsyncLifetime
         return digest;
     }
 
-    private async Task RestoreAsync(byte[] backup, string path, ILog? log = null, ReplayLimit limit = default)
+    private async Task RestoreAsync(byte[] backup, string path, ILog? log = null, long? limit = null)
     {
         using var reader = await OpenAsync(backup);
-        var restoration = new Restoration(reader, TimeProvider.System) { Log = log, Limit = limit };
+        var restoration = new Restoration(reader, TimeProvider.System) { Log = log, Until = limit };
         await FolderRestore.RunAsync(path, await restoration.CreateAsync(default), default);
     }
 

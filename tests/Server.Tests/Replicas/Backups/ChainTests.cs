@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using System.Text.RegularExpressions;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
 using Coordination.Server.Backups;
@@ -14,7 +15,7 @@ namespace Coordination.Server.Tests.Replicas.Backups;
 public sealed class ChainTests : IAsyncLifetime
 {
     private readonly RecordedService _service = new();
-    private readonly List<string> _losses = [];
+    private readonly List<string> _losses = [], _warnings = [];
 
     // A backup, and two change files.
     public Task InitializeAsync() => _service.SaveAsync("/a", "/b", "/c");
@@ -100,6 +101,84 @@ public sealed class ChainTests : IAsyncLifetime
         Assert.Contains(Path.GetFileName(original), fork.Message);
         Assert.Equal("a b c d e f", await RestoreAsync(last: original));
         Assert.Equal("a b c d staging", await RestoreAsync(last: staging));
+        Assert.Equal("a b c d e f", await RestoreAsync(new ReplayLimit(Time: _service.Time.GetUtcNow()), last: original));
+    }
+
+    [Fact]
+    public async Task Time_in_the_future_is_ignored_with_a_warning_and_needs_a_choice_when_it_has_passed()
+    {
+        _service.ClockError = TimeSpan.FromDays(1);
+        await _service.SaveAsync("/d");
+        await _service.BackUpAsync();
+        _service.ClockError = TimeSpan.Zero;
+        await _service.WriteAsync(Writes.Create("/e"));
+        var moment = new ReplayLimit(Time: _service.Time.GetUtcNow());
+        await _service.SaveAsync("/mistake");
+        Assert.Equal("a b c d e", await RestoreAsync(moment));
+        Assert.Contains("in the future", Assert.Single(_warnings));
+
+        _service.Time.Advance(TimeSpan.FromDays(2));
+        Assert.Equal(["a b c", "a b c d e"], await FollowAdviceAsync(moment));
+        Assert.Empty(_losses);
+    }
+
+    [Fact]
+    public async Task Clock_that_was_behind_needs_a_choice()
+    {
+        var moment = new ReplayLimit(Time: _service.Time.GetUtcNow());
+        await _service.SaveAsync("/d");
+        _service.ClockError = TimeSpan.FromDays(-1);
+        await _service.SaveAsync("/e");
+        Assert.Equal(["a b c", "a b c d e"], await FollowAdviceAsync(moment));
+    }
+
+    [Fact]
+    public async Task Slightly_different_clocks_give_the_earlier_state_and_a_warning()
+    {
+        var moment = new ReplayLimit(Time: _service.Time.GetUtcNow().AddMilliseconds(950));
+        await _service.WriteAsync(Writes.Create("/d"));
+        _service.ClockError = TimeSpan.FromMilliseconds(-1100);
+        await _service.SaveAsync("/e");
+        Assert.Equal("a b c", await RestoreAsync(moment));
+        Assert.Contains("clocks of the silos differ", Assert.Single(_warnings));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-1)]
+    public async Task Backup_from_the_future_is_no_fork_and_hides_none(int daysOfNext)
+    {
+        foreach (int days in (int[])[1, daysOfNext])
+        {
+            await _service.WriteAsync(Writes.Create($"/day{days}"));
+            _service.ClockError = TimeSpan.FromDays(days);
+            await _service.BackUpAsync();
+            await _service.CopyAsync();
+        }
+        if (daysOfNext == 0)
+            Assert.Equal("a b c day0 day1", await RestoreAsync());
+        else
+            Assert.Contains("have a fork", (await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync())).Message);
+        Assert.Contains("in the future", Assert.Single(_warnings));
+    }
+
+    [Theory]
+    [InlineData("first")]
+    [InlineData("second")]
+    public async Task Idle_time_before_a_backup_is_no_gap(string leader)
+    {
+        await _service.WriteAsync(Writes.Create("/zookeeper/orleans"));
+        var moment = new ReplayLimit(Time: _service.Time.GetUtcNow());
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        await _service.WriteAsync(Writes.Create("/zookeeper/orleans/members"));
+        _service.Lead(leader);
+        _service.Recorder.NeedsBackup(default);
+        await _service.BackUpAsync();
+        await _service.RecordAsync();
+        await _service.CopyAsync();
+        Assert.Equal("a b c", await RestoreAsync(moment));
+        Assert.Empty(_losses);
+        Assert.Empty((await BackupCatalog.ReadAsync(_service.Bucket, service: null, default)).FindGaps());
     }
 
     [Fact]
@@ -223,6 +302,15 @@ public sealed class ChainTests : IAsyncLifetime
 
     private string[] Copies(string pattern) => [.. Directory.GetFiles(_service.Bucket, pattern).Order(StringComparer.Ordinal)];
 
+    // Returns the results of both choices that the error offers.
+    private async Task<string[]> FollowAdviceAsync(ReplayLimit moment)
+    {
+        var failure = await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync(moment));
+        long ZxidOf(string option) => Convert.ToInt64(Regex.Match(failure.Message, $@"{option} (0x\w+)").Groups[1].Value, 16);
+        string earlier = await RestoreAsync(new ReplayLimit(ZxidOf("--before") - 1));
+        return [earlier, await RestoreAsync(new ReplayLimit(ZxidOf("--until")))];
+    }
+
     // Returns the children of the root.
     private async Task<string> RestoreAsync(ReplayLimit limit = default, string? last = null, string? service = null)
     {
@@ -235,10 +323,14 @@ public sealed class ChainTests : IAsyncLifetime
     private async Task<ZnodeTree> RestoreTreeAsync(ReplayLimit limit, string? last = null, string? service = null)
     {
         var catalog = await BackupCatalog.ReadAsync(_service.Bucket, service, default);
-        var chain = await new ChainSearch(catalog, limit, _losses.Add).RunAsync(Path.GetFileName(last), default);
+        var now = _service.Time.GetUtcNow();
+        var times = limit.Time is { } time ? new TimeSearch(time, now) : null;
+        var search = new ChainSearch(catalog, limit, _losses.Add) { Now = now, OnWarning = _warnings.Add, Times = times };
+        var chain = await search.RunAsync(Path.GetFileName(last), default);
+        _warnings.AddRange(times?.Warnings ?? []);
         await using var file = File.OpenRead(chain.Backup.Path);
         using var backup = await BackupReader.OpenAsync(file, file.Name, default);
-        var restoration = new Restoration(backup, _service.Time) { Chain = chain, Limit = limit };
+        var restoration = new Restoration(backup, _service.Time) { Chain = chain, Until = times?.Decide() ?? limit.Zxid };
         using var target = new TempFolder();
         await FolderRestore.RunAsync(target.Path, await restoration.CreateAsync(default), default);
         await using var store = DataFolder.Open(target.Path, Genesis.State, []);
