@@ -24,7 +24,7 @@ LOCKS = "Client.Faults Client.Providers.GrainLock Client.Scheduling Tool.Coordin
 # A path chooses the tests of each rule that matches its beginning. Project references cannot choose: the silo references the
 # client. A path without a rule chooses all tests in all modes. That includes the storage, the server, the grains and the hosting.
 RULES = {
-    r"docs/|bench/|\.github/|tests/Shipped/|LICENSE$": ALWAYS,
+    r"docs/|bench/|\.github/|\.devcontainer/|tests/Shipped/|LICENSE$": ALWAYS,
     r"docs/develop/providers\.md": "Client.Providers",
     r"docs/reference/options\.md": "Gateway.Options Tool.Serve",
     r"deploy/|docker/|docker-compose|Dockerfile$|\.dockerignore$": "Deployment Cluster.Gateways Gateway.Options",

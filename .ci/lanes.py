@@ -125,7 +125,8 @@ def assembly_of(project: str) -> str:
 def command_of(job: Job) -> list[str]:
     # Chromium aborts its requests when an interface of its network changes, and the tests of clusters create interfaces.
     # A job that runs alone keeps the machine's network: the build of the site downloads packages.
-    is_isolated = job.project == "WebConsole" and not job.runs_alone
+    # Without root, no test can create an interface.
+    is_isolated = job.project == "WebConsole" and not job.runs_alone and os.geteuid() == 0
     network = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"] if is_isolated else []
     return [
         *network, "dotnet", "test", assembly_of(job.project), "--settings", str(SETTINGS),

@@ -5,6 +5,7 @@ import unittest
 from pathlib import Path
 
 from changed import ALL, ALWAYS, FOR_PAGES, ROOT, RULES, Selection, arguments_of, changed_paths, choose, git
+from needs import DOWNLOADS, PACKAGES, needs_of
 
 PROJECTS = set(ALL.split())
 
@@ -38,6 +39,20 @@ class ChangedTests(unittest.TestCase):
     def test_changed_test_project_runs_in_all_modes(self) -> None:
         self.assertEqual({"Cluster"}, choose(["tests/Cluster.Tests/KillTests.cs"]).in_other_modes)
 
+    def test_pages_and_recipes_need_no_kubernetes(self) -> None:
+        pages = [str(page.relative_to(ROOT)) for page in ROOT.glob("docs/**/*.md")]
+        for paths in (pages, ["src/Client/Recipes/Retry.cs", "src/Client/Recipes/Jobs/A.cs"]):
+            self.assertNotIn("kubernetes", needs_of(choose(paths).tests, paths))
+
+    def test_needs_follow_the_changed_paths(self) -> None:
+        for path, programs in {
+            "LICENSE": [],
+            "bench/crowd.py": ["shellcheck", "flake8", "mypy"],
+            ".github/workflows/ci.yml": ["actionlint"],
+        }.items():
+            self.assertEqual(programs, needs_of(choose([path]).tests, [path]), path)
+        self.assertIn("kubernetes", needs_of(choose(["deploy/helm/coordination/values.yaml"]).tests, []))
+
     def test_whole_project_replaces_its_classes(self) -> None:
         self.assertEqual(
             ["Client:Length!=release&(FullyQualifiedName~Client.Tests.Jobs)", "Tool:Length!=release"],
@@ -49,7 +64,7 @@ class ChangedTests(unittest.TestCase):
         classes = [
             f"{namespace.replace('.Tests', '')}.{Path(file).stem}" for file in files if file.endswith("Tests.cs")
             for namespace in re.findall(r"^namespace (?:Coordination\.)?(.+);", (ROOT / file).read_text(), re.MULTILINE)]
-        named = set(" ".join([ALWAYS, FOR_PAGES, *RULES.values()]).split()) - PROJECTS
+        named = set(" ".join([ALWAYS, FOR_PAGES, *RULES.values(), *PACKAGES.values(), *DOWNLOADS.values()]).split()) - PROJECTS
         self.assertEqual([], [name for name in named if not any(each.startswith(name) for each in classes)])
 
     def test_every_kind_of_change_is_found(self) -> None:

@@ -13,7 +13,7 @@ from test_changed import commit_all
 
 TIMEOUT_SECONDS = 120
 
-# Client, Smoke and Tool have one test each. The files PROJECT.fails, .hangs and .crashes decide what it does.
+# Client, Smoke and Tool have one test each. The files PROJECT.fails, .skips, .hangs and .crashes decide what it does.
 DOTNET = r"""
 project=$(basename -- "$2" .Tests.dll)
 case $1:$project in
@@ -29,7 +29,9 @@ case $1:$project in
     [[ ! -e $STATE/$project.crashes ]] || kill -KILL $$
     echo '<a><UnitTest id="1"><TestMethod className="Class" name="Test"/></UnitTest><UnitTestResult testId="1"/></a>' \
       >"$8/results.trx"
-    echo "Passed!  - Failed: $failed, Passed: $((1 - failed)), Skipped: 0"
+    skipped=0
+    [[ ! -e $STATE/$project.skips ]] || { skipped=1 && echo Starting && echo "  Skipped $project.Other [1 ms]"; }
+    echo "Passed!  - Failed: $failed, Passed: $((1 - failed)), Skipped: $skipped"
     exit $failed ;;
 esac
 """
@@ -46,7 +48,8 @@ class RunTests(unittest.TestCase):
             self.write(f"tests/{project.name}/bin/Release/net/{project.name}.dll", "")
         self.write(".ci/test_empty.py", "import unittest\nclass Empty(unittest.TestCase):\n    def test(self): pass\n")
         self.write("tests/SoakTests.cs", '[Trait("Part", "soak")]')
-        programs = dict.fromkeys((".ci/format", ".ci/lint", ".ci/advisories", "bench/publish.py", "bin/dpkg"), "")
+        programs = dict.fromkeys((".ci/format", ".ci/lint", ".ci/advisories", "bench/publish.py", "bin/dpkg", "bin/actionlint"), "")
+        self.write(".devcontainer/devcontainer.json", "{}")
         for file, script in {**programs, "bin/dotnet": DOTNET, "bin/micromamba": 'dotnet tool "$@"'}.items():
             self.write(file, f"#!/bin/bash\n{script}").chmod(0o755)
         commit_all(self.root)
@@ -89,6 +92,19 @@ class RunTests(unittest.TestCase):
     def test_unknown_path_adds_three_modes(self) -> None:
         self.write("unknown", "")
         self.expect("changed HEAD", 0, "12 passed, 0 failed", " ".join(["Client Tool Smoke"] * 4))
+
+    def test_page_is_checked_without_root_and_without_downloads(self) -> None:
+        for program, script in {"id": "echo 1000", "dpkg": "false", "apt-get": 'echo apt >>"$STATE/downloads"'}.items():
+            self.write(f"bin/{program}", f"#!/bin/bash\n{script}").chmod(0o755)
+        self.write("docs/page.md", "")
+        (self.state / "Client.skips").touch()
+        self.expect("changed HEAD", 0, "2 passed, 0 failed, 1 skipped", "Client Smoke")
+        self.assertEqual("", self.take("downloads"))
+
+    def test_skip_fails_a_run_as_root(self) -> None:
+        self.write("bin/id", "#!/bin/bash\necho 0").chmod(0o755)
+        (self.state / "Client.skips").touch()
+        self.expect("changed HEAD", 1, "2 passed, 1 failed", "Client Smoke")
 
     def test_invalid_arguments_are_rejected(self) -> None:
         for arguments in ("changed missing", "changed --all", "changed HEAD HEAD", "release missing", "full modes", "other"):

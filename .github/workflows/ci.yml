@@ -20,40 +20,9 @@ env:
 
 jobs:
   linux:
-    strategy:
-      fail-fast: false
-      matrix:
-        level: ${{ fromJSON(github.event_name == 'schedule' && '["full", "release modes"]' || '["short"]') }}
-    runs-on: ubuntu-latest
-    container:
-      # .ci/run installs Debian's packages as root. Ubuntu lacks some of them, such as chromium-headless-shell.
-      image: debian:12
-      # Tests create network namespaces (--privileged), and check that orphaned processes have ended (--init reaps them).
-      # Chromium and PostgreSQL use /dev/shm, which has 64 MB by default.
-      options: --privileged --init --shm-size 2g
-    steps:
-      # Without git, the checkout would be an archive without history.
-      - name: Install git and the libraries of the .NET SDK
-        run: |
-          apt-get -qq update
-          apt-get -qq install -y --no-install-recommends bzip2 ca-certificates curl git libicu72 procps
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
-        with:
-          # The upgrade tests build an earlier commit, and the format check compares with one.
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: actions/setup-dotnet@v5
-        with:
-          dotnet-version: 10.0.x
-      - if: github.event_name == 'schedule'
-        uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ matrix.level }}
-      - if: always()
-        uses: actions/upload-artifact@v7
-        with:
-          name: results of ${{ matrix.level }}
-          path: TestResults
+    uses: ./.github/workflows/levels.yml
+    with:
+      levels: ${{ github.event_name == 'schedule' && '["full", "release modes"]' || '["short"]' }}
 
   # The scenario of `.ci/run release shipped`, with the real base images.
   compose:

@@ -1,9 +1,11 @@
-# Builds the release of a tag, and keeps it as an artifact of the run. It publishes nothing.
+# Runs all checks each week and for a tag. It then builds the tag's release as an artifact of the run, and publishes nothing.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  schedule:
+    - cron: "43 3 * * 0"
 
 permissions:
   contents: read
@@ -13,7 +15,28 @@ env:
   DOTNET_NOLOGO: 1
 
 jobs:
+  parts:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    outputs:
+      levels: ${{ steps.list.outputs.levels }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: echo "levels=$(.ci/run parts | jq -Rnc '["full"] + [inputs | "release " + .]')" >>"$GITHUB_OUTPUT"
+
+  checks:
+    needs: parts
+    uses: ./.github/workflows/levels.yml
+    with:
+      levels: ${{ needs.parts.outputs.levels }}
+
   files:
+    if: github.ref_type == 'tag'
+    needs: checks
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
