@@ -3,16 +3,8 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Coordination.Tool.Commands;
-using Coordination.Tool.Commands.Backups;
-using Coordination.Tool.Commands.Balancing;
-using Coordination.Tool.Commands.Data;
-using Coordination.Tool.Commands.Ensembles;
 using Coordination.Tool.Commands.Locking;
 using Coordination.Tool.Commands.Migrating;
-using Coordination.Tool.Commands.Operating;
-using Coordination.Tool.Commands.Scheduling;
-using Coordination.Tool.Commands.Shell;
-using Coordination.Tool.Commands.Transactions;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
@@ -51,6 +43,11 @@ internal static class ToolProgram
             Messages.Hint($"Try '{CommandPath(result.CommandResult)} --help'.");
             return ExitCode.Usage;
         }
+        if (result.Action is HelpAction && result.CommandResult.Command == root)
+        {
+            RootHelp.Write(root);
+            return ExitCode.Success;
+        }
         if (result.Action is HelpAction && MayBeData(result.CommandResult))
         {
             await result.InvokeAsync(s_invocation);
@@ -63,53 +60,9 @@ internal static class ToolProgram
     /// <summary>Creates all commands.</summary>
     public static RootCommand CreateRoot()
     {
-        var root = new RootCommand("Reads and changes the znodes of a Coordination or Apache ZooKeeper server.")
-        {
-            ServeCommand.Create(),
-            ConsoleCommand.Create(),
-            ListCommand.Create(),
-            TreeCommand.Create(),
-            GetCommand.Create(),
-            StatCommand.Create(),
-            SetCommand.Create(),
-            EditCommand.Create(),
-            CreateCommand.Create(),
-            RemoveCommand.Create(),
-            TransactionCommand.Create(),
-            AclCommand.Create(),
-            QuotaCommand.Create(),
-            MigrateCommand.Create(),
-            EnsembleCommand.Create(),
-            DatabaseCommand.Create(),
-            BalanceCommands.CreateRebalance(),
-            BalanceCommands.CreateDrain(),
-        };
-        Command[] others =
-        [
-            ContendersCommand.CreateLocks(),
-            ContendersCommand.CreateLeaders(),
-            SchedulingCommands.CreateJobs(),
-            JobCommands.Create(),
-            SchedulingCommands.CreatePartitions(),
-            DeadLettersCommand.Create(),
-            QueuesCommand.Create(),
-            TopCommand.Create(),
-            SessionsCommand.Create(),
-            EndSessionCommand.Create(),
-            RestrictCommand.Create(),
-            StatusCommand.Create(),
-            HoldCommand.CreateLock(),
-            HoldCommand.CreateElect(),
-            CronCommand.Create(),
-            TicksCommand.Create(),
-            CompletionCommand.Create(),
-            CompletionCommand.CreateComplete(),
-            ShellCommand.Create(),
-        ];
-        foreach (var command in DataCommands.CreateAll().Concat(BackupCommands.CreateAll()).Concat(others))
+        var root = new RootCommand("Reads and changes the znodes of a Coordination or Apache ZooKeeper server.");
+        foreach (var command in CommandGroup.CreateAll().SelectMany(static group => group.Commands))
             root.Subcommands.Add(command);
-        if (CurrentZnode.Path is not null)
-            root.Subcommands.Add(ChangeCommand.Create());
         // These are paths of znodes.
         var help = root.Options.OfType<HelpOption>().Single();
         help.Aliases.Remove("/h");

@@ -4,17 +4,9 @@ using Coordination.Storage;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary>The commands for backups of the whole service.</summary>
+/// <summary>What the commands for backups of the whole service have in common.</summary>
 internal static class BackupCommands
 {
-    public static IEnumerable<Command> CreateAll() =>
-    [
-        BackupCommand.Create(),
-        InspectCommand.Create(),
-        VerifyCommand.Create(),
-        RestoreCommand.Create(),
-    ];
-
     /// <summary>Gives a command its action. Failures of data folders and databases become messages, too.</summary>
     /// <remarks>The assemblies of the server are loaded only when the action runs, so that other commands start faster.</remarks>
     public static void SetAction(Command command, Func<CommandScope, Task<int>> run) => CommandScope.SetAction(command, async scope =>
