@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Members;
@@ -11,6 +12,7 @@ using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage;
+using Coordination.Storage.Sqlite;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Ensemble;
@@ -127,6 +129,13 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     /// <inheritdoc cref="Member.Conflict"/>
     public string? Conflict => _gate.Read(static member => member.Conflict);
+
+    /// <summary>Whether the member has stopped for a reason that ends its folder id: see <see cref="Member.HasGivenUpId"/> and
+    /// <see cref="LostRowsException"/>.</summary>
+    public bool HasGivenUpId => Stopped.IsCompleted
+        && (Stopped.Result.InnerException is LostRowsException || _gate.Read(static member => member.HasGivenUpId));
+
+    public ScreenReport ReadScreenReport() => _gate.Read(static member => member.Screen.Report());
 
     /// <summary>Whether the data of other servers is a remedy for a failure of the silo or the member.</summary>
     public bool CanRepair(Exception failure) => _folder.HasPeers && DiskDamage.IsCauseOf(failure);
@@ -265,7 +274,7 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         try
         {
             // Not only when the silo has stopped: a kill before that would let the folder vote again.
-            if (CanRepair(Stopped.Result))
+            if (CanRepair(Stopped.Result) && HasGivenUpId)
                 _folder.GiveUp();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

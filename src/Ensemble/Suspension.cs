@@ -6,14 +6,15 @@ using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Repairing;
+using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Ensemble;
 
-/// <summary>Runs a <see cref="SuspendedMember"/> in place of an <see cref="EnsembleNode"/>, from a read error until the folder can
-/// be read again or is given up. The files are closed meanwhile.</summary>
+/// <summary>Runs a <see cref="SuspendedMember"/> in place of an <see cref="EnsembleNode"/>, after a read error or an
+/// <see cref="UnusableLogException"/>, until the folder can be read again or is given up. The files are closed meanwhile.</summary>
 internal sealed class Suspension(string path, FolderHealth health, ILogger<EnsembleNode> logger) : IPeerListener, IPeers
 {
     private const int ChecksPerElection = MemberOptions.TicksPerElection / EnsembleNode.TicksPerCheck;
@@ -27,21 +28,41 @@ internal sealed class Suspension(string path, FolderHealth health, ILogger<Ensem
     private PeerNetwork? _network;
     private long _lastEnd;
 
-    /// <param name="failure">The read error.</param>
+    /// <summary>What a server waits for while a failure suspends it.</summary>
+    public static string Explain(Exception failure, FolderHealth health) => failure is UnusableLogException
+        ? $"it cannot use its log, and keeps the files: {failure.Message}. If files are missing, stop this server, put them back, "
+            + "and start it. Otherwise start the other servers: a healthy majority repairs it"
+        : $"it cannot read its data folder, and keeps the files: {health.Cause}";
+
+    /// <param name="failure">The cause.</param>
     /// <param name="options">The settings of this server.</param>
+    /// <param name="stored">The last list of servers that this process has read; empty if there is none.</param>
     /// <param name="listener">The listening socket of the port for other servers, which the caller closes.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task RunAsync(Exception failure, EnsembleOptions options, Socket listener, CancellationToken cancellationToken)
+    public async Task RunAsync(
+        Exception failure, EnsembleOptions options, IReadOnlyList<EnsembleServer> stored, Socket listener,
+        CancellationToken cancellationToken)
     {
+        bool isReadError = failure is not UnusableLogException;
         health.Unreadable(failure.Message);
-        _log.Suspended(failure.Message);
+        if (isReadError)
+        {
+            _log.Suspended(failure.Message);
+        }
+        else
+        {
+            _log.Damaged(failure.Message);
+            _log.Waiting(Explain(failure, health));
+        }
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var known = TryReadMemberFile();
         var id = new MemberId(options.Self.Id, known?.Folder ?? 0);
         int elections = Stopwatch.GetElapsedTime(_lastEnd) < _healthyAfter ? _member?.Elections ?? 0 : 0;
-        var member = _member = new SuspendedMember(id, this, new RepairRules(), elections);
-        var handshakes = new Handshakes(id, options.Cluster, options.Tls, new AddressOnly(options.Self.Host, options.Self.Port));
-        // Without its id, the server cannot ask for a replacement. It only waits.
+        var repair = new RepairOptions { AutoReplace = options.AutoReplace, FormerFolders = known?.Former ?? [] };
+        var screen = new SuspendedScreen(options.Self, [.. stored, .. options.Servers], repair.CopyRules);
+        var member = _member = new SuspendedMember(id, this, screen, repair, isReadError, elections);
+        var handshakes = new Handshakes(id, options.Cluster, options.Tls, screen);
+        // Without its id, the server cannot ask for a replacement, or learn of its removal. It only waits.
         var network = _network = id.Folder == 0 ? null : new PeerNetwork(id, handshakes, this, _log, ending.Token);
         var others = options.Servers.Where(server => server.Id != id.Server && !server.IsWildcard)
             .ToLookup(static server => server.Id);
@@ -58,7 +79,14 @@ internal sealed class Suspension(string path, FolderHealth health, ILogger<Ensem
                 bool isDue, givesUp;
                 lock (_lock)
                     (isDue, givesUp) = (member.Tick(), member.GivesUp);
-                if (isDue && await Task.Run(() => TryEnd(known, givesUp, cancellationToken), cancellationToken))
+                if (!isDue)
+                    continue;
+                if (!isReadError)
+                {
+                    GiveUp(known!, failure.Message);
+                    break;
+                }
+                if (await Task.Run(() => TryEnd(known, givesUp, cancellationToken), cancellationToken))
                     break;
             }
             health.Readable();
@@ -112,23 +140,34 @@ internal sealed class Suspension(string path, FolderHealth health, ILogger<Ensem
         // The next suspension knows the id.
         if (known is null)
             return TryReadMemberFile() is not null;
-        if (!givesUp)
-            return false;
-        using (FolderLock.Take(path))
-            known.GivenUp().Write(path);
-        health.Emptied(cause);
-        _log.GivingUp(cause);
-        return true;
+        if (givesUp)
+            GiveUp(known, cause);
+        return givesUp;
     }
 
-    // Without its log, the server cannot examine the others. But they must recognize a copy, whose report would cost them a voter.
-    private sealed class AddressOnly(string host, int port) : IPeerScreen
+    private void GiveUp(MemberFile known, string cause)
     {
-        public Introduction Introduce() => new(host, port);
+        using (FolderLock.Take(path))
+        {
+            // The folder was not locked meanwhile, so it can have other data now, such as a restored backup.
+            if (!IsStill(known))
+                return;
+            known.GivenUp().Write(path);
+        }
+        health.Emptied(cause);
+        _log.GivingUp(cause);
+    }
 
-        public Objection Examine(NewPeer peer) => Objection.None;
-
-        public string? Conclude(NewPeer peer, Objection own, Objection received) =>
-            received == Objection.None ? null : "it knows this data folder at another address";
+    private bool IsStill(MemberFile known)
+    {
+        try
+        {
+            return MemberFile.Read(path)?.Folder == known.Folder;
+        }
+        catch (DataFolderException)
+        {
+            // The read errors have reached this file, too.
+            return true;
+        }
     }
 }

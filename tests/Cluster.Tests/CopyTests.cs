@@ -24,11 +24,11 @@ public sealed class CopyTests
 
         await copy.Silos[2].KillAsync();
         string mixed = $"{original.LineOf(0)},{original.LineOf(1)},{copy.LineOf(2)}";
-        await using var calling = Launch(copy, 2, mixed);
+        await using var calling = copy.LaunchWithList(2, mixed);
         // With the longer log, the copy finds the fork itself. Otherwise it names the objection of the original.
         string[] causes = ["has committed other writes than this server", "knows this data folder at another address"];
         await Wait.UntilAsync(() => causes.Any(cause => calling.Output.Contains(cause)), () => calling.Output);
-        await ExpectFindingAsync(original.Silos[0], $"coordination ensemble add {copy.LineOf(2)}");
+        await original.Silos[0].ExpectFindingAsync("other-ensemble", $"coordination ensemble add {copy.LineOf(2)}");
         await original.HealthyRolesAsync(0);
         Assert.DoesNotContain("damaged", original.Output);
     }
@@ -62,13 +62,13 @@ public sealed class CopyTests
         await old.CreateAsync(1, "/old");
         await Task.WhenAll(old.Silos.Select(static silo => silo.KillAsync()));
         Assert.Equal(0, (await EnsembleChecks.RunToolAsync("ensemble", "recover", "--data-dir", old.FolderOf(0))).ExitCode);
-        await using var successor = Launch(old, 0, old.LineOf(0));
+        await using var successor = old.LaunchWithList(0, old.LineOf(0));
         await successor.WaitUntilStartedAsync();
 
         var returning = old.Silos.Skip(1).ToList();
         returning.ForEach(static silo => silo.LaunchAgain());
         await Task.WhenAll(returning.Select(static silo => silo.ExpectOutputAsync("keeps its files and serves no clients")));
-        await ExpectFindingAsync(successor, "the ensemble from which this one was recovered");
+        await successor.ExpectFindingAsync("other-ensemble", "the ensemble from which this one was recovered");
         foreach (var silo in returning)
         {
             Assert.DoesNotContain(SiloProcess.StartedText, silo.Output);
@@ -77,7 +77,7 @@ public sealed class CopyTests
             silo.LaunchAgain();
         }
         Assert.Contains("old", await returning[0].ListAsync());
-        await ExpectFindingAsync(returning[0], "an ensemble that was recovered from this one");
+        await returning[0].ExpectFindingAsync("other-ensemble", "an ensemble that was recovered from this one");
         Assert.Contains("zookeeper", await successor.ListAsync());
     }
 
@@ -119,28 +119,5 @@ public sealed class CopyTests
             }
             silo.Continue();
         }
-    }
-
-    private static SiloProcess Launch(EnsembleCluster ensemble, int index, string servers) => SiloProcess.Launch(new SiloOptions
-    {
-        DataDirectory = ensemble.FolderOf(index),
-        UsesDefaultPorts = true,
-        Arguments =
-        [
-            "--ensemble", servers, "--server-id", $"{index + 1}", "--ensemble-secret-file", ensemble.SecretFile,
-            "--cluster", ensemble.Options.Name,
-        ],
-    });
-
-    private static async Task ExpectFindingAsync(SiloProcess silo, string text)
-    {
-        string status = "";
-        await Wait.UntilAsync(
-            async () =>
-            {
-                status = (await EnsembleChecks.RunToolAsync("status", "--servers", silo.HostAndPort)).Output;
-                return status.Contains("other-ensemble") && status.Contains(text);
-            },
-            () => status);
     }
 }

@@ -1,4 +1,6 @@
+using Coordination.Consensus;
 using Coordination.Ensemble.Members;
+using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
 
@@ -55,16 +57,51 @@ internal sealed class AddressBook(RaftDriver raft, PeerReports reports, CopyRule
         if (peer.Announced is not { } announced)
             return true;
         bool isKnown = raft.Log.LatestState?.Contains(peer.Id) == true || raft.Log.CommittedState?.Contains(peer.Id) == true;
-        bool isAlias = _aliases.TryGetValue(announced.Id, out var alias) && ServerList.HaveSameAddress(alias, announced);
         bool hasOnlyWildcards = FindOwnEntries(announced.Id).All(static server => server.IsWildcard);
-        return rules.AcceptsAddress(isKnown, isAlias || hasOnlyWildcards || IsNamed(announced));
+        return rules.AcceptsAddress(isKnown, IsAlias(announced) || hasOnlyWildcards || IsNamed(announced));
     }
 
     /// <summary>Whether a server has an address that this member dials, under any id.</summary>
     public bool IsAtListedAddress(NewPeer peer) => peer.Dialled is not null || (peer.Announced is { } announced
         && Current.Any(server => server.Id != raft.Id.Server && ServerList.HaveSameAddress(server, announced)));
 
-    private static string NameOf(EnsembleServer server) => $"{server.Id}={server.Address}";
+    /// <summary>Whether the folder of a listed server is accepted and connected, and announces the address of this entry.</summary>
+    public bool HasAnnounced(EnsembleServer server) =>
+        FindAnnounced(server.Member) is { } announced && ServerList.HaveSameAddress(announced, server);
+
+    /// <inheritdoc cref="CopyRules.ReportsOtherAddress"/>
+    public IEnumerable<MovedServer> FindMoved()
+    {
+        foreach (var stored in Stored.Where(static server => !server.IsWildcard))
+        {
+            if (FindAnnounced(stored.Member) is { } announced && !ServerList.HaveSameAddress(announced, stored)
+                && rules.ReportsOtherAddress(IsTranslated(announced)))
+            {
+                yield return new MovedServer(stored, announced.Address, HasLeader: raft.Leader != MemberId.None);
+            }
+        }
+    }
+
+    /// <summary>An address as reports have it.</summary>
+    public static string NameOf(EnsembleServer server) => $"{server.Id}={server.Address}";
+
+    private EnsembleServer? FindAnnounced(MemberId member)
+    {
+        if (member == raft.Id)
+            return Self.IsWildcard ? null : Self;
+        return _accepted.TryGetValue(member.Server, out var peer) && peer.Id == member
+            && reports.Current.Any(response => response.From == member)
+            ? peer.Announced
+            : null;
+    }
+
+    private bool IsAlias(EnsembleServer announced) =>
+        _aliases.TryGetValue(announced.Id, out var alias) && ServerList.HaveSameAddress(alias, announced);
+
+    // Other servers accept the address although none of them names it, so they reach that server at another one.
+    private bool IsTranslated(EnsembleServer announced) => announced.Id == raft.Id.Server
+        ? FindListedPeers(announced).Any() && !IsNamedByListedPeer(announced)
+        : IsAlias(announced) && !IsNamed(announced);
 
     private IEnumerable<EnsembleServer> FindOwnEntries(int id) =>
         raft.Options.Servers.Concat(Stored).Concat(raft.Log.CommittedState?.Servers ?? []).Where(server => server.Id == id);
@@ -73,8 +110,10 @@ internal sealed class AddressBook(RaftDriver raft, PeerReports reports, CopyRule
         FindOwnEntries(announced.Id).Any(server => ServerList.HaveSameAddress(server, announced))
         || (rules.TrustsListedPeers && IsNamedByListedPeer(announced));
 
-    private bool IsNamedByListedPeer(EnsembleServer announced) => reports.Latest
-        .Where(response => response.From.Server != announced.Id && raft.Log.LatestState?.Contains(response.From) == true)
+    private IEnumerable<ProbeResponse> FindListedPeers(EnsembleServer except) => reports.Latest
+        .Where(response => response.From.Server != except.Id && raft.Log.LatestState?.Contains(response.From) == true);
+
+    private bool IsNamedByListedPeer(EnsembleServer announced) => FindListedPeers(announced)
         .SelectMany(static response => response.Report.Addresses ?? [])
         .Contains(NameOf(announced), StringComparer.OrdinalIgnoreCase);
 }

@@ -12,7 +12,24 @@ internal class CopyRules
     /// <summary>A copy has the secret and the folder id of its original, and at first the same log. Only its address differs. If it
     /// were accepted, it would vote and confirm rows in the original's name, and make that look outdated. An unknown folder has no
     /// such rights, and must connect to join.</summary>
+    /// <remarks>The caller's own list never counts, not even a later committed one while this server has no leader, the old address
+    /// does not answer and the histories agree. A staging copy that has stored its addresses shows the same to an original that is
+    /// behind. Only the operator knows which it is, so a server without a leader advises a restart with the address.</remarks>
     public virtual bool AcceptsAddress(bool isKnownFolder, bool isNamed) => !isKnownFolder || isNamed;
+
+    /// <summary>A suspended member has no list and no history to compare. But a copy's leader could remove its folder from the
+    /// copy's list, and it would then give up files that the original needs. So it rejects a server that its options have at
+    /// another address.</summary>
+    public virtual bool AcceptsAddressWhileSuspended(bool isListedServer, bool isNamed) => !isListedServer || isNamed;
+
+    /// <summary>Servers that have received each other's addresses could store neither, because a list has no address twice. So a
+    /// server takes the address of another, which gets the free one, if its folder has announced it. Without that proof, a typing
+    /// mistake would change the address of a server that has not moved.</summary>
+    public virtual bool SwapsAddresses(bool hasAnnouncedAddress) => hasAnnouncedAddress;
+
+    /// <summary>A server whose stored address is outdated is rejected by each server that starts with old options, so that is
+    /// reported at once. An address behind a translation is not outdated: storing it would make the server unreachable.</summary>
+    public virtual bool ReportsOtherAddress(bool isTranslated) => !isTranslated;
 
     /// <summary>A server that was down while another one moved has the old address in its options and its list. If the moved server
     /// leads, it is the only source of the new list. So the addresses that a listed peer names count, too.</summary>

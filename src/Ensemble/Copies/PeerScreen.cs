@@ -2,6 +2,7 @@ using Coordination.Consensus;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
+using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 
 namespace Coordination.Ensemble.Copies;
@@ -50,11 +51,19 @@ internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, History
         }
         if (peer.Introduction is null && own != Objection.Predecessor)
             return "its last report has shown another history";
-        var stranger = Strangers.Add(peer, own == Objection.None ? Mirror(received) : own);
+        var stranger = Strangers.Add(peer, own == Objection.None ? Mirror(received) : own, addresses.Self);
         if (peer.Introduction is { } other)
             StopIfDue(stranger, addresses.IsAtListedAddress(peer), other.HasLeader);
-        return $"{stranger.Description}. {stranger.Remedy}";
+        return stranger.Text;
     }
+
+    public ScreenReport Report() => new([.. Strangers.Recent], [.. addresses.FindMoved()]);
+
+    /// <inheritdoc cref="CopyRules.SwapsAddresses"/>
+    /// <param name="server">A listed server, with the address that another has in the list.</param>
+    public bool AllowsSwap(EnsembleServer server) => Rules.SwapsAddresses(addresses.HasAnnounced(server) || Strangers.Recent.Any(
+        stranger => stranger.Id == server.Member && stranger.Objection == Objection.UnnamedAddress
+            && server.Address.Equals(stranger.Address, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>Examines a connected server again, since it can fork or join another ensemble later.</summary>
     /// <returns>False if it must be disconnected. The next connection then informs both sides.</returns>
@@ -68,7 +77,7 @@ internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, History
             return true;
         if (raft.VersionOf(response.From) < Hello.IntroductionVersion)
         {
-            var stranger = Strangers.Add(new NewPeer(response.From, Introduction: null, Dialled: null), objection);
+            var stranger = Strangers.Add(new NewPeer(response.From, Introduction: null, Dialled: null), objection, addresses.Self);
             StopIfDue(stranger, isListed: raft.Log.LatestState!.Contains(response.From), report.HasLeader);
         }
         return false;

@@ -8,9 +8,9 @@ using Coordination.Storage.Values;
 namespace Coordination.Ensemble.Disk;
 
 /// <summary>Opens the folder of a member, also if its files are damaged.</summary>
-/// <remarks>Term and vote are in the log. So a member whose log has wrong content gives up its id, and starts with empty files
-/// and a new one. Otherwise the leader would count the old confirmation of a row, and die, and this member would elect a leader
-/// without that row. A read error changes nothing: see <see cref="Suspension"/>.</remarks>
+/// <remarks>Term and vote are in the log. So a member starts with empty files only after it has given up its id. Otherwise the
+/// leader would count the old confirmation of a row, and die, and this member would elect a leader without that row. A log that
+/// cannot be opened changes nothing: see <see cref="Suspension"/>.</remarks>
 /// <param name="open">Opens or creates the data folder.</param>
 /// <param name="valueFiles">The options that <paramref name="open"/> uses.</param>
 internal sealed class FolderOpener(
@@ -53,6 +53,7 @@ internal sealed class FolderOpener(
 
     /// <exception cref="DataFolderException">The folder cannot be used.</exception>
     /// <exception cref="LogCorruptException">It is damaged, and no other server is known to have its data.</exception>
+    /// <exception cref="UnusableLogException">It is damaged, and other servers have its data.</exception>
     public (MemberFolder Folder, StoredMember Stored) Open()
     {
         if (ReadMemberFile() is not { } known || known.Server != server)
@@ -68,14 +69,12 @@ internal sealed class FolderOpener(
                 // A file also looks missing while its directory entry cannot be read.
                 if (FindReadError(path, CancellationToken.None) is { } cause)
                     throw new DataFolderException(cause, failure) { IsReadError = true };
-                health.Emptied(failure.Message);
-                log.GivingUp(failure.Message);
+                throw new UnusableLogException(failure);
             }
         }
-        known = known.GivenUp();
         using (FolderLock.Take(path))
         {
-            // First, so that no start after a crash uses the old log again.
+            // First and durably, so that no start after a crash uses the old log again.
             known.Write(path);
             IncomingFiles.Complete(path);
             IncomingFiles.DeleteTemporary(path);

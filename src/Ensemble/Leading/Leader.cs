@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Turns;
@@ -18,7 +19,7 @@ internal sealed class Leader
     private readonly ServerChanges _servers;
     private readonly List<ExecutedCommand> _executed = [];
 
-    public Leader(RaftDriver raft)
+    public Leader(RaftDriver raft, PeerScreen screen)
     {
         _raft = raft;
         Term = raft.Node.Term;
@@ -27,7 +28,7 @@ internal sealed class Leader
         var state = new StateWriter(raft);
         _turns = new TurnQueue(raft);
         _silos = new SiloRegistry(state, Term);
-        _servers = new ServerChanges(raft, state, Contacts);
+        _servers = new ServerChanges(raft, state, Contacts, screen);
     }
 
     public long Term { get; }

@@ -1,4 +1,5 @@
 using Coordination.Protocol;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
@@ -8,7 +9,7 @@ namespace Coordination.Ensemble.Leading;
 
 /// <summary>Changes the servers. A new one is listed first, then its folder is admitted as a learner, and it becomes a voter when
 /// it has caught up.</summary>
-internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts contacts)
+internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts contacts, PeerScreen screen)
 {
     private readonly long _since = raft.Now;
     private readonly ProbeRounds _rounds = new(raft);
@@ -37,7 +38,11 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
         if (version is not null && version != latest.VisibleVersion)
             return BadVersion;
         if (latest.Servers.FirstOrDefault(other => other.Id != server.Id && ServerList.HaveSameAddress(other, server)) is { } same)
-            return new Outcome(ErrorCode.BadArguments, $"server {same.Id} already has the address {server.Address}");
+        {
+            if (known is not { IsWildcard: false } || !screen.AllowsSwap(server))
+                return Taken(server, same, isListed: known is not null);
+            latest = latest.With(same with { Host = known.Host, Port = known.Port });
+        }
         if (known is null && latest.Servers.Count >= ServerList.MaxServers)
             return new Outcome(ErrorCode.BadArguments, $"an ensemble has at most {ServerList.MaxServers} servers");
         return known is { IsVoter: true } && !server.IsVoter
@@ -121,6 +126,11 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
         if (server.Folder == 0 || (server.AdvertisedAddress is null && server.Member == response.From))
             state.Write(state.Latest.With(server.Advertising(report.ClientAddress) with { Folder = response.From.Folder }));
     }
+
+    private static Outcome Taken(EnsembleServer server, EnsembleServer holder, bool isListed) => new(
+        ErrorCode.BadArguments,
+        $"server {holder.Id} already has the address {server.Address}. If it has moved, add its new address first"
+        + (isListed ? $". To swap their addresses, start server {server.Id} at {server.Address}, and repeat the command" : ""));
 
     private static Outcome Unknown(int id) => new(ErrorCode.BadArguments, $"the ensemble has no server {id}");
 

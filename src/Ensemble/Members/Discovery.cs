@@ -124,7 +124,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         var suspended = members.Find(static member => member.Report.Ensemble == Guid.Empty);
         members.RemoveAll(static member => member.Report.Ensemble == Guid.Empty);
         if (suspended is not null && (members.Count == 0 || (State is not null && !IsRemoved)))
-            return $"server {suspended.From.Server} cannot read its data folder, and no leader is elected. Check its disk";
+            return $"server {suspended.From.Server} cannot read its data folder, and no leader is elected. Its output says why";
         if (State is not null && members.Find(member => member.Report.Ensemble != State.Id) is { } foreign)
             return $"server {foreign.From.Server} belongs to another ensemble than this data folder";
         if (State is not null && !IsRemoved)

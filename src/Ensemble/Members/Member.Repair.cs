@@ -8,8 +8,7 @@ using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
 
-// The reports that members exchange about their folders, and what follows from them. RepairRules has the reasons. A
-// LogCorruptException of any call means that the member has given up its id: it must continue with an empty folder and a new id.
+// The reports that members exchange about their folders, and what follows from them. RepairRules has the reasons.
 internal sealed partial class Member
 {
     private readonly RepairOptions _repair;
@@ -30,6 +29,12 @@ internal sealed partial class Member
 
     /// <summary>Why this member does not serve, although it may be listed and have a leader; null if there is no reason.</summary>
     public string? Conflict => _guard.Contradiction ?? _discovery.Rival;
+
+    /// <summary>Whether the member must continue with an empty folder and a new id, because its folder is outdated, or damaged and
+    /// removed. A call throws a <see cref="LogCorruptException"/> then.</summary>
+    public bool HasGivenUpId => _guard.IsOutdated || GivesUpDamagedLog;
+
+    private bool GivesUpDamagedLog => Damage.HasFlag(Damage.Log) && _repair.Rules.GivesUpDamagedLog(_discovery.IsRemoved);
 
     /// <summary>Reports a new connection, before its first message.</summary>
     public void Connected(MemberId member)
@@ -67,12 +72,12 @@ internal sealed partial class Member
         UpdateLeader();
         _selfRepair.Tick(_leader?.Contacts);
         _replacements?.Tick(isLeaderIntact: Damage == Damage.None);
-        if (Damage.HasFlag(Damage.Log) && _repair.Rules.GivesUpDamagedLog(_discovery.IsRemoved))
+        if (GivesUpDamagedLog)
             throw new LogCorruptException("its log is damaged, and the leader has removed its folder from the ensemble");
     }
 
-    private string? ExplainWaiting() => _discovery.Obstacle is { } obstacle && Screen.Strangers.Recent.FirstOrDefault() is { } other
-        ? $"{obstacle}. Also, {other.Description}. {other.Remedy}"
+    private string? ExplainWaiting() => _discovery.Obstacle is { } obstacle && Screen.Report().Problems is [var first, ..]
+        ? $"{obstacle}. Also, {first.Text}"
         : _discovery.Obstacle;
 
     // If the asker has another history, the mark is that of its copy. It would give up intact files, and cannot always know better.

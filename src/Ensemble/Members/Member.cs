@@ -261,7 +261,7 @@ internal sealed partial class Member
         }
         else if (_leader?.Term != Node.Term)
         {
-            _leader = new Leader(_raft);
+            _leader = new Leader(_raft, Screen);
             _replacements = new Replacements(_raft, _leader.Contacts, _reports, _repair.Rules);
         }
     }

@@ -64,6 +64,10 @@ internal sealed record CommandResult(
 {
     /// <summary>For the operator's status: the servers of <see cref="Lags"/>. Null from a silo of an earlier version.</summary>
     public IReadOnlyDictionary<int, CheckedServer>? Checks { get; init; }
+
+    /// <summary>For the operator's status, by server id: why it is rejected, or that it has moved, with the remedy. Null like
+    /// <see cref="Checks"/>.</summary>
+    public IReadOnlyDictionary<int, string>? Remarks { get; init; }
 }
 
 /// <param name="Confirms">Whether the server has flushed the rows that were committed before the check.</param>

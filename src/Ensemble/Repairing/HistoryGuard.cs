@@ -14,6 +14,9 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
     /// <summary>Why this member stays out of its ensemble although its folder is intact; null if it does not.</summary>
     public string? Contradiction { get; private set; }
 
+    /// <summary>Whether this folder has turned out to be an older copy.</summary>
+    public bool IsOutdated { get; private set; }
+
     /// <summary>Makes the member ignore Raft and keep its files, until its process ends.</summary>
     public void Stop(string reason) => Contradiction ??= reason;
 
@@ -96,7 +99,11 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
         return false;
     }
 
-    private LogCorruptException Outdated(MemberId witness, LogMark mark) => new(
-        $"the data folder is an older copy, or has lost the end of its log: it ends with row {raft.Node.Last.Index} in epoch "
-        + $"{raft.Node.Term}, but server {witness.Server} has seen it with row {mark.Index} in epoch {mark.Term}");
+    private LogCorruptException Outdated(MemberId witness, LogMark mark)
+    {
+        IsOutdated = true;
+        return new LogCorruptException(
+            $"the data folder is an older copy, or has lost the end of its log: it ends with row {raft.Node.Last.Index} in epoch "
+            + $"{raft.Node.Term}, but server {witness.Server} has seen it with row {mark.Index} in epoch {mark.Term}");
+    }
 }

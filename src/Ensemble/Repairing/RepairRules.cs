@@ -50,6 +50,18 @@ internal class RepairRules
     /// returns.</summary>
     public virtual bool GivesUpUnreadableFolder(int elections, bool isRemoved) => AreReadErrorsLasting(elections) && isRemoved;
 
+    /// <summary>A log that cannot be opened or written may lack only a file that the operator has forgotten, on every server.
+    /// So its member keeps its files and its id until a committed row has removed the folder, as after a read error.</summary>
+    public virtual bool GivesUpUnusableLog(bool isRemoved) => isRemoved;
+
+    /// <summary>Unlike a read error, such a log does not heal by waiting, and the ensemble lacks a voter meanwhile. So its member
+    /// asks for a replacement at once. The leader grants that only if the others have all committed rows.</summary>
+    public virtual bool ReportsUnusableLog => true;
+
+    /// <summary>A suspended member does not know its ensemble. A list that has another folder in its place can be that of a
+    /// recovered ensemble, which is no reason to give up files. So only a list that would admit an empty folder counts.</summary>
+    public virtual bool ProvesRemoval(bool admitsEmptyFolder) => admitsEmptyFolder;
+
     /// <summary>A folder that responds is not lost. The empty one belongs to a second process with the same server id, and must not
     /// cost the ensemble a voter that has the data.</summary>
     public virtual bool IsLost(bool responds) => !responds;

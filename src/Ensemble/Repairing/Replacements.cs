@@ -14,11 +14,14 @@ namespace Coordination.Ensemble.Repairing;
 internal sealed class Replacements(RaftDriver raft, Contacts contacts, PeerReports reports, RepairRules rules)
 {
     private const int ElectionsPerTrial = 25;
+    private const int ElectionsForNewFolder = 10;
 
     private readonly StateWriter _state = new(raft);
     private readonly long _since = raft.Now;
     // The server that waits until the disks of the other voters have flushed a row.
     private (MemberId From, long Position, long End)? _trial;
+    // The server whose folder was removed last. It is disconnected while it sets its files aside.
+    private (int Server, long End)? _removed;
 
     /// <inheritdoc cref="Receive"/>
     public void Tick(bool isLeaderIntact)
@@ -60,6 +63,7 @@ internal sealed class Replacements(RaftDriver raft, Contacts contacts, PeerRepor
             && _state.Write(_state.Latest.With(server with { Folder = 0, IsVoter = false })) == Outcome.Ok)
         {
             _trial = null;
+            _removed = (server.Id, raft.Now + (ElectionsForNewFolder * raft.Options.ElectionTimeout));
         }
     }
 
@@ -76,5 +80,6 @@ internal sealed class Replacements(RaftDriver raft, Contacts contacts, PeerRepor
 
     // A server that does not run must not prevent repairs for ever.
     private bool IsJoining(EnsembleServer server) => server is { Role: SiloRole.Participant, IsVoter: false }
-        && reports.Current.Any(response => response.From.Server == server.Id);
+        && (reports.Current.Any(response => response.From.Server == server.Id)
+            || (_removed?.Server == server.Id && raft.Now < _removed?.End));
 }

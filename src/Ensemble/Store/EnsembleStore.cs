@@ -39,8 +39,7 @@ internal sealed class EnsembleStore(
 
     public MemberStatus Status => gate.Read(static member => member.ReadStatus());
 
-    /// <inheritdoc cref="Strangers"/>
-    public List<Stranger> ReadStrangers() => gate.Read(static member => member.Screen.Strangers.Recent.ToList());
+    public ScreenReport ReadScreenReport() => gate.Read(static member => member.Screen.Report());
 
     public bool IsInSyncWith(EnsembleServer server) => gate.Read(member => member.IsInSyncWith(server.Member));
 

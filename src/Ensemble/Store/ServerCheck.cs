@@ -36,11 +36,14 @@ internal sealed class ServerCheck(MemberGate gate, Func<CancellationToken, Task<
             if (checks.Values.All(static check => check.Confirms || check.Health?.Disk == DiskState.Stalled)
                 || Stopwatch.GetElapsedTime(_began) >= _timeout)
             {
-                return result with { Checks = checks };
+                return result with { Checks = checks, Remarks = ReadRemarks() };
             }
             previous = result;
         }
     }
+
+    private Dictionary<int, string> ReadRemarks() => gate.Read(static member => member.Screen.Report()).Problems
+        .DistinctBy(static problem => problem.Server).ToDictionary();
 
     private CheckedServer Check(EnsembleServer server, long position, long since) =>
         gate.Read(member => member.Health.Find(server.Member, since)) is { } health

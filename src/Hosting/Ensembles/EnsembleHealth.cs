@@ -93,12 +93,6 @@ internal sealed class EnsembleHealth(
                 Causes.MissingServer, $"Server {member.Id} at {member.PeerAddress} does not serve clients.",
                 "It is a member of the ensemble, but its silo is not registered.", HowToStart);
         }
-        foreach (var stranger in store.ReadStrangers())
-        {
-            yield return Finding.Warning(
-                Causes.OtherEnsemble, $"{address} has found that {stranger.Description}.",
-                "The two servers reach and authenticate each other, but exchange no data.", $"{stranger.Remedy}.");
-        }
         if (Trends.FindFrequentElections(history) is var (count, within))
         {
             yield return Finding.Warning(

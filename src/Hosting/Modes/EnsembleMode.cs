@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Coordination.Ensemble;
+using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Repairing;
+using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
@@ -39,8 +41,10 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private Exception? _memberFailure;
     // What has ended the last silo, if a repair is the remedy.
     private volatile Exception? _damage;
-    // What has stopped the last member, if that is a read error.
-    private Exception? _readError;
+    // The read error or the unusable log that keeps the member from running.
+    private Exception? _suspendedBy;
+    // The servers in the log of the last member that was suspended while it ran.
+    private IReadOnlyList<EnsembleServer> _lastServers = [];
     private Suspension? _suspension;
     private int _repairsInARow;
     private long _lastDamage;
@@ -52,7 +56,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override bool BeginsEpoch => false;
 
     public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? node.Obstacle
-        : _readError is null ? null : $"it cannot read its data folder, and keeps the files: {_health.Cause}";
+        : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : null;
 
     protected override ImportTarget ImportTarget =>
         ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
@@ -96,7 +100,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         .AddChecks<EnsembleHealth>().AddSingleton<ModeHealth>(static provider => provider.GetRequiredService<EnsembleHealth>())
         .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
         .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
-        .AddSingleton(_health).AddChecks<RepairMonitor>()
+        .AddSingleton(_health).AddChecks<RepairMonitor>().AddChecks<AddressChecks>()
         .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
 
     public override IPeerReports GetPeerReports(IServiceProvider services) => services.GetRequiredService<EnsemblePeerReports>();
@@ -202,27 +206,37 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private async Task BeginRepairAsync()
     {
         if (_node is { Stopped.IsCompleted: true } stopped && await stopped.Stopped is var error && stopped.MustSuspend(error))
-        {
-            (_node, _damage, _readError) = (null, null, error);
-            await stopped.DisposeAsync();
-        }
+            await SuspendAsync(stopped, error);
         if (_node is not { } node || _damage is not { } damage)
             return;
         (_damage, _repairsInARow, _lastDamage) = (null, _repairsInARow + 1, Stopwatch.GetTimestamp());
         if (!node.Stopped.IsCompleted)
         {
             node.Diagnose(damage);
+            return;
         }
-        else if (await node.Stopped is var reason && node.CanRepair(reason))
+        var reason = await node.Stopped;
+        if (!node.CanRepair(reason))
+            return;
+        if (!node.HasGivenUpId)
         {
-            node.GiveUp(reason);
-            _node = null;
-            await node.DisposeAsync();
+            await SuspendAsync(node, new UnusableLogException(reason));
+            return;
         }
+        node.GiveUp(reason);
+        _node = null;
+        await node.DisposeAsync();
+    }
+
+    private async Task SuspendAsync(EnsembleNode stopped, Exception cause)
+    {
+        _lastServers = stopped.State?.Servers ?? [];
+        (_node, _damage, _suspendedBy) = (null, null, cause);
+        await stopped.DisposeAsync();
     }
 
     private Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken) => WaitingServer.RunAsync(
-        task, new WaitingReport(() => Obstacle, () => _node?.State, Options), _health, Options,
+        task, new WaitingReport(() => Obstacle, () => _node, Options), _health, Options,
         Logging.CreateLogger<EnsembleNode>(), cancellationToken);
 
     // Waits, as long as it takes, until the folder can be read or is given up.
@@ -231,21 +245,21 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         var ensemble = ReadEnsembleOptions();
         while (true)
         {
-            if (_readError is { } error)
+            if (_suspendedBy is { } cause)
             {
                 _suspension ??= new Suspension(Options.DataDir, _health, Logging.CreateLogger<EnsembleNode>());
                 Setup.Waiting?.Invoke();
                 using var listener = Listen(ensemble);
-                await _suspension.RunAsync(error, ensemble, listener, cancellationToken);
-                _readError = null;
+                await _suspension.RunAsync(cause, ensemble, _lastServers, listener, cancellationToken);
+                _suspendedBy = null;
             }
             try
             {
                 return StartMember(ensemble);
             }
-            catch (Exception failure) when (DiskDamage.IsReadError(failure) && HasMemberFile)
+            catch (Exception failure) when (failure is UnusableLogException || (DiskDamage.IsReadError(failure) && HasMemberFile))
             {
-                _readError = failure;
+                _suspendedBy = failure;
             }
         }
     }

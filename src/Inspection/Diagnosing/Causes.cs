@@ -31,6 +31,7 @@ internal static class Causes
     public const string Damaged = "damaged";
     public const string DifferentTree = "different-tree";
     public const string OtherEnsemble = "other-ensemble";
+    public const string MovedServer = "moved-server";
     public const string SlowedClient = "slowed-client";
     public const string TakingTurns = "taking-turns";
     public const string Jobs = "jobs";
@@ -49,6 +50,6 @@ internal static class Causes
         UnsafeDatabase, BlockedVacuum,
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
-        Damaged, DifferentTree, OtherEnsemble, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
+        Damaged, DifferentTree, OtherEnsemble, MovedServer, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
     ];
 }

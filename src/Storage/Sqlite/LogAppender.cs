@@ -322,7 +322,10 @@ internal sealed class LogAppender : IDisposable
         _database.Execute($"DELETE FROM log WHERE position >= {row.Position}");
         Values.Truncate(row.Position);
         if (!TryInsert(row, previous))
-            throw new LogCorruptException($"{_database.Path}: the row before position {row.Position} is not the expected one");
+        {
+            throw new LogCorruptException(
+                $"{_database.Path}: the row before position {row.Position} is not the expected one", new LostRowsException());
+        }
         _confirm.Run();
     }
 

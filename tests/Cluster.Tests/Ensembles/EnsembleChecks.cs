@@ -43,6 +43,32 @@ internal static class EnsembleChecks
                 static server => server.GetProperty("id").GetInt32(), static server => server.GetProperty("role").GetString()!);
     }
 
+    /// <summary>Starts another process on the folder of a stopped silo, with another <c>--ensemble</c>.</summary>
+    public static SiloProcess LaunchWithList(this EnsembleCluster ensemble, int silo, string servers) => SiloProcess.Launch(new()
+    {
+        DataDirectory = ensemble.FolderOf(silo),
+        UsesDefaultPorts = true,
+        Arguments =
+        [
+            "--ensemble", servers, "--server-id", $"{silo + 1}", "--ensemble-secret-file", ensemble.SecretFile,
+            "--cluster", ensemble.Options.Name,
+            .. ensemble.Options.ElectionTimeout is { } time ? ["--election-timeout", $"{time.TotalMilliseconds}"] : (string[])[],
+        ],
+    });
+
+    /// <summary>Waits until <c>coordination status</c> shows a cause and a text.</summary>
+    public static async Task ExpectFindingAsync(this SiloProcess silo, string cause, string text, params string[] options)
+    {
+        string status = "";
+        await Wait.UntilAsync(
+            async () =>
+            {
+                status = (await RunToolAsync(["status", "--servers", silo.HostAndPort, .. options])).Output;
+                return status.Contains(cause) && status.Contains(text);
+            },
+            () => status);
+    }
+
     public static async Task CreateAsync(this EnsembleCluster ensemble, int silo, string path)
     {
         await using var client = await ensemble.ConnectAsync(silo);

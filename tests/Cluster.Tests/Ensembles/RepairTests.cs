@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Coordination.Cluster.Tests.Histories.Faults;
 using Coordination.Cluster.Tests.Load;
+using Coordination.Storage;
 using Coordination.Storage.Sqlite;
 
 namespace Coordination.Cluster.Tests.Ensembles;
@@ -76,15 +77,16 @@ public sealed class RepairTests(ITestOutputHelper output)
         File.WriteAllText(Path.Combine(second.DataDirectory, "checkpoint.db"), "no database");
         File.WriteAllText(Path.Combine(third.DataDirectory, "log.db"), "no database");
         third.LaunchAgain();
-        await third.ExpectOutputAsync("no server with data answers");
-        Assert.Equal(1, await ReadMetricAsync(2, "damaged"));
-        Assert.Equal("no database", File.ReadAllText(Path.Combine(third.DataDirectory, "damaged", "1", "log.db")));
+        await third.ExpectOutputAsync("start the other servers: a healthy majority repairs it");
+        await Wait.UntilAsync(async () => await ReadMetricAsync(2, "damaged") == 1, () => third.Output);
+        Assert.Equal("no database", File.ReadAllText(Path.Combine(third.DataDirectory, "log.db")));
 
         // The majority needs the vote of the server without a checkpoint.
         first.LaunchAgain();
         second.LaunchAgain();
         Assert.Contains("kept", await second.ListAsync());
         Assert.Contains("kept", await third.ListAsync());
+        Assert.Equal("no database", File.ReadAllText(Path.Combine(third.DataDirectory, "damaged", "1", "log.db")));
         await ensemble.HealthyRolesAsync(0);
 
         await first.KillAsync();
@@ -92,6 +94,42 @@ public sealed class RepairTests(ITestOutputHelper output)
         first.LaunchAgain();
         Assert.Contains("kept", await first.ListAsync());
         await ensemble.HealthyRolesAsync(0);
+    }
+
+    [Theory]
+    [InlineData(false, "it cannot use its log, and keeps the files")]
+    [InlineData(true, "Moving the files to the subfolder")]
+    public async Task Failed_write_ends_the_id_without_a_majority_only_after_lost_rows(bool losesRow, string message)
+    {
+        await using var ensemble = await StartAsync("--verify-rate", "0");
+        var (failing, third) = (ensemble.Silos[1], ensemble.Silos[2]);
+        await ensemble.HealthyRolesAsync(0);
+        await third.KillAsync();
+        await ensemble.CreateAsync(0, "/kept");
+        long id = MemberFile.Read(failing.DataDirectory)!.Folder;
+        string log = Path.Combine(failing.DataDirectory, "log.db");
+        if (losesRow)
+        {
+            using var file = SqliteDatabase.Open(log, SqliteAccess.WriteSynced, 64);
+            file.Execute("DELETE FROM log WHERE position = (SELECT max(position) FROM log)");
+        }
+        else
+        {
+            // Without its index, SQLite drops its cache.
+            foreach (string path in (string[])[log, $"{log}-wal", $"{log}-shm"])
+            {
+                using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+                RandomAccess.Write(file, new byte[RandomAccess.GetLength(file)], 0);
+            }
+        }
+
+        Assert.NotNull(await Record.ExceptionAsync(() => ensemble.CreateAsync(0, "/without-majority")));
+        await failing.ExpectOutputAsync(message);
+        Assert.Equal(losesRow, MemberFile.Read(failing.DataDirectory)!.Folder != id);
+
+        third.LaunchAgain();
+        await failing.ExpectOutputAsync("Repaired the data");
+        Assert.Contains("kept", await failing.ListAsync());
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Coordination.Storage;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
-/// <summary>A server whose value file is missing or damaged receives the data of the others.</summary>
+/// <summary>A server whose value file is missing or damaged receives the data of the others, or waits for the file.</summary>
 [Trait("Length", "long")]
 public sealed class ValueFileRepairTests
 {
@@ -23,6 +23,39 @@ public sealed class ValueFileRepairTests
             using var file = File.OpenHandle(path, access: FileAccess.Write, share: FileShare.ReadWrite);
             RandomAccess.Write(file, "other bytes"u8, offset);
         });
+    }
+
+    [Fact]
+    public async Task Servers_that_start_without_value_files_serve_when_these_return()
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts.WithReferences());
+        await ensemble.CreateAsync(0, "/kept");
+        await References.ExpectAsync(ensemble.Silos);
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
+        var ids = ReadIds();
+        var files = ensemble.Silos.SelectMany(static silo => Directory.GetFiles(silo.DataDirectory, "log.db-values-*"))
+            .Select((file, number) => (Own: file, Elsewhere: ensemble.PathOf($"forgotten{number}"))).ToList();
+        files.ForEach(static file => File.Move(file.Own, file.Elsewhere));
+
+        foreach (var silo in ensemble.Silos)
+            silo.LaunchAgain();
+        const string advice = "stop this server, put them back, and start it";
+        await Task.WhenAll(ensemble.Silos.Select(static silo => silo.ExpectOutputAsync(advice)));
+        await ensemble.Silos[0].ExpectFindingAsync("not-serving", advice, "--all");
+        foreach (var silo in ensemble.Silos)
+            Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        files.ForEach(static file => File.Move(file.Elsewhere, file.Own));
+        foreach (var silo in ensemble.Silos)
+            silo.LaunchAgain();
+
+        foreach (var silo in ensemble.Silos)
+        {
+            Assert.Contains("kept", await silo.ListAsync());
+            Assert.False(Directory.Exists(Path.Combine(silo.DataDirectory, DamagedFiles.Name)));
+        }
+        Assert.Equal(ids, ReadIds());
+
+        List<long> ReadIds() => [.. ensemble.Silos.Select(static silo => MemberFile.Read(silo.DataDirectory)!.Folder)];
     }
 
     private static async Task DamageAsync(

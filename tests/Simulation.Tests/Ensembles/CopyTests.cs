@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Tests.Ensembles;
 
 /// <summary>Simulated members whose folders are copied, moved and recovered. Each history has its own checker, which also fails if
 /// an intact folder is given up, or if a server stops.</summary>
-public sealed class CopyTests(ITestOutputHelper output)
+public sealed partial class CopyTests(ITestOutputHelper output)
 {
     private const int Runs = 4;
     private const int MaxMutationSeeds = 300;
@@ -20,7 +20,10 @@ public sealed class CopyTests(ITestOutputHelper output)
         ServerMovesWithoutCommand, ServerMovesWhileAnotherIsDown, AllServersMove, AddressesAreTranslated, ServersHaveWildcards,
         EmptyFolderHasNewAddress, DiskIsRolledBack, FolderMeetsLongerFork, ConnectedFolderMeetsFork, FolderMeetsReleasedFork,
         OldMajorityReturns, OldMajorityReturnsAfterTwoRecoveries, ReleasedMajorityReturns, RecoveryIsMistaken, RecoveredCopyCalls,
-        RandomFaultsEndInRecovery,
+        RandomFaultsEndInRecovery, CopyWithLaterListCallsOriginal, CopyHasMovedStepByStep, CopyCallsSuspendedOriginal,
+        SuspendedServerFindsSuccessor, ReturningServerRejectsMovedOne, MovedServerReachesNoOther, StoredAddressChangesFirst,
+        ObserverMoves, SuspendedServerHasOldAddressOfLeader, AddressesRotate, MajoritySwapsAddresses, MinoritySwapsAddresses,
+        AddressIsMistyped,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];
@@ -36,6 +39,15 @@ public sealed class CopyTests(ITestOutputHelper output)
     [Theory]
     [InlineData(typeof(DialsTheOriginal), nameof(SnapshotsRunBesideReleasedOriginal), "false alarm")]
     [InlineData(typeof(AcceptsAnyAddress), nameof(CopyDialsOriginal), "false alarm")]
+    [InlineData(typeof(AcceptsLaterList), nameof(CopyWithLaterListCallsOriginal), "lost row")]
+    [InlineData(typeof(AcceptsLaterList), nameof(CopyHasMovedStepByStep), "lost row")]
+    [InlineData(typeof(SuspendedAcceptsAnyAddress), nameof(CopyCallsSuspendedOriginal), "identity")]
+    [InlineData(typeof(AnyListProvesRemoval), nameof(SuspendedServerFindsSuccessor), "identity")]
+    [InlineData(typeof(TrustsNoPeer), nameof(SuspendedServerHasOldAddressOfLeader), "progress")]
+    [InlineData(typeof(NeverSwaps), nameof(AddressesRotate), "list")]
+    [InlineData(typeof(AlwaysSwaps), nameof(AddressIsMistyped), "list")]
+    [InlineData(typeof(ReportsNoMove), nameof(AddressesRotate), "report")]
+    [InlineData(typeof(ReportsTranslations), nameof(AddressesAreTranslated), "report")]
     [InlineData(typeof(RejectsUnknownFolders), nameof(EmptyFolderHasNewAddress), "progress")]
     [InlineData(typeof(TrustsNoPeer), nameof(ServerMovesWhileAnotherIsDown), "progress")]
     [InlineData(typeof(LearnsNoAlias), nameof(AddressesAreTranslated), "progress")]
@@ -125,63 +137,70 @@ public sealed class CopyTests(ITestOutputHelper output)
         run.AwaitHealth();
     }
 
-    private static void ServerMovesWithoutCommand(RepairRun run)
+    private static void CopyWithLaterListCallsOriginal(RepairRun run) => CallOriginalThatIsBehind(run, StoreStagingAddresses);
+
+    private static void CopyHasMovedStepByStep(RepairRun run) => CallOriginalThatIsBehind(run, MoveStepByStep);
+
+    // Server 3 is in the situation of ReturningServerRejectsMovedOne, but its callers lack writes of the original.
+    private static void CallOriginalThatIsBehind(RepairRun run, Action<RepairRun> stage)
     {
-        run.Start(3);
-        var moved = run.Move(run.Servers[1], At("host1", "new2", "host3"));
-        moved.Start();
-        run.Until(() => moved.Member!.Obstacle?.Contains("at another address") == true, "the server does not name the cause");
-        run.AwaitWrites();
-        run.Add("2=new2:2888");
+        var behind = CopyWithoutThird(run, stage);
+        behind.Start();
+        run.Pass(5_000);
+        Expect(behind.Reports(Objection.UnnamedAddress), "report: the copy is not reported");
+        run.Serve();
         run.AwaitCatchUp();
-        run.Pass(1_000);
-        Expect(run.Servers.All(static server => !server.Member!.Screen.Strangers.Recent.Any()), "report: a member is reported");
     }
 
-    private static void ServerMovesWhileAnotherIsDown(RepairRun run)
+    private static void CopyCallsSuspendedOriginal(RepairRun run)
+    {
+        var suspended = CopyWithoutThird(run, StoreStagingAddresses);
+        suspended.IsUnchecked = true;
+        suspended.StartWithoutFiles();
+        run.Pass(8_000);
+        Expect(suspended.Id.Folder == 1, "identity: a copy has made the original give up its files");
+        suspended.IsUnchecked = false;
+        suspended.ReturnFiles();
+        run.Servers[0].Start();
+        run.AwaitWrites();
+    }
+
+    // The original is stopped afterwards. The copies of the servers 1 and 2 run, and their list has the address of its server 3.
+    private static SimulatedServer CopyWithoutThird(RepairRun run, Action<RepairRun> stage)
     {
         run.Start(3);
         run.Servers[2].Crash(closesConnections: true);
         run.AwaitWrites();
-        run.Add("2=new2:2888");
-        run.Move(run.Servers[1], At("host1", "new2", "host3")).Start();
+        var copy = run.Fork();
+        foreach (var server in run.Servers.Take(2))
+            copy.Place(server.Id, server.Disk.Copy(), At("host1", "host2", "host3"));
         run.AwaitWrites();
-        run.Transfer(2);
-        run.TrimAll();
-        run.Servers[2].Start();
-        run.AwaitCatchUp();
+        run.StopAll();
+        stage(copy);
+        return run.Servers[2];
     }
 
-    private static void AllServersMove(RepairRun run)
+    private static void StoreStagingAddresses(RepairRun copy)
     {
-        foreach (var server in run.Start(3))
-            run.Move(server, _staging);
-        run.Serve();
-        AddFourth(run);
-        run.AwaitCatchUp();
+        foreach (var server in copy.Servers.ToList())
+            copy.Move(server, _staging);
+        copy.Serve();
+        copy.Add("1=copy1:2888");
+        copy.Add("2=copy2:2888");
+        copy.AwaitWrites();
     }
 
-    private static void AddressesAreTranslated(RepairRun run) => RestartWithOwnHosts(run, static id => $"private{id}");
-
-    private static void ServersHaveWildcards(RepairRun run) => RestartWithOwnHosts(run, static _ => "0.0.0.0");
-
-    private static void RestartWithOwnHosts(RepairRun run, Func<int, string> hostOf)
+    // It begins with unchanged options in a network of its own. So its log is exactly that of an ensemble whose servers have moved.
+    private static void MoveStepByStep(RepairRun copy)
     {
-        foreach (var server in run.Start(3))
-        {
-            string options = At("host1", "host2", "host3").Replace(server.PublicHost, hostOf(server.Id.Server));
-            run.Move(server, options).PublicHost = server.PublicHost;
-        }
-        run.Serve();
-        run.AwaitCatchUp();
-    }
-
-    private static void EmptyFolderHasNewAddress(RepairRun run)
-    {
-        run.Start(3);
-        var empty = run.Place(new MemberId(2, 2), new SimulatedDisk(), At("host1", "new2", "host3"));
-        empty.Start();
-        run.Until(() => empty.Member!.Obstacle?.Contains("ensemble replace 2") == true, "the server does not find its ensemble");
+        copy.Serve();
+        copy.Add("2=copy2:2888");
+        copy.Move(copy.Servers[1], At("host1", "copy2", "host3")).Start();
+        copy.AwaitWrites();
+        copy.Add("1=copy1:2888");
+        copy.AwaitCatchUp();
+        copy.Move(copy.Servers[0], At("copy1", "copy2", "host3")).Start();
+        copy.AwaitWrites();
     }
 
     private static void DiskIsRolledBack(RepairRun run)
@@ -275,6 +294,16 @@ public sealed class CopyTests(ITestOutputHelper output)
         successor.Pass(3_000);
         Expect(old.TrueForAll(static server => server.Member!.Conflict is not null), "successor: an old server serves");
         successor.Serve();
+    }
+
+    private static void SuspendedServerFindsSuccessor(RepairRun run)
+    {
+        run.Start(3);
+        var successor = LoseMajority(run, At("host1", "new2", "new3"));
+        run.Servers[1].StartWithoutFiles();
+        run.Pass(8_000);
+        Expect(run.Servers[1].Id.Folder == 1, "identity: a successor has made an old server give up its files");
+        successor.AwaitWrites();
     }
 
     private static void ReleasedMajorityReturns(RepairRun run)

@@ -24,11 +24,40 @@ public sealed class FolderOpenerTests : IDisposable
     public async Task Given_up_log_never_opens_again()
     {
         var id = await JoinAsync(isOtherVoter: true);
-        MemberFile.Read(_folder.Path)!.GivenUp().Write(_folder.Path);
+        GiveUp();
         Assert.NotEqual(id, await ReopenAsync());
         foreach (string file in Directory.GetFiles(_folder.Combine("damaged/1")))
             File.Copy(file, _folder.Combine(Path.GetFileName(file)), overwrite: true);
-        Assert.NotEqual(id, await ReopenAsync());
+        Assert.Contains("has given up", Assert.Throws<UnusableLogException>(Open).Message);
+    }
+
+    [Theory]
+    [InlineData(null, "log.db")]
+    [InlineData(null, "log.db", "checkpoint.db")]
+    [InlineData("", "log.db")]
+    [InlineData("damaged", "log.db", "checkpoint.db")]
+    public async Task Folder_keeps_files_and_id_until_its_log_returns(string? content, params string[] names)
+    {
+        var id = await JoinAsync(isOtherVoter: true);
+        using var elsewhere = new TemporaryDirectory();
+        foreach (string name in names)
+        {
+            File.Move(_folder.Combine(name), elsewhere.Combine(name));
+            if (content is not null)
+                File.WriteAllText(_folder.Combine(name), content);
+        }
+        var before = ReadFiles();
+
+        Assert.Throws<UnusableLogException>(Open);
+        Assert.Throws<UnusableLogException>(Open);
+
+        Assert.Equal(before, ReadFiles());
+        foreach (string name in names)
+            File.Move(elsewhere.Combine(name), _folder.Combine(name), overwrite: true);
+        Assert.Equal(id, await ReopenAsync());
+
+        List<(string, string)> ReadFiles() => [.. Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Order()
+            .Select(static path => (path, Convert.ToHexString(File.ReadAllBytes(path))))];
     }
 
     [Theory]
@@ -41,6 +70,7 @@ public sealed class FolderOpenerTests : IDisposable
         var id = await JoinAsync(isOtherVoter: true);
         File.WriteAllText(_folder.Combine(name), "kept");
         File.WriteAllText(_folder.Combine("log.db"), "damaged");
+        GiveUp();
         Assert.NotEqual(id, await ReopenAsync());
         Assert.Equal("kept", File.ReadAllText(_folder.Combine(name)));
     }
@@ -78,6 +108,8 @@ public sealed class FolderOpenerTests : IDisposable
     private MemberFolder Open() => new FolderOpener(
         _folder.Path, server: 1, () => DataFolder.Open(_folder.Path, Genesis.State, Genesis.Znodes()), new FolderHealth(),
         new MemberLogger(NullLogger<EnsembleNode>.Instance)).Open().Folder;
+
+    private void GiveUp() => MemberFile.Read(_folder.Path)!.GivenUp().Write(_folder.Path);
 
     private async Task<MemberId> ReopenAsync()
     {

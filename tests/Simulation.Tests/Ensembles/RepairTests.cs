@@ -19,7 +19,8 @@ public sealed class RepairTests(ITestOutputHelper output)
         LeaderHasDamagedLog, LeaderHasDamagedCheckpoint, NeededVoterHasDamagedCheckpoint, TwoLogsAreDamaged,
         NeededVoterHasDamagedLog, TwoOfFiveLogsAreDestroyed, VolumeIsLost, SecondProcessHasTheId, OldCopyStartsAfterElection,
         AllStartWithOldCopy, OldCopyHasElectedALeader, DiskHangsBesideDamagedLog, OneFolderIsBrieflyUnreadable,
-        OneFolderStaysUnreadable, MajorityIsBrieflyUnreadable, MajorityIsLongUnreadable,
+        OneFolderStaysUnreadable, MajorityIsBrieflyUnreadable, MajorityIsLongUnreadable, AllStartWithoutFiles,
+        MajorityStartsWithoutFiles, NeededVoterStartsWithoutFiles, FilesNeverReturn, OutdatedFilesReturn,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];
@@ -44,6 +45,8 @@ public sealed class RepairTests(ITestOutputHelper output)
     [InlineData(typeof(GivesUpWithoutMajority), nameof(MajorityIsLongUnreadable), "progress")]
     [InlineData(typeof(EveryReadErrorLasts), nameof(OneFolderIsBrieflyUnreadable), "identity")]
     [InlineData(typeof(NoReadErrorLasts), nameof(OneFolderStaysUnreadable), "progress")]
+    [InlineData(typeof(GivesUpUnusableLogAtOnce), nameof(AllStartWithoutFiles), "identity")]
+    [InlineData(typeof(HidesUnusableLog), nameof(FilesNeverReturn), "progress")]
     [InlineData(typeof(ReplacesWithoutMajority), nameof(NeededVoterHasDamagedLog), "progress")]
     [InlineData(typeof(CountsHangingDisk), nameof(DiskHangsBesideDamagedLog), "progress")]
     [InlineData(typeof(ReplacesSeveralAtOnce), nameof(TwoOfFiveLogsAreDestroyed), "voters")]
@@ -236,6 +239,53 @@ public sealed class RepairTests(ITestOutputHelper output)
         run.Pass(28_000);
         run.AwaitHealth();
         Expect(leader.Id.Folder == 2, "identity: the unreadable folder has kept its id");
+    }
+
+    private static void AllStartWithoutFiles(RepairRun run) => ForgetFiles(run, run.Start(3));
+
+    private static void MajorityStartsWithoutFiles(RepairRun run) => ForgetFiles(run, run.Start(3)[1..]);
+
+    private static void NeededVoterStartsWithoutFiles(RepairRun run)
+    {
+        var servers = run.Start(3);
+        servers[2].Crash(closesConnections: true);
+        ForgetFiles(run, [servers[1]]);
+    }
+
+    // For longer than read errors are waited out.
+    private static void ForgetFiles(RepairRun run, SimulatedServer[] servers)
+    {
+        Array.ForEach(servers, static server => server.StartWithoutFiles());
+        run.Pass(40_000);
+        Expect(run.Servers.All(static server => server.Id.Folder == 1), "identity: a folder has lost its id without a majority");
+        Array.ForEach(servers, static server => server.ReturnFiles());
+        run.AwaitWrites();
+        run.Serve();
+        Expect(run.MinVoters == 3, "voters: a folder was removed although its files have returned");
+    }
+
+    private static void FilesNeverReturn(RepairRun run)
+    {
+        var servers = run.Start(5)[..2];
+        Array.ForEach(servers, static server => server.StartWithoutFiles());
+        run.AwaitHealth();
+        Expect(servers.All(static server => server.Id.Folder == 2), "identity: a folder without its log has kept its id");
+        Expect(run.MinVoters == 4, $"voters: only {run.MinVoters} were left");
+    }
+
+    private static void OutdatedFilesReturn(RepairRun run)
+    {
+        var servers = run.Start(3);
+        var copy = servers[1].Disk.Copy();
+        run.AwaitWrites(count: 40);
+        servers[1].StartWithoutFiles();
+        servers[2].StartWithoutFiles();
+        run.Pass(3_000);
+        servers[1].ReturnFiles();
+        servers[1].Restore(copy);
+        servers[2].ReturnFiles();
+        run.Until(() => servers[1].Id.Folder == 2, "the old copy is not detected");
+        run.AwaitHealth();
     }
 
     private static void TwoOfFiveLogsAreDestroyed(RepairRun run)

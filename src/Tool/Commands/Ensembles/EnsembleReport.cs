@@ -32,6 +32,9 @@ internal sealed class EnsembleReport(CommandResult result)
                 $"{id}", address, role, state, Text(lag), clients ?? "-", Text(flush, " ms"), Text(elections), Text(priority));
         }
         table.Write();
+        // These servers serve, so the command succeeds.
+        foreach (string remark in result.State.Servers.Where(server => StateOf(server) != "down").Select(RemarkOf).OfType<string>())
+            Messages.Warning(remark);
     }
 
     private static string Text(double? number, string unit = "") =>
@@ -56,6 +59,7 @@ internal sealed class EnsembleReport(CommandResult result)
     private string? ProblemOf(EnsembleServer server) => StateOf(server) switch
     {
         "awaited" => $"server {server.Id} has not joined yet: start it with an empty data folder, unless it runs already",
+        "down" when RemarkOf(server) is { } remark => $"server {server.Id} does not respond to the leader, and {remark}",
         "down" =>
             $"server {server.Id} does not respond. If its data folder is lost, run 'coordination ensemble replace {server.Id}'",
         "stalled" => $"the disk of server {server.Id} is stalled: a flush has not ended after {FlushTimeOf(server)}",
@@ -66,6 +70,8 @@ internal sealed class EnsembleReport(CommandResult result)
         "loading" => $"server {server.Id} does not serve clients yet",
         _ => RoleOf(server) == "learner" ? $"server {server.Id} does not vote yet" : null,
     };
+
+    private string? RemarkOf(EnsembleServer server) => result.Remarks?.GetValueOrDefault(server.Id);
 
     private CheckedServer? CheckOf(EnsembleServer server) => result.Checks?.GetValueOrDefault(server.Id);
 

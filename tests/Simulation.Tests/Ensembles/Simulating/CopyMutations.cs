@@ -1,4 +1,6 @@
+using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
+using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Recovering;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
@@ -21,6 +23,47 @@ internal sealed class DialsTheOriginal : CopyRules
 internal sealed class AcceptsAnyAddress : CopyRules
 {
     public override bool AcceptsAddress(bool isKnownFolder, bool isNamed) => true;
+}
+
+/// <summary>Accepts a server at the address in its own list, with every precaution that the two servers could take.</summary>
+internal sealed class AcceptsLaterList : CopyRules
+{
+    /// <param name="own">The member that decides.</param>
+    /// <param name="caller">The server at an unnamed address.</param>
+    /// <param name="answers">Whether a server runs at a host.</param>
+    public static bool Applies(Member own, SimulatedServer caller, Func<string, bool> answers)
+    {
+        var other = caller.Member!;
+        var (list, later) = (own.Log.CommittedState!, other.Log.CommittedState!);
+        return later.Version > list.Version && later.Find(other.Id.Server)!.Host == caller.Address.Host
+            && own.Leader == MemberId.None && !answers(list.Find(other.Id.Server)!.Host)
+            && !own.Screen.Contradicts(other.Node.Committed) && !other.Screen.Contradicts(own.Node.Committed);
+    }
+}
+
+internal sealed class SuspendedAcceptsAnyAddress : CopyRules
+{
+    public override bool AcceptsAddressWhileSuspended(bool isListedServer, bool isNamed) => true;
+}
+
+internal sealed class NeverSwaps : CopyRules
+{
+    public override bool SwapsAddresses(bool hasAnnouncedAddress) => false;
+}
+
+internal sealed class AlwaysSwaps : CopyRules
+{
+    public override bool SwapsAddresses(bool hasAnnouncedAddress) => true;
+}
+
+internal sealed class ReportsNoMove : CopyRules
+{
+    public override bool ReportsOtherAddress(bool isTranslated) => false;
+}
+
+internal sealed class ReportsTranslations : CopyRules
+{
+    public override bool ReportsOtherAddress(bool isTranslated) => true;
 }
 
 internal sealed class RejectsUnknownFolders : CopyRules

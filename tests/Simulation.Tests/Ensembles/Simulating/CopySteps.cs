@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Recovering;
@@ -65,6 +66,33 @@ internal static class CopySteps
 
     public static void Add(this RepairRun run, string line) =>
         run.Execute(new Command(CommandKind.Add) { Server = ServerList.Parse(line)[0] });
+
+    /// <summary>Waits until the obstacle of a server has a text, and returns it.</summary>
+    public static string AwaitObstacle(this RepairRun run, SimulatedServer server, string text)
+    {
+        run.Until(() => server.Member!.Obstacle?.Contains(text) == true, $"server {server.Id.Server} does not say '{text}'");
+        return server.Member!.Obstacle!;
+    }
+
+    /// <summary>Does what a message advises for a server that has moved.</summary>
+    public static void Follow(this RepairRun run, string advice)
+    {
+        if (Regex.Match(advice, "run 'coordination ensemble add (.*?)'") is { Success: true } command)
+        {
+            run.Add(command.Groups[1].Value);
+            return;
+        }
+        var restart = Regex.Match(advice, @"restart (?:server (\d)|the others) with the present addresses .*? ((\d)=\w+:\d+)");
+        string present = At([.. run.Servers.Select(static server => server.Address.Host)]);
+        RepairRun.Expect(restart.Success && present.Contains(restart.Groups[2].Value), $"report: wrong advice: {advice}");
+        var named = run.Servers.Where(server => restart.Groups[1].Success
+            ? $"{server.Id.Server}" == restart.Groups[1].Value
+            : $"{server.Id.Server}" != restart.Groups[3].Value && server.Member is not null);
+        foreach (var server in named.ToList())
+            run.Move(server, present).Start();
+    }
+
+    public static IReadOnlyList<MovedServer> FindMoved(this SimulatedServer server) => server.Member!.Screen.Report().Moved;
 
     public static void Transfer(this RepairRun run, int server)
     {

@@ -1,6 +1,5 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
-using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
 
@@ -55,21 +54,32 @@ internal sealed class DialledNetwork(World world) : Network(world)
     protected override bool CanTransfer(SimulatedServer sender, MemberId to) =>
         Reach(sender, sender.Member!.Addresses.FindConnected(to.Server))?.Id == to;
 
-    private static bool Greet(SimulatedServer caller, SimulatedServer called, int dialled)
+    private bool Greet(SimulatedServer caller, SimulatedServer called, int dialled)
     {
-        var first = caller.IsReleased ? null : caller.Member!.Screen;
-        var second = called.IsReleased ? null : called.Member!.Screen;
+        var first = caller.IsReleased ? null : caller.Screen;
+        var second = called.IsReleased ? null : called.Screen;
         var answering = new NewPeer(called.Id, second?.Introduce(), dialled);
         var calling = new NewPeer(caller.Id, first?.Introduce(), Dialled: null);
-        var ofFirst = first?.Examine(answering) ?? Objection.None;
-        var ofSecond = second?.Examine(calling) ?? Objection.None;
+        var ofFirst = Reconsider(first?.Examine(answering) ?? Objection.None, caller, called);
+        var ofSecond = Reconsider(second?.Examine(calling) ?? Objection.None, called, caller);
         string? firstReason = first?.Conclude(answering, ofFirst, ofSecond);
         string? secondReason = second?.Conclude(calling, ofSecond, ofFirst);
         return firstReason is null && secondReason is null && called.Id.Server == dialled;
     }
 
+    private Objection Reconsider(Objection objection, SimulatedServer server, SimulatedServer other) =>
+        objection == Objection.UnnamedAddress && server.Repair.CopyRules is AcceptsLaterList
+        && AcceptsLaterList.Applies(server.Member!, other, answers: host => FindMachine(host) is not null)
+            ? Objection.None
+            : objection;
+
+    private SimulatedServer? FindMachine(string host) =>
+        _machines.Find(machine => machine.Screen is not null && machine.PublicHost == host);
+
     private void KeepDialling(SimulatedServer server)
     {
+        if (server.Suspended is not null)
+            Dial(server);
         server.After(0, _ => Dial(server));
         World.Clock.After(DialInterval, () => KeepDialling(server));
     }
@@ -77,7 +87,9 @@ internal sealed class DialledNetwork(World world) : Network(world)
     private void Dial(SimulatedServer server)
     {
         _links.RemoveAll(static link => !link.IsOpen);
-        foreach (var addresses in server.Member!.Addresses.ToDial)
+        var others = server.Member?.Addresses.ToDial
+            ?? server.Options.Where(other => other.Id != server.Id.Server).ToLookup(static other => other.Id);
+        foreach (var addresses in others)
         {
             if (FindRecipient(server, new MemberId(addresses.Key, 0)) is null && Reach(server, addresses) is { } other)
                 Join(server, other);
@@ -88,7 +100,7 @@ internal sealed class DialledNetwork(World world) : Network(world)
     {
         foreach (var address in addresses)
         {
-            var called = _machines.Find(machine => machine.Member is not null && machine.PublicHost == address.Host);
+            var called = FindMachine(address.Host);
             if (called is null || IsCut(caller.Id, called.Id) || IsCut(called.Id, caller.Id))
                 continue;
             if (Greet(caller, called, address.Id))
@@ -106,10 +118,12 @@ internal sealed class DialledNetwork(World world) : Network(world)
 
     private sealed record Link(SimulatedServer From, SimulatedServer To)
     {
-        private readonly (Member?, Member?) _members = (From.Member, To.Member);
+        private readonly (object?, object?) _runs = (RunOf(From), RunOf(To));
 
         public MemberId Peer { get; } = To.Id;
 
-        public bool IsOpen => _members == (From.Member, To.Member);
+        public bool IsOpen => _runs == (RunOf(From), RunOf(To));
+
+        private static object? RunOf(SimulatedServer server) => (object?)server.Member ?? server.Suspended;
     }
 }

@@ -44,6 +44,10 @@ internal sealed class Faults(World world, Network network, int founders)
             case 1 when _haveAllJoined && duration % 3 == 0:
                 server.FailReads(duration);
                 break;
+            case 1 when _haveAllJoined && duration % 6 == 1:
+                server.StartWithoutFiles();
+                world.Clock.After(duration, server.ReturnFiles);
+                break;
             case 0 or 1:
                 Restart(server, duration, isKill: world.Chance(0.7));
                 break;

@@ -63,6 +63,21 @@ internal sealed class NoReadErrorLasts : RepairRules
     public override bool AreReadErrorsLasting(int elections) => false;
 }
 
+internal sealed class GivesUpUnusableLogAtOnce : RepairRules
+{
+    public override bool GivesUpUnusableLog(bool isRemoved) => true;
+}
+
+internal sealed class HidesUnusableLog : RepairRules
+{
+    public override bool ReportsUnusableLog => false;
+}
+
+internal sealed class AnyListProvesRemoval : RepairRules
+{
+    public override bool ProvesRemoval(bool admitsEmptyFolder) => true;
+}
+
 internal sealed class ReplacesRespondingFolder : RepairRules
 {
     public override bool IsLost(bool responds) => true;

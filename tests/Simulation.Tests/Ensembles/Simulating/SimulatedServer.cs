@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
@@ -22,9 +23,13 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     private long _diskFullUntil;
     private long _pausedUntil;
     private long _unreadableUntil;
+    private bool _lacksFiles;
     private int _siloRuns;
 
     public EnsembleServer Address => address;
+
+    /// <summary>Its <c>--ensemble</c>.</summary>
+    public IReadOnlyList<EnsembleServer> Options => [.. founders.Union([address])];
 
     /// <summary>The host at which the others reach it.</summary>
     public string PublicHost { get; set; } = address.Host;
@@ -39,8 +44,11 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     /// <summary>Null while the server is down.</summary>
     public Member? Member { get; private set; }
 
-    /// <summary>Runs in place of the member while the folder cannot be read.</summary>
+    /// <summary>Runs in place of the member while the folder cannot be read, or lacks files.</summary>
     public SuspendedMember? Suspended { get; private set; }
+
+    /// <summary>That of the member or of the suspended one; null while the server is down.</summary>
+    public IPeerScreen? Screen => (IPeerScreen?)Member?.Screen ?? Suspended?.Screen;
 
     /// <summary>Null while the silo loads its tree.</summary>
     public SimulatedWriter? Writer { get; private set; }
@@ -78,16 +86,18 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     {
         if (Member is not null || Suspended is not null)
             return;
-        if (_unreadableUntil > world.Clock.Now)
+        if (_unreadableUntil > world.Clock.Now || _lacksFiles)
         {
             world.Trace($"{Id} is suspended");
-            TickSuspended(Suspended = new SuspendedMember(Id, this, Repair.Rules));
+            var screen = new SuspendedScreen(address, Options, Repair.CopyRules);
+            TickSuspended(Suspended = new SuspendedMember(Id, this, screen, Repair, isReadError: !_lacksFiles));
+            network.Connect(this);
             return;
         }
         world.Trace($"{Id} starts");
         var options = new MemberOptions
         {
-            Servers = [.. founders.Union([address])],
+            Servers = Options,
             ClientAddress = $"client{address.Id}:2181",
             Seed = world.Random.NextInt64(),
             Time = world,
@@ -155,11 +165,11 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         if (!world.Mutation.KeepsIdentity)
             Id = Id with { Folder = Id.Folder + 1 };
         (Disk, Checked, Damage, IsRestored) = (new SimulatedDisk(), 0, Damage.None, false);
-        _unreadableUntil = 0;
+        (_unreadableUntil, _lacksFiles) = (0, false);
         Repair = Repair with { FormerFolders = [] };
     }
 
-    /// <summary>Sets the files aside, as if the log could not be used.</summary>
+    /// <summary>Sets the files aside, as after the end of a folder id.</summary>
     public void GiveUp()
     {
         long[] former = [.. Repair.FormerFolders, Id.Folder];
@@ -198,6 +208,25 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         _unreadableUntil = world.Clock.Now + duration;
         Crash(closesConnections: true);
         Start();
+    }
+
+    /// <summary>Starts the server again without a file that its log needs.</summary>
+    public void StartWithoutFiles()
+    {
+        _lacksFiles = true;
+        Crash(closesConnections: true);
+        Start();
+    }
+
+    /// <summary>Starts the server again with all its files, unless it has given them up.</summary>
+    public void ReturnFiles()
+    {
+        if (!_lacksFiles)
+            return;
+        _lacksFiles = false;
+        Crash(closesConnections: true);
+        // The others notice the closed connections first.
+        world.Clock.After(50, Start);
     }
 
     public void Resume() => _pausedUntil = _diskFullUntil = _unreadableUntil = 0;
@@ -278,6 +307,8 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         {
             if (!IsRestored && !member.Damage.HasFlag(Damage.Log))
                 throw new SimulationFailure($"false alarm: {Id} gives up an intact folder: {failure.Message}");
+            if (!member.HasGivenUpId)
+                throw new SimulationFailure($"identity: {Id} would continue with its id after a restart: {failure.Message}");
             GiveUp();
             world.Clock.After(world.Random.Next(200), Start);
             return;
@@ -298,7 +329,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     {
         if (Suspended != suspended)
             return;
-        bool isReadable = _unreadableUntil <= world.Clock.Now;
+        bool isReadable = !_lacksFiles && _unreadableUntil <= world.Clock.Now;
         if (!suspended.Tick() || !(isReadable || suspended.GivesUp))
         {
             TickSuspended(suspended);
