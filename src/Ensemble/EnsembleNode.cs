@@ -166,11 +166,12 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
     }
 
     /// <summary>Waits, as long as it takes, until this server is a member and has all committed rows.</summary>
+    /// <param name="advance">Used if the disk has no room for all rows that the member has missed.</param>
     /// <exception cref="LogCorruptException">The member has stopped.</exception>
-    public async Task<EnsembleStore> OpenStoreAsync(CancellationToken cancellationToken)
+    public async Task<EnsembleStore> OpenStoreAsync(AdvanceCheckpoint advance, CancellationToken cancellationToken)
     {
         using var opened = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _stopping.Token);
-        _ = new CatchUpTrim(_folder, _log).RunAsync(opened.Token);
+        _ = new CatchUpTrim(_folder, _log, advance).RunAsync(opened.Token);
         try
         {
             return await CatchUpAsync(cancellationToken);

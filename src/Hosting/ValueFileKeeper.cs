@@ -21,7 +21,8 @@ internal sealed partial class ValueFileKeeper
         var options = tasks.Get<SiloOptions>();
         var logger = tasks.Get<ILogger<ValueFileKeeper>>();
         bool isEnabled = options[KnownOptions.ValueFiles];
-        bool isDeclined = KnownOptions.ValueFiles.Text(options.Values) is not null;
+        bool isSet = KnownOptions.ValueFiles.Text(options.Values) is not null;
+        bool isDeclined = isSet && !isEnabled;
         if (isEnabled && store is not IValueFileStore)
             LogValueFilesIgnored(logger);
         if (isEnabled || store is not IValueFileStore folder)

@@ -21,17 +21,21 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     private readonly FolderLock _lock;
     private readonly SqliteLog _log;
     private readonly ValueFileOptions? _values;
+    private readonly FolderSpace _space;
     // Null if the file is too damaged to be opened.
     private readonly SqliteCheckpoint? _checkpoint;
 
     private DataFolder(string path, FolderLock held, SqliteLog log, SqliteCheckpoint? checkpoint, ValueFileOptions? values)
     {
-        TicketKey = log.ReadTicketKey();
         Path = path;
         _lock = held;
         _log = log;
         _values = values;
         _checkpoint = checkpoint;
+        _space = new FolderSpace(path, log, checkpoint);
+        _space.DeleteTemporary();
+        Margin = log.Margin = new DiskMargin(_space, TimeProvider.System);
+        TicketKey = log.ReadTicketKey();
     }
 
     public string Path { get; }
@@ -45,6 +49,8 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     public ICheckpoint Checkpoint => _checkpoint ?? throw new LogCorruptException($"the checkpoint in {Path} is damaged");
 
+    public DiskMargin Margin { get; }
+
     public ReadOnlyMemory<byte> TicketKey { get; }
 
     public ILogNotices Notices => NoNotices.Instance;
@@ -55,14 +61,12 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken)
     {
-        // A value file can be deleted meanwhile.
-        long size = new DirectoryInfo(Path).EnumerateFiles().Sum(static file => file.Exists ? file.Length : 0);
+        long size = _space.MeasureFiles();
         var checkpoint = new FileInfo(System.IO.Path.Combine(Path, CheckpointFile.Name));
         return ValueTask.FromResult(new StoreStatistics(size, size, checkpoint.LastWriteTimeUtc));
     }
 
-    /// <remarks>If the disk is almost full, it deletes the spare value files.</remarks>
-    public DiskSpace? MeasureDisk() => _log.MeasureDisk(() => DiskSpace.Measure(Path, System.IO.Path.Combine(Path, LogFile.Name)));
+    public DiskSpace? MeasureDisk() => Margin.Measure();
 
     public bool MoveValuesBack()
     {
@@ -199,6 +203,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     private async ValueTask CloseFilesAsync()
     {
+        _space.Dispose();
         await (_checkpoint?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _log.DisposeAsync();
     }
@@ -324,7 +329,8 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
                 if (name == RemindersName)
                     throw new DataFolderException($"{Log} and {Checkpoint} are missing, but {name} shows that the folder had data");
                 // The root of a new volume contains lost+found.
-                if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name or MemberFile.Name) && !IsNewFile(entry))
+                if (name is not (FolderLock.Name or "lost+found" or DamagedFiles.Name or MemberFile.Name or FolderSpace.MarginName)
+                    && !IsNewFile(entry))
                 {
                     throw new DataFolderException(
                         $"{folder} is neither empty nor a data folder of a coordination service: it contains {name}");

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Coordination.Storage;
 
 /// <summary>The space of the volume that contains a data folder, in bytes.</summary>
-/// <param name="Size">The size of the volume.</param>
+/// <param name="Size">The size of the volume; 0 if the file system reports none.</param>
 /// <param name="Available">What a user without privileges can still write.</param>
 /// <param name="LogFile">The size of the log's files, including the space that trimming has made reusable.</param>
 internal readonly record struct DiskSpace(long Size, long Available, long LogFile)
@@ -12,9 +12,19 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     private const long MinReserve = 128L << 20;
     private const long MaxReserve = 10L << 30;
     private const long MaxTrimLimit = 1L << 30;
+    private const long MaxMargin = 64L << 20;
 
     /// <summary>The part of <see cref="Available"/> that value files had before an early trim. It ends no shortage.</summary>
     public long FreedEarly { get; init; }
+
+    /// <summary>The pages of the checkpoint that new znodes can take. They are no part of <see cref="Available"/>.</summary>
+    public long UnusedInCheckpoint { get; init; }
+
+    /// <inheritdoc cref="DiskMargin.IsFull"/>
+    public bool IsFull { get; init; }
+
+    /// <summary>Whether the figures mean anything. Some file systems report zeros.</summary>
+    public bool IsKnown => Size > 0;
 
     /// <summary>How much should be available: a tenth of the volume, within limits.</summary>
     public long Reserve => Math.Clamp(Size / 10, Math.Min(MinReserve, Size / 2), MaxReserve);
@@ -22,11 +32,14 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     /// <summary>With less available, the log is trimmed early. On a large volume, half the reserve would be too early.</summary>
     public long TrimLimit => Math.Min(Reserve / 2, MaxTrimLimit);
 
+    /// <summary>What stays free for a checkpoint and a trim. Only writes that do not grow the tree may use it.</summary>
+    public long Margin => Math.Min(TrimLimit / 2, MaxMargin);
+
     /// <summary>Whether the operator should make room.</summary>
-    public bool IsLow => Available - FreedEarly < Reserve;
+    public bool IsLow => IsKnown && Available - FreedEarly < Reserve;
 
     /// <summary>Whether the log must stop growing, at the cost of its history.</summary>
-    public bool IsAlmostFull => Available - FreedEarly < TrimLimit;
+    public bool IsAlmostFull => IsKnown && Available - FreedEarly < TrimLimit;
 
     /// <exception cref="IOException">The volume or the file cannot be examined.</exception>
     public static DiskSpace Measure(string folder, string? logFile)
@@ -36,11 +49,26 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
         if (OperatingSystem.IsWindows())
         {
             return GetDiskFreeSpaceEx(Path.TrimEndingDirectorySeparator(folder) + '\\', out long available, out long size, out _)
-                ? new DiskSpace(size, available, log)
+                ? new DiskSpace(Saturate(size), Saturate(available), log)
                 : throw new IOException($"cannot measure the disk of {folder}: {Marshal.GetLastPInvokeErrorMessage()}");
         }
         var volume = new DriveInfo(folder);
-        return new DiskSpace(volume.TotalSize, volume.AvailableFreeSpace, log);
+        return new DiskSpace(Read(() => volume.TotalSize), Read(() => volume.AvailableFreeSpace), log);
+    }
+
+    // The figures of the system are unsigned, and an elastic volume reports almost the largest number.
+    private static long Saturate(long bytes) => bytes < 0 ? long.MaxValue : bytes;
+
+    private static long Read(Func<long> figure)
+    {
+        try
+        {
+            return Saturate(figure());
+        }
+        catch (OverflowException)
+        {
+            return long.MaxValue;
+        }
     }
 
     [DllImport("kernel32", EntryPoint = "GetDiskFreeSpaceExW", CharSet = CharSet.Unicode, SetLastError = true)]

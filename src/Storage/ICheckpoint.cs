@@ -25,6 +25,12 @@ internal interface ICheckpoint : ICheckpointSource, IAsyncDisposable
     /// <summary>How many created znodes the next delta should have, if the log has enough.</summary>
     int CreatesPerAdvance => MinCreatesPerAdvance;
 
+    /// <summary>Waits until the checkpoint may contain a row that the silo has applied. It does not wait for an append that needs
+    /// the checkpoint first.</summary>
+    /// <returns>The position, or else the last one that the checkpoint may contain.</returns>
+    /// <exception cref="LogUnavailableException">The disk of the log does not complete its writes.</exception>
+    ValueTask<long> PrepareAsync(long position, CancellationToken cancellationToken) => ValueTask.FromResult(position);
+
     /// <summary>Applies a delta in one transaction, which moves the checkpoint from the delta's base to its target.</summary>
     /// <param name="delta">The changes. They are valid only until the call has succeeded.</param>
     /// <param name="cancellationToken">Checked before the transaction begins.</param>

@@ -38,6 +38,9 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <summary>The way to the single writer of the log; null if silos always append their own rows.</summary>
     ILeaderLink? LeaderLink => null;
 
+    /// <summary>Keeps room on the disk of the log; null for a database.</summary>
+    DiskMargin? Margin => null;
+
     /// <summary>Whether the log accepts rows: false after an append that failed with <see cref="LogUnavailableException"/>, until a
     /// write succeeds. Always true for a shared log, whose appends wait for the database.</summary>
     bool IsWritable => true;

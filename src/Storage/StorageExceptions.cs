@@ -60,4 +60,8 @@ internal sealed class LogOutcomeUnknownException(string message, Exception? inne
 
 /// <summary>The log or the checkpoint is unavailable: the disk is full, or the database cannot be reached. Nothing was changed, and
 /// a retry may succeed.</summary>
-internal sealed class LogUnavailableException(string message, Exception? innerException = null) : Exception(message, innerException);
+internal sealed class LogUnavailableException(string message, Exception? innerException = null) : Exception(message, innerException)
+{
+    /// <summary>Whether the disk of a data folder is full, or its quota is exceeded.</summary>
+    public bool IsDiskFull { get; init; }
+}

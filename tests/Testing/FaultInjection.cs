@@ -52,6 +52,13 @@ public sealed class FaultInjection : IDisposable
     /// <summary>The count that fails one operation. After a failed rename, .NET tries a link.</summary>
     public static int Once(FileCalls call) => call == FileCalls.Rename ? 2 : 1;
 
+    /// <summary>The environment of a process to which every file system reports these megabytes.</summary>
+    public static IReadOnlyDictionary<string, string> ReportingVolume(long size, long available) => new Dictionary<string, string>
+    {
+        ["LD_PRELOAD"] = PreloadLibrary.Of("tests/Testing/faults.c"),
+        ["FAULTS_VOLUME"] = $"{size} {available}",
+    };
+
     /// <summary>Makes writes to the log fail, because no space is left.</summary>
     public void FillDisk() => Control(FileCalls.Write, NoSpaceLeft, Log, All, 0);
 

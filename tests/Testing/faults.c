@@ -8,6 +8,7 @@
  *   AFTER    how many matching calls succeed first
  *   COUNT    how many fail then; -1 means all. Calls are counted over all processes, so a restart does not repeat the fault
  *   PATTERN  an extended pattern of fnmatch for the whole path. A rename matches with either of its paths
+ * FAULTS_VOLUME   "SIZE FREE": the megabytes that every file system reports, whatever it has
  *
  * The library creates FAULTS_CONTROL.loaded when it is loaded, and appends the line "CALL PATH" to FAULTS_CONTROL.hits for each
  * failed call, so that a test can verify that its fault has occurred.
@@ -24,6 +25,7 @@
 #include <sys/syscall.h>
 #include <sys/types.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 static const char *control;
@@ -150,3 +152,16 @@ INTERCEPT("flush", int, fdatasync, (int file), (file))
 
 INTERCEPT_RESULT(posix_fallocate, off_t)
 INTERCEPT_RESULT(posix_fallocate64, off64_t)
+
+int statfs64(const char *path, struct statfs64 *figures)
+{
+    int result = ((int (*)(const char *, struct statfs64 *))dlsym(RTLD_NEXT, "statfs64"))(path, figures);
+    const char *volume = getenv("FAULTS_VOLUME");
+    unsigned long long size, available;
+    if (result == 0 && volume != NULL && sscanf(volume, "%llu %llu", &size, &available) == 2) {
+        figures->f_bsize = figures->f_frsize = 1 << 20;
+        figures->f_blocks = size;
+        figures->f_bfree = figures->f_bavail = available;
+    }
+    return result;
+}

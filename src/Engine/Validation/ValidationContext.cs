@@ -52,10 +52,13 @@ internal sealed class ValidationContext
     /// <inheritdoc cref="WriteValidator.HasRoomToGrow"/>
     public bool HasRoomToGrow { get; set; } = true;
 
+    /// <inheritdoc cref="WriteValidator.HasRoomOnDisk"/>
+    public bool HasRoomOnDisk { get; set; } = true;
+
     // The service's znodes record which silos are alive and which sessions need an owner. They are few for each silo and session,
     // and a cluster that could not write them would not recover from the failure of a silo.
     public bool MayGrow(Caller caller, ReadOnlySpan<byte> path, int dataLength, int aclLength, bool isEphemeral) =>
-        HasRoomToGrow || ReferenceEquals(caller, Caller.Service)
+        (HasRoomToGrow && HasRoomOnDisk) || ReferenceEquals(caller, Caller.Service)
         || Reserve.TryTake(caller, path, dataLength, aclLength, isEphemeral, Time);
 
     public void BeginEntry(BatchWriter batch, in EntryHeader header)
@@ -67,7 +70,7 @@ internal sealed class ValidationContext
         (_authBytes, _operations, _newQuotas) = (WriteLimits.AuthBytesPerRequest, 1, 0);
         _checkedAcls.Clear();
         Ephemerals.BeginEntry();
-        if (HasRoomToGrow)
+        if (HasRoomToGrow && HasRoomOnDisk)
             Reserve.NoteRoom(Time);
     }
 

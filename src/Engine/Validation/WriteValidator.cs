@@ -62,6 +62,14 @@ internal sealed class WriteValidator
         set => _context.HasRoomToGrow = value;
     }
 
+    /// <summary>Whether the disk has room for a larger tree. If not, the same writes fail as without
+    /// <see cref="HasRoomToGrow"/>.</summary>
+    public bool HasRoomOnDisk
+    {
+        get => _context.HasRoomOnDisk;
+        set => _context.HasRoomOnDisk = value;
+    }
+
     /// <inheritdoc cref="MemoryReserve.Size"/>
     public long ReserveBytes
     {

@@ -3,14 +3,19 @@ using Coordination.Storage;
 
 namespace Coordination.Ensemble.Disk;
 
-/// <summary>Trims the log of a member whose disk fills while it catches up.</summary>
-/// <remarks>Normally the silo trims. But it starts only when the member has all committed rows. If those do not fit beside the rows
-/// that only the retention keeps, the process would fill the disk and exit at every start.</remarks>
-internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log)
+/// <summary>Advances the checkpoint of a folder up to a committed row, while no silo runs.</summary>
+internal delegate Task AdvanceCheckpoint(DataFolder folder, long through, CancellationToken cancellationToken);
+
+/// <summary>Cleans up the folder of a member whose disk fills while it catches up.</summary>
+/// <remarks>Normally the silo does that. But it starts only when the member has all committed rows. If those did not fit on the
+/// disk, the process would fill it and exit at every start.</remarks>
+internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, AdvanceCheckpoint advance) : ILogCleaner
 {
     // A member can receive more than 100 MB per second.
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(50);
     private static readonly StoreRules _rules = new();
+
+    private bool _hasReported;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -18,34 +23,65 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log)
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (true)
         {
-            try
-            {
-                await TrimIfDueAsync(cancellationToken);
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or LogUnavailableException
-                or LogCorruptException or LogHistoryChangedException or DataFolderException)
-            {
-                // The member's next write, or the start of the silo, reports a lasting failure of the files.
-            }
+            await TryAsync(_ => CleanUpIfDueAsync(cancellationToken));
             await Task.Delay(_interval, cancellationToken);
         }
     }
 
-    private async Task TrimIfDueAsync(CancellationToken cancellationToken)
+    public async Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) =>
+        folder.Damage == Messages.Damage.None && await TryAsync(files => advance(files.Folder, folder.Commit, cancellationToken));
+
+    // The server has no clients yet, so it keeps no history.
+    public Task TrimAsync(long maxKept, CancellationToken cancellationToken) =>
+        TryAsync(files => TrimUpToCheckpointAsync(files, cancellationToken));
+
+    private async Task CleanUpIfDueAsync(CancellationToken cancellationToken)
     {
-        var files = folder.Files;
-        using var usage = files.Use();
-        if (folder.Damage != Messages.Damage.None || files.Folder.MeasureDisk() is not { IsAlmostFull: true })
+        var margin = folder.Files.Folder.Margin;
+        bool isAlmostFull = margin.Measure().IsAlmostFull;
+        if (margin.CleanupDue.IsCompleted)
+            await margin.CleanUpAsync(this, cancellationToken);
+        else if (isAlmostFull)
+            await TrimAsync(maxKept: 0, cancellationToken);
+    }
+
+    private async Task TrimUpToCheckpointAsync(FolderFiles files, CancellationToken cancellationToken)
+    {
+        if (folder.Damage != Messages.Damage.None)
             return;
-        var (rows, checkpoint) = (files.Folder.Log, files.Folder.Checkpoint);
+        var (rows, checkpoint, margin) = (files.Folder.Log, files.Folder.Checkpoint, files.Folder.Margin);
+        // An append also waits for the checkpoint while there is room for the history.
+        if (!margin.IsTrimmingAll && !margin.Measure().IsAlmostFull)
+            return;
         long first = await rows.ReadFirstPositionAsync(cancellationToken);
-        if (FindFirstKept((await checkpoint.ReadStateAsync(cancellationToken)).Position) <= first)
+        if (FindFirstKept((await checkpoint.ReadStateAsync(cancellationToken)).Position, margin) <= first)
             return;
-        long firstKept = FindFirstKept((await checkpoint.FlushAsync(cancellationToken)).Position);
-        log.TrimmingForCatchUp();
+        long firstKept = FindFirstKept((await checkpoint.FlushAsync(cancellationToken)).Position, margin);
+        if (!_hasReported)
+            log.TrimmingForCatchUp();
+        _hasReported = true;
         while (await rows.TrimAsync(firstKept, cancellationToken))
             files.ThrowIfClosed();
     }
 
-    private long FindFirstKept(long checkpoint) => _rules.FindFirstKept(Math.Min(checkpoint, folder.Retained.First), folder.Commit);
+    private long FindFirstKept(long checkpoint, DiskMargin margin) =>
+        _rules.FindFirstKept(Math.Min(checkpoint, folder.Retained.FindFirst(margin)), folder.Commit);
+
+    private async Task<bool> TryAsync(Func<FolderFiles, Task> work)
+    {
+        var files = folder.Files;
+        try
+        {
+            using (files.Use())
+                await work(files);
+            return true;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or LogUnavailableException
+            or LogCorruptException or LogHistoryChangedException or DataFolderException)
+        {
+            // The member's next write, or the start of the silo, reports a lasting failure of the files.
+            files.Folder.Margin.ReportFailure(failure);
+            return false;
+        }
+    }
 }

@@ -49,6 +49,8 @@ internal sealed class CheckpointReceiver(MemberFolder folder, MemberGate gate, M
         }
         catch (Exception failure) when (TransferConnection.IsTransferFailure(failure))
         {
+            // The old log may have the room that the next attempt needs.
+            folder.Files.Folder.Margin.ReportFailure(failure);
             if (!stopping.IsCancellationRequested)
                 log.TransferFailed(sender.Server, failure.Message);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Engine.Checkpoint;
@@ -17,8 +18,12 @@ internal sealed class CheckpointSender(
     MemberFolder folder, MemberGate gate, Handshakes handshakes, Func<int, IEnumerable<EnsembleServer>> addressesOf,
     MemberLogger log, CancellationToken stopping)
 {
+    // A recipient with a full disk fails each transfer. The copies for it must leave this server's disk and CPU to the clients.
+    private const int PausePerCopyTime = 9;
+
     private static readonly TimeSpan _maxRetention = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _minRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<MemberId, bool> _running = [];
@@ -35,6 +40,8 @@ internal sealed class CheckpointSender(
     {
         string? temporary = null;
         bool isSent = false;
+        var copying = new Stopwatch();
+        var retryDelay = _minRetryDelay;
         try
         {
             var files = folder.Files;
@@ -42,7 +49,9 @@ internal sealed class CheckpointSender(
             CheckpointState copied;
             using (files.Use())
             {
+                copying.Start();
                 copied = Copy(header, files.Folder, copy);
+                copying.Stop();
                 if (header.Term != 0)
                     Send(header, files.Folder, copy, copied);
             }
@@ -55,12 +64,14 @@ internal sealed class CheckpointSender(
         catch (Exception failure) when (TransferConnection.IsTransferFailure(failure))
         {
             folder.Retained.Release(header.To.Server);
+            retryDelay = new TimeSpan(
+                Math.Clamp(PausePerCopyTime * copying.Elapsed.Ticks, _minRetryDelay.Ticks, _maxRetryDelay.Ticks));
             if (!stopping.IsCancellationRequested)
                 log.TransferFailed(header.To.Server, failure.Message);
         }
         ReceivedFolder.Delete(temporary);
         if (!isSent)
-            stopping.WaitHandle.WaitOne(_retryDelay);
+            stopping.WaitHandle.WaitOne(retryDelay);
         gate.Post(member =>
         {
             _running.TryRemove(header.To, out _);

@@ -9,11 +9,21 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
     // Writes need only a majority of the disks, so their times do not reveal a slow one.
     private const long SlowMilliseconds = 1000;
 
+    // No cleanup runs while the silo loads its tree. A write that waits for so long is that of a stalled disk, so the member
+    // neither leads nor delays the others.
+    private static readonly TimeSpan _maxWaitForCleanup = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _maxRetryTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(250);
+
     private readonly object _lock = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private FolderWrite? _next;
-    private bool _isStopping;
     private (LogTail After, IReadOnlyList<LogRow> Rows)? _lastRead;
+
+    public bool IsFull => Margin.IsFull;
+
+    private DiskMargin Margin => folder.Files.Folder.Margin;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "member disk" }.Start();
 
@@ -22,7 +32,7 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
     {
         lock (_lock)
         {
-            _isStopping = true;
+            _stopping.Cancel();
             Monitor.Pulse(_lock);
         }
         return _ended.Task.WaitAsync(cancellationToken);
@@ -55,8 +65,9 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
         {
             while (Take() is { } write)
             {
+                AwaitRoom(write);
                 long began = Environment.TickCount64;
-                folder.Write(write);
+                WriteOrRetry(write);
                 if (write.Checkpoint is { } checkpoint)
                     log.CheckpointInstalled(checkpoint.Tail.LastZxid);
                 else if (Environment.TickCount64 - began is > SlowMilliseconds and var milliseconds)
@@ -71,11 +82,38 @@ internal sealed class DiskThread(MemberFolder folder, MemberGate gate, MemberLog
         _ended.SetResult();
     }
 
+    // Another program, or a quota that the file system does not report, can take the margin. A cleanup may still make room.
+    private void WriteOrRetry(FolderWrite write)
+    {
+        for (var waited = TimeSpan.Zero; ; waited += _retryDelay)
+        {
+            try
+            {
+                folder.Write(write);
+                return;
+            }
+            catch (LogUnavailableException failure) when (failure.IsDiskFull && write.Checkpoint is null && waited < _maxRetryTime)
+            {
+                Margin.ReportFailure(failure);
+                if (_stopping.Token.WaitHandle.WaitOne(_retryDelay))
+                    throw;
+            }
+            AwaitRoom(write);
+        }
+    }
+
+    // A vote and a commit position never wait, and a received checkpoint has its room already.
+    private void AwaitRoom(FolderWrite write)
+    {
+        long bytes = write.Checkpoint is null ? write.Rows.Sum(static row => (long)row.Body.Length) : 0;
+        Margin.Admit(bytes, folder.Commit, _maxWaitForCleanup, _stopping.Token);
+    }
+
     private FolderWrite? Take()
     {
         lock (_lock)
         {
-            while (_next is null && !_isStopping)
+            while (_next is null && !_stopping.IsCancellationRequested)
                 Monitor.Wait(_lock);
             (var write, _next) = (_next, null);
             return write;

@@ -11,7 +11,7 @@ internal sealed record HealthResponse(Header Header, ServerHealth Health) : Mess
 /// <summary>What only a server itself knows.</summary>
 /// <param name="DurableCommitIndex">The last row that is committed and on its disk.</param>
 /// <param name="IsServing">Whether its silo serves clients that write.</param>
-/// <param name="CanLead">Whether it also votes, has no damaged file, and its disk keeps up with the log.</param>
+/// <param name="CanLead">Whether it also votes, has no damaged file, and its disk has room and keeps up with the log.</param>
 /// <param name="Disk">The state of its disk.</param>
 /// <param name="FlushTime">See <see cref="FlushTimer.Current"/>.</param>
 /// <param name="Priority">Its <c>--leader-priority</c>.</param>

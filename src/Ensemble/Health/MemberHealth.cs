@@ -2,12 +2,13 @@ using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Engine.Log;
 using Coordination.Ensemble.Members;
+using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
 
 namespace Coordination.Ensemble.Health;
 
 /// <summary>The health of this member, and what the others have answered about theirs.</summary>
-internal sealed class MemberHealth(RaftDriver raft)
+internal sealed class MemberHealth(RaftDriver raft, IMemberDisk disk)
 {
     private readonly LagTimer _lag = new();
     private readonly Dictionary<int, (HealthResponse Response, long Time)> _responses = [];
@@ -25,7 +26,7 @@ internal sealed class MemberHealth(RaftDriver raft)
             var data = ReadData();
             // A damaged leader hands over at once.
             bool canLead = isServing && raft.Node.Membership.IsVoter(raft.Id) && raft.Flushes.State != DiskState.Stalled
-                && _lag.Ticks <= raft.LeaderTimeout && data != DataState.Damaged;
+                && _lag.Ticks <= raft.LeaderTimeout && data != DataState.Damaged && !disk.IsFull;
             return new ServerHealth(
                 raft.Node.DurableCommitIndex, isServing, canLead, raft.Flushes.State, raft.Flushes.Current, raft.Options.Priority,
                 raft.Statistics.Elections.Count, data);

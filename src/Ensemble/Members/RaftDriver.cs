@@ -16,6 +16,7 @@ internal sealed class RaftDriver
     private readonly IPeers _peers;
     private readonly WriteQueue _writes;
     private readonly PreferredLeader _preference;
+    private readonly FullLeader _fullLeader;
     // For each server, how often a connection to it was opened or lost.
     private readonly Dictionary<int, long> _connectionChanges = [];
     private long _number;
@@ -49,9 +50,10 @@ internal sealed class RaftDriver
         var (term, vote, commit, ensemble) = stored.State;
         var state = new PersistentState(Math.Max(term, Log.Last.Term), vote, commit, ensemble?.Membership ?? Membership.Empty);
         Node = new RaftNode(stored.Id, raft, state, Log);
-        Health = new MemberHealth(this);
+        Health = new MemberHealth(this, disk);
         Statistics = new MemberStatistics(this);
         _preference = new PreferredLeader(this);
+        _fullLeader = new FullLeader(this, disk);
     }
 
     public MemberOptions Options { get; }
@@ -144,6 +146,7 @@ internal sealed class RaftDriver
         Drain();
         Health.Tick();
         _preference.Tick();
+        _fullLeader.Tick();
         if (Now % Options.LeaderTimeout == 0)
             _writes.StoreCommit();
     }

@@ -7,6 +7,9 @@ namespace Coordination.Ensemble.Rows;
 /// <summary>The data folder, as a member needs it.</summary>
 internal interface IMemberDisk
 {
+    /// <inheritdoc cref="DiskMargin.IsFull"/>
+    bool IsFull => false;
+
     /// <summary>Starts a write, whose end is reported to the member. There is one at a time.</summary>
     void BeginWrite(FolderWrite write);
 

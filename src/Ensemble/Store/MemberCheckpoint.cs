@@ -20,15 +20,16 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     public ValueTask<CheckpointState> LoadAsync(ICheckpointReceiver receiver, CancellationToken cancellationToken) =>
         UseAsync(checkpoint => checkpoint.LoadAsync(receiver, cancellationToken));
 
+    // The member stores its commit position with its next write, which can be waiting for this checkpoint.
+    public async ValueTask<long> PrepareAsync(long position, CancellationToken cancellationToken)
+    {
+        await AwaitCommitAsync(position, () => files.Folder.Margin.IsUrgent, cancellationToken);
+        return _rules.CanCheckpoint(position, folder.Commit) ? position : folder.Commit;
+    }
+
     public async ValueTask<bool> AdvanceAsync(CheckpointDelta delta, CancellationToken cancellationToken)
     {
-        for (var waited = TimeSpan.Zero; !_rules.CanCheckpoint(delta.Target.Position, folder.Commit); waited += _poll)
-        {
-            if (waited > _timeout)
-                throw new LogUnavailableException("the disk does not complete the writes of the log");
-            gate.Post(static member => member.StoreCommit());
-            await Task.Delay(_poll, cancellationToken);
-        }
+        await AwaitCommitAsync(delta.Target.Position, static () => false, cancellationToken);
         return await UseAsync(checkpoint => checkpoint.AdvanceAsync(delta, cancellationToken));
     }
 
@@ -42,6 +43,17 @@ internal sealed class MemberCheckpoint(MemberGate gate, MemberFolder folder, Fol
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private async Task AwaitCommitAsync(long position, Func<bool> givesUp, CancellationToken cancellationToken)
+    {
+        for (var waited = TimeSpan.Zero; !_rules.CanCheckpoint(position, folder.Commit) && !givesUp(); waited += _poll)
+        {
+            if (waited > _timeout)
+                throw new LogUnavailableException("the disk does not complete the writes of the log");
+            gate.Post(static member => member.StoreCommit());
+            await Task.Delay(_poll, cancellationToken);
+        }
+    }
 
     private async ValueTask<T> UseAsync<T>(Func<ICheckpoint, ValueTask<T>> call)
     {

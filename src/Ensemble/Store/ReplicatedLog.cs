@@ -30,6 +30,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
 
     public ILeaderLink LeaderLink => this;
 
+    public DiskMargin Margin => files.Folder.Margin;
+
     public TimeSpan RequestTimeout =>
         TimeSpan.FromSeconds(5 * Math.Max(1, electionTimeout.TotalSeconds)) + (2 * gate.DiskAllowance);
 
@@ -72,7 +74,8 @@ internal sealed class ReplicatedLog(MemberGate gate, MemberFolder folder, Folder
     public ValueTask<bool> TrimAsync(long firstKept, CancellationToken cancellationToken)
     {
         using var usage = files.Use();
-        return Local.TrimAsync(_rules.FindFirstKept(Math.Min(firstKept, folder.Retained.First), folder.Commit), cancellationToken);
+        firstKept = Math.Min(firstKept, folder.Retained.FindFirst(Margin));
+        return Local.TrimAsync(_rules.FindFirstKept(firstKept, folder.Commit), cancellationToken);
     }
 
     public ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected)

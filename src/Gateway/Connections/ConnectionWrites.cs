@@ -102,9 +102,9 @@ internal sealed class ConnectionWrites(
             int start = _outbox.Buffer.Length;
             WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);
             // Only clients that know our extensions number their writes. Others might not expect a record after an error.
-            if (outcome.Error == ErrorCode.SystemError && write.Once.IsGiven && !pipeline.HasRoomToGrow)
+            if (outcome.Error == ErrorCode.SystemError && write.Once.IsGiven && FindShortage() is { } shortage)
             {
-                _outbox.Buffer.WriteString("the server is above its memory limit (--memory-hard-limit)");
+                _outbox.Buffer.WriteString(shortage);
                 ResponseFrame.End(_outbox.Buffer, start);
             }
             var sizes = new ResponseSizes();
@@ -146,6 +146,11 @@ internal sealed class ConnectionWrites(
         StoppingMarker.IsCreatedBy(operation) && channel.Remote is not IInProcessEndPoint
             ? StoppingMarker.WithoutProof(authentication.Caller)
             : authentication.Caller;
+
+    private string? FindShortage() =>
+        !pipeline.HasRoomToGrow ? "the server is above its memory limit (--memory-hard-limit)"
+        : !pipeline.HasRoomOnDisk ? "the disk of the server is full"
+        : null;
 
     /// <remarks>There is no audit if the audit log is disabled.</remarks>
     public sealed class Factory(

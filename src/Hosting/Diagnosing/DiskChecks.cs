@@ -9,8 +9,18 @@ internal sealed class DiskChecks(DiskSpaceMonitor disk, Checkpointer checkpointe
 {
     public IEnumerable<Finding> Find(string address)
     {
-        if (disk.Latest is not { IsLow: true } space)
+        if (disk.Latest is not { } space || !(space.IsLow || space.IsFull))
             yield break;
+        if (space.IsFull)
+        {
+            yield return Finding.Critical(
+                Causes.LowDiskSpace, $"The disk of {address} is full.",
+                $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free after a cleanup, and the silo keeps "
+                + $"{Megabytes(space.Margin)} for the next one. Creates and growing sets fail on a standalone silo, and in an "
+                + "ensemble whose leader has a full disk.",
+                "Enlarge the volume of the data folder, or delete other files or znodes. The silo then continues by itself.");
+            yield break;
+        }
         string cost = checkpointer.ShortenedReach is { } reach
             ? $"The log was trimmed early, and begins at {Utc(reach.Time)} with zxid 0x{reach.Zxid:x}. History and undo reach no "
                 + "further back, and restore --log needs a later backup."
@@ -21,6 +31,6 @@ internal sealed class DiskChecks(DiskSpaceMonitor disk, Checkpointer checkpointe
             Causes.LowDiskSpace, $"The disk of {address} is running out of space.",
             $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free; the limit is {Megabytes(space.Reserve)}. {cost}",
             "Enlarge the volume of the data folder or delete other files, and write a backup to another disk. "
-            + "A full disk fails the writes of a standalone silo, and ends a server of an ensemble.");
+            + $"Below {Megabytes(space.Margin)}, creates and growing sets fail.");
     }
 }

@@ -14,6 +14,7 @@ using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Reports;
 using Coordination.Server;
+using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 using Orleans;
@@ -77,7 +78,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         else
             await Task.Delay(_poll, cancellationToken);
         Setup.Waiting?.Invoke();
-        _store = await WaitAsync(_node.OpenStoreAsync(cancellationToken), cancellationToken);
+        _store = await WaitAsync(_node.OpenStoreAsync(new CatchUpCheckpoint().AdvanceAsync, cancellationToken), cancellationToken);
         new FoundingFile(Options.DataDir).Delete();
         await SiloStore.CheckFirstZxidAsync(_store, Options.FirstZxid, cancellationToken);
         return _store;

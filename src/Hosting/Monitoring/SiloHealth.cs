@@ -11,7 +11,7 @@ namespace Coordination.Hosting.Monitoring;
 /// <summary>The state of a silo, from which readiness, findings and metrics follow.</summary>
 internal sealed record HealthSnapshot(
     bool HasStoppedWriting, string? Obstacle, ServingMode Mode, bool IsDraining, bool IsLogUnavailable, bool IsLogWritable,
-    bool HasRoomToGrow);
+    bool HasRoomToGrow, bool HasRoomOnDisk);
 
 /// <summary>Reads the health of a silo.</summary>
 internal sealed class SiloHealth(
@@ -20,7 +20,7 @@ internal sealed class SiloHealth(
 {
     public HealthSnapshot Read() => new(
         commits.Completion.IsCompleted, modeHealth.Obstacle, serving.Mode, serving.IsDraining,
-        tracker.IsLogUnavailable(tracker.Now), log.IsWritable, pipeline.HasRoomToGrow);
+        tracker.IsLogUnavailable(tracker.Now), log.IsWritable, pipeline.HasRoomToGrow, pipeline.HasRoomOnDisk);
 
     /// <summary>Everything that degrades the silo while it fails, by name.</summary>
     public IEnumerable<BackgroundTask> ReadConditions() =>
@@ -36,6 +36,7 @@ internal sealed class SiloHealth(
         { Mode: ServingMode.None } => (false, "the lease expired or the log cannot be read; serving no clients"),
         { IsDraining: true } => (false, "draining: clients are still served; 'coordination drain --end' makes the silo ready"),
         { IsLogWritable: false } => (true, "degraded: the log cannot be written, probably because the disk is full; writes fail"),
+        { HasRoomOnDisk: false } => (true, "degraded: the disk is full; creates and growing sets can fail"),
         { HasRoomToGrow: false } => (true, "degraded: memory use is above --memory-hard-limit; creates and growing sets fail"),
         _ => (true, string.Join(
             '\n', ReadConditions().Where(static task => task.IsStuck).Select(Describe).DefaultIfEmpty("ready"))),

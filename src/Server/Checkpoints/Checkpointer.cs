@@ -9,12 +9,11 @@ namespace Coordination.Server.Checkpoints;
 
 /// <summary>Applies the log to the checkpoint, and trims rows that the checkpoint contains.</summary>
 /// <remarks>It works in small steps with pauses, so that reads and commits are not delayed. The pauses get shorter as the
-/// checkpoint falls behind, since a restart has to apply the rest of the log. It reads everything from the log, except the stored
-/// responses of sessions, which only the replica has. With a database the leader does this; another silo takes over if the
-/// checkpoint has not advanced for twice the usual time.</remarks>
+/// checkpoint falls behind, since a restart has to apply the rest of the log. With a database the leader does this; another
+/// silo takes over if the checkpoint has not advanced for twice the usual time.</remarks>
 internal sealed partial class Checkpointer(
     ILog log, ICheckpoint checkpoint, Replica replica, ClusterView cluster, CheckpointOptions options,
-    TimeProvider time, ILogger<Checkpointer> logger, BackgroundTasks? tasks = null, DiskSpaceMonitor? disk = null)
+    TimeProvider time, ILogger<Checkpointer> logger, BackgroundTasks? tasks = null, DiskSpaceMonitor? disk = null) : ILogCleaner
 {
     public const string TaskName = "checkpoint";
 
@@ -24,10 +23,7 @@ internal sealed partial class Checkpointer(
     private const int PollsPerShrink = 40;
     // A failed attempt can have read the whole checkpoint.
     private const int PollsAfterFailedShrink = 2400;
-    // Not counting created znodes. Large, because a znode that is set repeatedly costs one row per step.
-    private const int MaxRows = 8192;
-    private const int MaxSpareRows = 32 << 10;
-    private const long MaxBytes = 16 << 20;
+    private const long MaxBytes = MarginRules.MaxStepBytes;
     private const long MinRetention = 1 << 20;
     private const long NoStep = long.MinValue;
 
@@ -37,8 +33,7 @@ internal sealed partial class Checkpointer(
     private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
     private readonly CheckpointLag _allowedLag = new(options, isShared: IsInDatabase(log));
-    // The empty builder of the previous step.
-    private CheckpointBuilder? _spare;
+    private readonly CheckpointStepper _stepper = new(log, checkpoint);
     private CheckpointState? _state;
     private long _lastAdvance;
     private long _lastPosition;
@@ -52,6 +47,7 @@ internal sealed partial class Checkpointer(
     // checkpoint in a database can belong to another silo, which counts its lag.
     private long _foldedBytes = IsInDatabase(log) ? 0 : -replica.ReplayedBytes;
     private long _lastTrim;
+    private int _failures;
     private int _pollsUntilShrink = PollsPerShrink;
     // So that the first check after a start trims what the previous incarnation has left.
     private long _bytesAtTrim = -options.LogRetention;
@@ -69,6 +65,10 @@ internal sealed partial class Checkpointer(
     public HistoryReach? ShortenedReach => _shortenedReach;
 
     private bool IsDiskAlmostFull => disk?.Latest is { IsAlmostFull: true };
+
+    private bool IsUrgent => log.Margin is { IsUrgent: true };
+
+    private long MaxLagOnDisk => log.Margin?.MaxLag ?? long.MaxValue;
 
     /// <summary>How many log rows the checkpoint is behind.</summary>
     public long Lag => Volatile.Read(ref _lag);
@@ -88,21 +88,18 @@ internal sealed partial class Checkpointer(
     /// <exception cref="LogHistoryChangedException">The log no longer contains what this silo has applied.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        int failures = 0;
         _lastAdvance = _lastRowSeen = time.GetTimestamp();
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                await Polling.PauseAsync(options.PollInterval * Math.Min(1 + failures, MaxRetryPolls), time, cancellationToken);
+                var interval = options.PollInterval * Math.Min(1 + _failures, MaxRetryPolls);
+                await UnlessCleanupIsDueAsync(Polling.PauseAsync(interval, time, cancellationToken));
                 ShrinkIfDue(cancellationToken);
-                if (!await AdvanceIfDueAsync(cancellationToken))
-                    continue;
-                if (failures > 0)
-                    LogRecovered();
-                failures = 0;
-                _advance.Succeeded();
-                Volatile.Write(ref _stepStarted, NoStep);
+                if (log.Margin is { CleanupDue.IsCompleted: true } margin)
+                    await CleanUpAsync(margin, cancellationToken);
+                else if (await AdvanceIfDueAsync(cancellationToken))
+                    AdvanceSucceeded();
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
@@ -110,15 +107,65 @@ internal sealed partial class Checkpointer(
             }
             catch (LogUnavailableException e)
             {
-                // Only the first failure is logged, since each poll retries.
-                if (failures++ == 0)
-                    LogAdvanceFailed(e);
-                _advance.Failed(e);
+                AdvanceFailed(e);
             }
         }
     }
 
+    async Task<bool> ILogCleaner.TryAdvanceCheckpointAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var state = _state ??= await checkpoint.ReadStateAsync(cancellationToken);
+            replica.CheckpointedLevel = state.FormatLevel;
+            await CatchUpAsync(state, replica.Tail, isLazy: false, cancellationToken);
+            AdvanceSucceeded();
+            return true;
+        }
+        catch (LogUnavailableException e)
+        {
+            AdvanceFailed(e);
+            return false;
+        }
+    }
+
+    Task ILogCleaner.TrimAsync(long maxKept, CancellationToken cancellationToken)
+    {
+        disk?.Refresh();
+        return TrimAsync(Math.Min(Retention, maxKept), cancellationToken);
+    }
+
     private static bool IsInDatabase(ILog log) => log is { IsShared: true, LeaderLink: null };
+
+    // An append may wait for the cleanup.
+    private Task UnlessCleanupIsDueAsync(Task pause) =>
+        log.Margin is { } margin ? Task.WhenAny(pause, margin.CleanupDue).Unwrap() : pause;
+
+    private async Task CleanUpAsync(DiskMargin margin, CancellationToken cancellationToken)
+    {
+        // Otherwise each append would repeat a failing step at once.
+        if (!await margin.CleanUpAsync(this, cancellationToken))
+            await Task.Delay(options.PollInterval, time, cancellationToken);
+    }
+
+    private void AdvanceSucceeded()
+    {
+        if (_failures > 0)
+            LogRecovered();
+        _failures = 0;
+        _advance.Succeeded();
+        Volatile.Write(ref _stepStarted, NoStep);
+    }
+
+    private void AdvanceFailed(LogUnavailableException failure)
+    {
+        // Only the first failure is logged, since each poll retries.
+        if (_failures == 0)
+            LogAdvanceFailed(failure);
+        _failures++;
+        _advance.Failed(failure);
+        log.Margin?.ReportFailure(failure);
+    }
 
     private void ShrinkIfDue(CancellationToken cancellationToken)
     {
@@ -149,20 +196,20 @@ internal sealed partial class Checkpointer(
             (_lastPosition, _lastRowSeen) = (target.Position, time.GetTimestamp());
         // Before the checkpoint advances, which may fail for lack of space.
         if (Retention < _retentionAtTrim && _trim.Cause is null)
-            await TrimAsync(cancellationToken);
+            await TrimAsync(Retention, cancellationToken);
         int factor = cluster.OwnsCheckpoint ? 1 : 2;
         bool isLazy = !IsDiskAlmostFull && _allowedLag.IsLazy(target.LastZxid - state.Zxid);
         // Only rows that the checkpoint contains can be trimmed.
         long maxLag = IsDiskAlmostFull
             ? Math.Min(options.MaxLagBytes, Retention / 4)
             : _allowedLag.FindMaxBytes(cluster.OwnsCheckpoint, isLazy);
-        bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * maxLag;
+        bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * Math.Min(maxLag, MaxLagOnDisk);
         bool isQuiet = cluster.OwnsCheckpoint && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
         // After a failure, the checkpoint remains due.
         if (_advance.Cause is null && !isFarBehind && (Lag == 0 || (!isQuiet && time.GetElapsedTime(_lastAdvance) < factor * options.MaxAge)))
         {
             if (_trim.Cause is not null && time.GetElapsedTime(_lastTrim) >= MaxRetryPolls * options.PollInterval)
-                await TrimAsync(cancellationToken);
+                await TrimAsync(Retention, cancellationToken);
             return false;
         }
         if (!cluster.OwnsCheckpoint)
@@ -174,9 +221,8 @@ internal sealed partial class Checkpointer(
             if (state.Position > previous.Position || cluster.Role == SiloRole.Observer)
                 return true;
         }
-        _state = await CatchUpAsync(state, target, isLazy, cancellationToken);
-        _lastAdvance = time.GetTimestamp();
-        await TrimAsync(cancellationToken);
+        await CatchUpAsync(state, target, isLazy, cancellationToken);
+        await TrimAsync(Retention, cancellationToken);
         return true;
     }
 
@@ -212,29 +258,32 @@ internal sealed partial class Checkpointer(
         3 * Math.Min(1, 8d * grownBytes / Math.Max(1, stepBytes))
         * Math.Clamp(2 - 2d * (replica.AppliedBytes - _foldedBytes) / options.MaxThrottledLagBytes, 0, 1);
 
-    private async Task<CheckpointState> CatchUpAsync(
-        CheckpointState state, LogTail target, bool isLazy, CancellationToken cancellationToken)
+    private async Task CatchUpAsync(CheckpointState state, LogTail target, bool isLazy, CancellationToken cancellationToken)
     {
         long applied = replica.AppliedBytes;
-        while (state.Position < target.Position)
+        Interlocked.CompareExchange(ref _stepStarted, time.GetTimestamp(), NoStep);
+        long through = await checkpoint.PrepareAsync(target.Position, cancellationToken);
+        while (state.Position < through)
         {
             long started = time.GetTimestamp();
             var (appliedBefore, foldedBefore) = (replica.AppliedBytes, _foldedBytes);
             Interlocked.CompareExchange(ref _stepStarted, started, NoStep);
             long stepBytes = isLazy ? options.MaxThrottledLagBytes : MaxBytes;
-            state = await AdvanceOrFollowAsync(state, target.Position, stepBytes, cancellationToken);
+            _state = state = await AdvanceOrFollowAsync(state, through, stepBytes, cancellationToken);
             Volatile.Write(ref _stepStarted, NoStep);
             Volatile.Write(ref _position, state.Position);
             Volatile.Write(ref _lag, Math.Max(0, replica.Tail.Position - state.Position));
             double pausePerWork = PausePerWork(replica.AppliedBytes - appliedBefore, _foldedBytes - foldedBefore);
             var pause = time.GetElapsedTime(started) * pausePerWork;
             // The wait before a lazy step was its pause. One in proportion to its length would multiply the lag.
-            if (pause > TimeSpan.Zero && !IsDiskAlmostFull && !isLazy)
-                await Task.Delay(pause < _maxPause ? pause : _maxPause, time, cancellationToken);
+            if (pause > TimeSpan.Zero && !isLazy && !IsDiskAlmostFull && !IsUrgent && LagBytes < MaxLagOnDisk)
+                await UnlessCleanupIsDueAsync(Task.Delay(pause < _maxPause ? pause : _maxPause, time, cancellationToken));
             isLazy = false;
         }
-        _foldedBytes = applied;
-        return state;
+        Volatile.Write(ref _stepStarted, NoStep);
+        if (through == target.Position)
+            _foldedBytes = applied;
+        _lastAdvance = time.GetTimestamp();
     }
 
     private async Task<CheckpointState> AdvanceOrFollowAsync(
@@ -242,7 +291,10 @@ internal sealed partial class Checkpointer(
     {
         try
         {
-            return await AdvanceAsync(state, through, stepBytes, cancellationToken);
+            var step = await _stepper.AdvanceAsync(replica, state, through, stepBytes, cancellationToken);
+            _foldedBytes += step.Read;
+            _allowedLag.Stepped(step.Read, step.Written, step.IsFull);
+            return step.State;
         }
         catch (LogHistoryChangedException)
         {
@@ -254,70 +306,13 @@ internal sealed partial class Checkpointer(
         }
     }
 
-    // Never beyond the replica, which has to provide the responses for the same rows.
-    private async Task<CheckpointState> AdvanceAsync(
-        CheckpointState state, long through, long stepBytes, CancellationToken cancellationToken)
-    {
-        var builder = _spare ?? new CheckpointBuilder(state);
-        _spare = null;
-        builder.Reset(state);
-        int maxCreated = checkpoint.CreatesPerAdvance;
-        long bytes = 0;
-        bool isFull = false;
-        await foreach (var row in log.ScanAsync(new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken))
-        {
-            builder.Fold(row.Position, row.Checksum, row.Body);
-            bytes += row.Body.Length;
-            int created = builder.CreatedCount;
-            isFull = builder.RowCount - created >= MaxRows || created >= maxCreated || builder.Bytes >= MaxBytes;
-            if (row.Position >= through || isFull || bytes >= Math.Max(stepBytes, CheckpointLag.LogPerWrittenByte * builder.Bytes))
-                break;
-        }
-        _foldedBytes += bytes;
-        _allowedLag.Stepped(bytes, builder.Bytes, isFull);
-        // Read before the tail, so that the log up to the tail contains the entry that raised the level.
-        int formatLevel = ReadFormatLevel();
-        var applied = replica.Tail;
-        var delta = builder.ToDelta(
-            ReadResponses(builder.Answered, builder.Zxid), new AppliedRow(applied.Position, applied.Checksum), formatLevel);
-        if (await checkpoint.AdvanceAsync(delta, cancellationToken))
-        {
-            // One row of the log can change any number of znodes.
-            _spare = builder.RowCount <= MaxSpareRows ? builder : null;
-            builder.Reset(delta.Target);
-            return delta.Target;
-        }
-        var current = await checkpoint.ReadStateAsync(cancellationToken);
-        return current != state
-            ? current
-            : throw new LogHistoryChangedException($"the log no longer contains row {applied.Position}, which this silo applied");
-    }
-
-    private int ReadFormatLevel()
-    {
-        using (replica.Lock.EnterRead())
-            return replica.State.FormatLevel;
-    }
-
-    // Takes the lock once per session, so that writers do not wait for all of them.
-    private Dictionary<long, byte[]?> ReadResponses(IReadOnlyCollection<long> sessions, long through)
-    {
-        var responses = new Dictionary<long, byte[]?>(sessions.Count);
-        foreach (long session in sessions)
-        {
-            using (replica.Lock.EnterRead())
-                responses.Add(session, replica.State.EncodeStoredResponses(session, through));
-        }
-        return responses;
-    }
-
     // Failures do not matter to the caller: the checkpoint has advanced.
-    private async Task TrimAsync(CancellationToken cancellationToken)
+    private async Task TrimAsync(long retention, CancellationToken cancellationToken)
     {
         _lastTrim = time.GetTimestamp();
         try
         {
-            await TrimIfDueAsync(cancellationToken);
+            await TrimIfDueAsync(retention, cancellationToken);
             _trim.Succeeded();
         }
         catch (LogUnavailableException e)
@@ -325,14 +320,14 @@ internal sealed partial class Checkpointer(
             if (_trim.Cause is null)
                 LogTrimFailed(e);
             _trim.Failed(e);
+            log.Margin?.ReportFailure(e);
         }
     }
 
-    private async Task TrimIfDueAsync(CancellationToken cancellationToken)
+    private async Task TrimIfDueAsync(long retention, CancellationToken cancellationToken)
     {
         // Not each time, because the checkpoint has to be flushed to disk before the log is trimmed.
-        long retention = Retention;
-        if (replica.AppliedBytes - _bytesAtTrim < retention / 4 && retention >= _retentionAtTrim)
+        if (!IsUrgent && replica.AppliedBytes - _bytesAtTrim < retention / 4 && retention >= _retentionAtTrim)
             return;
         long applied = replica.AppliedBytes;
         long firstKept = await log.FindFirstOfLastAsync(retention, cancellationToken);
@@ -345,7 +340,7 @@ internal sealed partial class Checkpointer(
             while (await log.TrimAsync(firstKept, cancellationToken))
             {
                 // With full pauses, a fast disk would append more than is trimmed.
-                bool isLate = replica.AppliedBytes - applied > retention / 4;
+                bool isLate = IsUrgent || replica.AppliedBytes - applied > retention / 4;
                 await Task.Delay(options.TrimPause / (isLate ? 10 : 1), time, cancellationToken);
             }
             LogTrimmed(firstKept);

@@ -12,9 +12,11 @@ internal sealed partial class DiskSpaceMonitor(
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
 
+    private readonly Lock _reporting = new();
     private volatile StrongBox<DiskSpace?> _latest = new();
     private BackgroundTask? _task;
     private bool _isReported;
+    private bool _wasFull;
 
     /// <summary>The latest measurement; null if there is none.</summary>
     public DiskSpace? Latest => _latest.Value;
@@ -31,6 +33,7 @@ internal sealed partial class DiskSpaceMonitor(
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken);
     }
 
+    /// <summary>Measures now. It is thread-safe.</summary>
     public void Refresh()
     {
         try
@@ -42,8 +45,20 @@ internal sealed partial class DiskSpaceMonitor(
         {
             (_task ??= tasks.Get("measurement of the disk")).Failed(failure);
         }
-        if (Latest is not { } space)
-            return;
+        lock (_reporting)
+        {
+            if (Latest is { } space)
+                Report(space);
+        }
+    }
+
+    private void Report(in DiskSpace space)
+    {
+        if (space.IsFull && !_wasFull)
+            LogFull(space.Available >> 20, space.Margin >> 20);
+        if (!space.IsFull && _wasFull)
+            LogRoom();
+        _wasFull = space.IsFull;
         if (space.IsLow && !_isReported)
             LogLow(space.Available >> 20, space.Size >> 20);
         // With a margin, so that a disk at the limit is not reported at each measurement.
@@ -52,4 +67,11 @@ internal sealed partial class DiskSpaceMonitor(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Low disk space: {Available} of {Size} MB are free for the data folder")]
     private partial void LogLow(long available, long size);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: {Available} MB are free, and the silo needs {Margin} MB to clean "
+        + "up; rejecting creates and growing sets, unless another server leads")]
+    private partial void LogFull(long available, long margin);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The disk has room again; accepting creates and growing sets")]
+    private partial void LogRoom();
 }

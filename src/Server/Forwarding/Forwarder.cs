@@ -154,7 +154,7 @@ internal sealed partial class Forwarder(
             return false;
         foreach (byte[] message in news.Forwarded)
             _writer!.Receive(message);
-        _writer!.Advance(news.Tail, pipeline.HasRoomToGrow);
+        _writer!.Advance(news.Tail, pipeline.HasRoomToGrow && pipeline.HasRoomOnDisk);
         return _writer.IsPaused;
     }
 

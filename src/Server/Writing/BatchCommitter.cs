@@ -20,6 +20,7 @@ internal sealed partial class BatchCommitter(
     private readonly List<LogRow> _rows = [];
     // When an append last failed; 0 if the log is available.
     private long _lastFailure;
+    private bool _hadRoomOnDisk = true;
 
     /// <summary>What the last call of <see cref="TryProcessNext"/> has appended; the default if nothing.</summary>
     public CommittedBatch Committed { get; private set; }
@@ -61,6 +62,13 @@ internal sealed partial class BatchCommitter(
             return;
         }
         long started = metrics.Now;
+        committer.AwaitRoom(_batches.Sum(static batch => (long)batch.Writer.Length));
+        if (HasDiskFilled())
+        {
+            // The requests in flight could take the whole margin.
+            pipeline.Batches.Revalidate(_batches);
+            return;
+        }
         try
         {
             // Before sending an error, check that this silo has applied the whole log: another silo may have committed a write that
@@ -102,6 +110,13 @@ internal sealed partial class BatchCommitter(
         metrics.Committed(started, appendStarted, committed, requests, bytes);
         if (metrics.IsSlow(appendStarted, committed))
             LogSlow((long)Stopwatch.GetElapsedTime(appendStarted, committed).TotalMilliseconds, requests, bytes);
+    }
+
+    private bool HasDiskFilled()
+    {
+        bool hadRoom = _hadRoomOnDisk;
+        _hadRoomOnDisk = pipeline.HasRoomOnDisk;
+        return hadRoom && !_hadRoomOnDisk;
     }
 
     private void ApplyBatches()

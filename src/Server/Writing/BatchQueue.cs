@@ -37,6 +37,12 @@ internal sealed partial class BatchQueue(
     /// <summary>Wakes the thread that calls <see cref="TakeCatchUp"/>; null if there is none. It must not block.</summary>
     public Action? CatchUpRequested { get; set; }
 
+    /// <summary>The margin of the log's disk; null if the log has none.</summary>
+    public DiskMargin? Margin { get; set; }
+
+    /// <inheritdoc cref="WriteValidator.HasRoomOnDisk"/>
+    public bool HasRoomOnDisk => Margin is not { IsFull: true };
+
     /// <summary>The number of batches that wait to be committed.</summary>
     public int Count
     {
@@ -220,6 +226,7 @@ internal sealed partial class BatchQueue(
     private void Validate(ReadOnlySpan<WriteRequest> requests)
     {
         long now = time.GetUtcNow().ToUnixTimeMilliseconds();
+        validator.HasRoomOnDisk = HasRoomOnDisk;
         foreach (var request in requests)
         {
             while (!TryAdd(request, now))

@@ -32,6 +32,7 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     {
         _replica = replica;
         _pipeline = pipeline;
+        pipeline.Batches.Margin = log.Margin;
         _link = log.LeaderLink;
         _metrics = metrics;
         _terms = terms;

@@ -50,6 +50,13 @@ internal sealed partial class RowCommitter(
         }
     }
 
+    /// <summary>Waits for a cleanup if the disk has no room for an append. The member of an ensemble does that itself.</summary>
+    public void AwaitRoom(long bytes)
+    {
+        if (!log.IsShared)
+            log.Margin?.Admit(bytes, replica.Tail.Position, MaxOutage, stopping);
+    }
+
     /// <returns>False if other writers have appended rows, which are applied then.</returns>
     /// <exception cref="LogUnavailableException">The log cannot be read.</exception>
     public bool TryConfirmTail() => Append([], replica.Tail);

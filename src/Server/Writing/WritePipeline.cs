@@ -59,6 +59,10 @@ internal sealed class WritePipeline : IDisposable
         set => _validator.HasRoomToGrow = value;
     }
 
+    /// <inheritdoc cref="WriteValidator.HasRoomOnDisk"/>
+    /// <remarks>In an ensemble, only that of the leader counts.</remarks>
+    public bool HasRoomOnDisk => Batches.HasRoomOnDisk;
+
     public bool IsStopped => _gate.IsStopped;
 
     /// <summary>Waits until there is capacity for more requests.</summary>

@@ -27,7 +27,7 @@ internal sealed class CheckpointShrinker(SqliteDatabase database)
             using var copy = WithoutChange(() => CopyIfDue(cancellationToken));
             if (copy is not null)
                 database.ReplaceWith(copy, cancellationToken);
-            return WithoutChange(() => new FileInfo(database.Path).Length > ReadBytes("page_count"));
+            return WithoutChange(() => new FileInfo(database.Path).Length > FileSpace.ReadAllBytes(database));
         }
         finally
         {
@@ -51,19 +51,17 @@ internal sealed class CheckpointShrinker(SqliteDatabase database)
 
     private SqliteDatabase? CopyIfDue(CancellationToken cancellationToken)
     {
-        long free = ReadBytes("freelist_count");
-        long used = ReadBytes("page_count") - free;
+        long free = FileSpace.ReadUnusedBytes(database);
+        long used = FileSpace.ReadAllBytes(database) - free;
         if (free < Math.Max(used, MinFreeBytes))
             return null;
         // A crash can have left one.
         DeleteCopy();
-        if (DiskSpace.Measure(_folder, database.Path).Available < RoomPerUsedByte * used)
+        if (DiskSpace.Measure(_folder, logFile: null) is { IsKnown: true } space && space.Available < RoomPerUsedByte * used)
             return null;
         CheckpointFile.Copy(database.Path, CopyPath, cancellationToken);
         return SqliteDatabase.Open(CopyPath, SqliteAccess.Read, cacheKilobytes: 1024);
     }
-
-    private long ReadBytes(string pages) => long.Parse(database.QueryText($"PRAGMA {pages}")!) * SqliteDatabase.PageSize;
 
     private void DeleteCopy()
     {

@@ -90,7 +90,8 @@ internal sealed class LogAppender : IDisposable
         return isInserted || IsCommitted(rows, expected);
     }
 
-    /// <summary>Writes the rows of an ensemble's member in one transaction. After any failure the file cannot be used.</summary>
+    /// <summary>Writes the rows of an ensemble's member in one transaction. A full disk changes nothing. After any other failure,
+    /// the file cannot be used.</summary>
     /// <param name="rows">Consecutive rows. They replace all rows from the first position on.</param>
     /// <param name="previous">The row before the first one.</param>
     /// <param name="raft">The new row of the table <c>raft</c>; null to keep it.</param>
@@ -102,7 +103,7 @@ internal sealed class LogAppender : IDisposable
             Values.WithRoom(() => Commit(rows, previous, raft));
             Values.Appended(rows);
         }
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not LogUnavailableException { IsDiskFull: true })
         {
             _latch.Set(failure);
             throw;
@@ -179,6 +180,31 @@ internal sealed class LogAppender : IDisposable
         });
         Values.Release(last.Position);
         _walCheckpointer.Committed(_database.TakePagesWritten());
+    }
+
+    /// <summary>Returns the space of spare value files, of trimmed rows and of the WAL to the file system.</summary>
+    /// <param name="maxCopied">The file shrinks only if its rows have at most this many bytes.</param>
+    /// <param name="minUnused">It must also have this many unused bytes.</param>
+    /// <exception cref="LogUnavailableException">The disk has no room for that.</exception>
+    public void Shrink(long maxCopied, long minUnused)
+    {
+        Values.DeleteSpares();
+        // The rows are copied first, since the WAL can contain trimmed ones for which the file has no room.
+        try
+        {
+            Values.Write(() =>
+            {
+                long unused = FileSpace.ReadUnusedBytes(_database);
+                long used = FileSpace.ReadAllBytes(_database) - unused;
+                if (used <= maxCopied && unused >= minUnused)
+                    FileSpace.Compact(_database);
+            });
+        }
+        catch (LogUnavailableException)
+        {
+            // The next call finds an empty WAL.
+        }
+        Values.Write(() => FileSpace.TruncateWal(_database));
     }
 
     /// <inheritdoc cref="IValueFileStore.MoveValuesBack"/>

@@ -242,6 +242,24 @@ internal sealed class LogReader : IDisposable
     /// <inheritdoc cref="ILog.FindFirstOfLastAsync"/>
     public long FirstOfLast(long bytes) => Math.Max(1, FirstOfLast(ReadTail().Position, int.MaxValue, bytes));
 
+    /// <summary>Adds up the lengths of the bodies after a position.</summary>
+    public long CountBytesAfter(long position)
+    {
+        long bytes = 0;
+        _lengths.Bind(1, long.MaxValue);
+        _lengths.Bind(2, long.MaxValue);
+        try
+        {
+            while (_lengths.Step() && _lengths.Number(0) > position)
+                bytes += LengthOfCurrentBody();
+        }
+        finally
+        {
+            _lengths.Reset();
+        }
+        return bytes;
+    }
+
     /// <summary>Finds the last row to trim in one step.</summary>
     /// <param name="firstKept">The first position to keep.</param>
     /// <param name="maxRows">The maximum number of rows to trim.</param>
@@ -346,8 +364,7 @@ internal sealed class LogReader : IDisposable
         {
             while (_lengths.Step())
             {
-                long length = _lengths.Number(1);
-                bytes -= length > 0 ? length : ReferencedLength(_lengths.Number(0));
+                bytes -= LengthOfCurrentBody();
                 if (bytes < 0)
                     break;
                 first = _lengths.Number(0);
@@ -359,6 +376,8 @@ internal sealed class LogReader : IDisposable
         }
         return first;
     }
+
+    private long LengthOfCurrentBody() => _lengths.Number(1) is > 0 and var length ? length : ReferencedLength(_lengths.Number(0));
 
     private bool Step(long position)
     {

@@ -23,6 +23,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     private readonly SqliteDatabase _flusher;
     private readonly SqliteStatement _flush;
     private int _walPages;
+    private long _position;
+    private long _unusedBytes;
     private volatile bool _isLoaded;
     private volatile bool _disposed;
 
@@ -38,7 +40,9 @@ internal sealed class SqliteCheckpoint : ICheckpoint
             _reader = new CheckpointReader(_database);
             _begin = _database.Prepare("BEGIN IMMEDIATE");
             _commit = _database.Prepare("COMMIT");
-            Incarnation = _reader.ReadState().Incarnation;
+            var row = _reader.ReadState();
+            (Incarnation, _position) = (row.Incarnation, row.State.Position);
+            _unusedBytes = FileSpace.ReadUnusedBytes(_database);
             _flusher = SqliteDatabase.Open(path, SqliteAccess.WriteSynced, cacheKilobytes: 64);
             _flush = _flusher.Prepare("UPDATE state SET flushes = flushes + 1");
         }
@@ -54,6 +58,12 @@ internal sealed class SqliteCheckpoint : ICheckpoint
 
     /// <summary>The incarnation of the log that the checkpoint belongs to.</summary>
     public Guid Incarnation { get; }
+
+    /// <summary>The last row that the checkpoint contains. Reading it waits for no transaction.</summary>
+    public long Position => Volatile.Read(ref _position);
+
+    /// <inheritdoc cref="DiskSpace.UnusedInCheckpoint"/>
+    public long UnusedBytes => Volatile.Read(ref _unusedBytes);
 
     public int CreatesPerAdvance { get; private set; } = ICheckpoint.MinCreatesPerAdvance;
 
@@ -126,7 +136,10 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                 foreach (var (name, next) in delta.Counters)
                     writer.WriteCounter(name, next);
                 writer.Move(delta.Target);
+                long unused = FileSpace.ReadUnusedBytes(_database);
                 _commit.Run();
+                Volatile.Write(ref _unusedBytes, unused);
+                Volatile.Write(ref _position, delta.Target.Position);
             }
             catch (Exception failure)
             {
@@ -170,25 +183,21 @@ internal sealed class SqliteCheckpoint : ICheckpoint
         }
     }
 
-    public void Shrink(CancellationToken cancellationToken)
+    public void Shrink(CancellationToken cancellationToken) => Maintain(() =>
     {
-        lock (_writeGate)
-        {
-            ThrowIfUnusable();
-            try
-            {
-                // While a backup reads the old pages, the file keeps its length, and a later call truncates it.
-                bool isTooLong = new CheckpointShrinker(_database).Run(cancellationToken);
-                if (isTooLong)
-                    _flusher.CheckpointWal();
-            }
-            catch (LogCorruptException failure)
-            {
-                _latch.Set(failure);
-                throw;
-            }
-        }
-    }
+        // While a backup reads the old pages, the file keeps its length, and a later call truncates it.
+        bool isTooLong = new CheckpointShrinker(_database).Run(cancellationToken);
+        if (!isTooLong)
+            return;
+        Volatile.Write(ref _unusedBytes, FileSpace.ReadUnusedBytes(_database));
+        _flusher.CheckpointWal();
+    });
+
+    /// <inheritdoc cref="IFolderSpace.CopyCheckpointWal"/>
+    public void CopyWal() => Maintain(() => _flusher.CheckpointWal());
+
+    /// <inheritdoc cref="FileSpace.TruncateWal"/>
+    public void TruncateWal() => Maintain(() => FileSpace.TruncateWal(_flusher));
 
     public ValueTask DisposeAsync()
     {
@@ -274,6 +283,23 @@ internal sealed class SqliteCheckpoint : ICheckpoint
             throw;
         }
         _walPages = 0;
+    }
+
+    private void Maintain(Action change)
+    {
+        lock (_writeGate)
+        {
+            ThrowIfUnusable();
+            try
+            {
+                change();
+            }
+            catch (LogCorruptException failure)
+            {
+                _latch.Set(failure);
+                throw;
+            }
+        }
     }
 
     private void RollBack()

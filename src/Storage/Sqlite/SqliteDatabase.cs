@@ -206,14 +206,15 @@ internal sealed class SqliteDatabase : IDisposable
         if (!_open && result == NoRoomForWalIndex)
             return new LogUnavailableException($"{message}: the disk is full, or a write has failed");
         if (result == WriteFailed && sqlite3_system_errno(Handle) == QuotaExceeded)
-            return new LogUnavailableException($"{message}: the disk quota is exceeded");
+            return new LogUnavailableException($"{message}: the disk quota is exceeded") { IsDiskFull = true };
         if (IsReadError(result))
             return new LogCorruptException($"{Path} cannot be read: {doing} failed: disk I/O error") { IsReadError = true };
         if ((result & 0xff) == SQLITE_CORRUPT)
             return new LogCorruptException($"{Path} is damaged: {what}");
         return (result & 0xff) switch
         {
-            SQLITE_FULL or SQLITE_BUSY or SQLITE_LOCKED => new LogUnavailableException(message),
+            SQLITE_FULL => new LogUnavailableException(message) { IsDiskFull = true },
+            SQLITE_BUSY or SQLITE_LOCKED => new LogUnavailableException(message),
             SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM or SQLITE_NOTADB when !_open =>
                 new DataFolderException(message) { MayBeDamage = (result & 0xff) == SQLITE_NOTADB },
             SQLITE_IOERR or SQLITE_NOMEM or SQLITE_CANTOPEN or SQLITE_READONLY or SQLITE_PERM or SQLITE_PROTOCOL

@@ -52,6 +52,9 @@ internal sealed class SqliteLog : ILog, IValueFileStore
 
     public bool IsWritable => _isWritable;
 
+    /// <remarks>The <see cref="DataFolder"/> sets it.</remarks>
+    public DiskMargin? Margin { get; set; }
+
     /// <summary>Describes a damaged row that a read has met, and that is not trimmed yet; null if there is none.</summary>
     public string? Damage => _damage.Cause;
 
@@ -103,9 +106,10 @@ internal sealed class SqliteLog : ILog, IValueFileStore
                 _isWritable = true;
                 return ValueTask.FromResult(isAppended);
             }
-            catch (LogUnavailableException)
+            catch (LogUnavailableException failure)
             {
                 _isWritable = false;
+                Margin?.ReportFailure(failure);
                 throw;
             }
         }
@@ -198,6 +202,32 @@ internal sealed class SqliteLog : ILog, IValueFileStore
         finally
         {
             Return(reader);
+        }
+    }
+
+    /// <inheritdoc cref="LogReader.CountBytesAfter"/>
+    internal long CountBytesAfter(long position)
+    {
+        var reader = RentReader();
+        try
+        {
+            return reader.CountBytesAfter(position);
+        }
+        finally
+        {
+            Return(reader);
+        }
+    }
+
+    /// <inheritdoc cref="LogAppender.Shrink"/>
+    internal void Shrink(long maxCopied, long minUnused) => RunBetweenAppends(() => _appender.Shrink(maxCopied, minUnused));
+
+    internal void RunBetweenAppends(Action action)
+    {
+        lock (_appendGate)
+        {
+            ThrowIfUnusable();
+            action();
         }
     }
 

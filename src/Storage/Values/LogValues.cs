@@ -92,6 +92,9 @@ internal sealed class LogValues(SqliteDatabase database, LogReader reader, Failu
         _files?.Shrink();
     }
 
+    /// <inheritdoc cref="ValueFiles.DeleteSpares"/>
+    public bool DeleteSpares() => _files?.DeleteSpares() ?? false;
+
     /// <summary>Runs a transaction. If the disk is full, it deletes the spare files, and runs it once more.</summary>
     public void WithRoom(Action transaction)
     {
@@ -106,7 +109,7 @@ internal sealed class LogValues(SqliteDatabase database, LogReader reader, Failu
             {
                 if (database.IsInTransaction)
                     database.Execute("ROLLBACK");
-                bool hasMadeRoom = _files?.DeleteSpares() ?? false;
+                bool hasMadeRoom = DeleteSpares();
                 if (!hasMadeRoom || !isFirst)
                     throw;
             }
@@ -177,7 +180,9 @@ internal sealed class LogValues(SqliteDatabase database, LogReader reader, Failu
 
     private void DiscardStaged()
     {
-        _isSettled &= !HasStaged;
+        // That append has failed, but its commit may be in the WAL.
+        if (HasStaged)
+            _isSettled = false;
         _staged.Clear();
     }
 

@@ -126,6 +126,28 @@ public sealed class FileFaultTests(ITestOutputHelper output)
         }
     }
 
+    [SiloFact]
+    public async Task Silo_continues_if_the_margin_file_or_the_probe_fails()
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(
+            new SiloOptions { Version = References.Silo, Environment = References.ForAllRows(disk.Environment) });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        // A margin file without room causes a probe.
+        disk.FillDiskOf("*/@(margin|probe).tmp");
+        for (int i = 0; i < 20 && (await client.CreateAsync($"/{i}", new byte[500_000])).IsOk; i++)
+            Assert.False(silo.HasExited);
+        await Wait.UntilAsync(() => disk.FailedCalls.Any(static call => call.EndsWith("probe.tmp", StringComparison.Ordinal)));
+        disk.Fail(Write | Flush, "*/@(margin|probe).tmp");
+        await Wait.UntilAsync(() => disk.Hits > 0);
+        Assert.True((await client.SetDataAsync("/0", [1])).IsOk);
+
+        disk.Heal();
+
+        await Wait.UntilAsync(async () => (await client.CreateAsync("/after", [1])).IsOk);
+    }
+
     private static async Task RunAsync(SupervisedService service, Row row, int victim)
     {
         int[] all = [.. Enumerable.Range(0, service.Silos.Count)];

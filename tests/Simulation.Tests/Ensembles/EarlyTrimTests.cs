@@ -91,6 +91,16 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
     }
 
     [Fact]
+    public async Task Rows_for_a_transfer_yield_to_a_disk_without_room()
+    {
+        _folder.Retained.Keep(server: 2, position: 1, Wait.Timeout);
+        var disk = new FullDisk(_folder.Retained);
+        await disk.Margin.CleanUpAsync(disk, default);
+        Assert.Equal([1, long.MaxValue], disk.FirstKept.Distinct());
+        Assert.Equal(1, _folder.Retained.FindFirst(disk.Margin));
+    }
+
+    [Fact]
     public void Repeated_probe_does_not_read_the_disk_again()
     {
         var disk = new DiskThread(_folder, _gate, _log);
@@ -140,6 +150,44 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         await stopping.CancelAsync();
         await running;
         return await log.ReadFirstPositionAsync(default);
+    }
+
+    // Records what each trim of a cleanup must keep.
+    private sealed class FullDisk(RetainedRows retained) : IFolderSpace, ILogCleaner
+    {
+        public DiskMargin Margin => field ??= new DiskMargin(this, TimeProvider.System);
+
+        public List<long> FirstKept { get; } = [];
+
+        public long CheckpointPosition => 0;
+
+        public DiskSpace Measure() => new(200 * Megabyte, Megabyte, LogFile: 0);
+
+        public long MeasureFiles() => 0;
+
+        public long MeasureLag() => 0;
+
+        public bool CanStore(long bytes) => false;
+
+        public bool DeleteMarginFile() => false;
+
+        public void KeepMarginFile() => throw new IOException("the disk is full");
+
+        public void CopyCheckpointWal()
+        {
+        }
+
+        public void ReturnUnused(long maxCopied)
+        {
+        }
+
+        public Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) => Task.FromResult(true);
+
+        public Task TrimAsync(long maxKept, CancellationToken cancellationToken)
+        {
+            FirstKept.Add(retained.FindFirst(Margin));
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class TrimSignal : ILogger<Checkpointer>

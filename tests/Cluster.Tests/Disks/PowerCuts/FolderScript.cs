@@ -55,6 +55,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         await FillFilesAsync(2);
         await TrimAsync(isKilled: true);
         await FillFilesAsync(1);
+        await CleanUpAsync();
         if (isMember)
         {
             await TruncateAsync();
@@ -70,6 +71,17 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         await FillFilesAsync(1);
         Begin(StepKind.Stop, _state);
         await _folder.DisposeAsync();
+    }
+
+    // The next appends begin new WALs.
+    private async Task CleanUpAsync()
+    {
+        await TrimAsync(isKilled: false);
+        Begin(StepKind.Cleanup, _state);
+        _folder.Files.SqliteLog.Shrink(maxCopied: long.MaxValue, minUnused: 0);
+        ((SqliteCheckpoint)_folder.Files.Checkpoint).TruncateWal();
+        await FillFilesAsync(1);
+        await TrimAsync(isKilled: false);
     }
 
     private async Task TruncateAsync()

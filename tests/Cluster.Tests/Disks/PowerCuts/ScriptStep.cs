@@ -12,6 +12,7 @@ internal enum StepKind
     Checkpoint,
     Trim,
     Kill,
+    Cleanup,
     Transfer,
     GiveUp,
     LogRepair,

@@ -1,0 +1,40 @@
+namespace Coordination.Storage;
+
+/// <summary>The files of a data folder and their disk, as a <see cref="DiskMargin"/> needs them. It is thread-safe.</summary>
+internal interface IFolderSpace
+{
+    /// <summary>The last row that the checkpoint contains. Reading it waits for nothing.</summary>
+    long CheckpointPosition { get; }
+
+    /// <summary>Returns what the file system reports. An almost full disk first loses the margin file and the spare value
+    /// files.</summary>
+    /// <exception cref="IOException">The disk cannot be examined.</exception>
+    DiskSpace Measure();
+
+    /// <summary>Returns the length of all files.</summary>
+    /// <exception cref="IOException">The folder cannot be read.</exception>
+    long MeasureFiles();
+
+    /// <summary>Returns the bytes of the rows that the checkpoint lacks.</summary>
+    /// <exception cref="IOException">The log cannot be read.</exception>
+    long MeasureLag();
+
+    /// <summary>Writes and deletes a file, to find out whether the disk has room for it. Appends wait meanwhile.</summary>
+    bool CanStore(long bytes);
+
+    /// <summary>Creates the margin file, unless it exists. It is empty, but <see cref="MarginRules.RoomForAppend"/> is allocated
+    /// for it.</summary>
+    /// <exception cref="IOException">The disk is full, or has failed.</exception>
+    void KeepMarginFile();
+
+    /// <returns>Whether there was one.</returns>
+    bool DeleteMarginFile();
+
+    /// <summary>Copies the WAL of the checkpoint, so that the next step overwrites it.</summary>
+    void CopyCheckpointWal();
+
+    /// <summary>Returns the space of the WALs, of spare value files and of trimmed rows to the file system, as far as it
+    /// can.</summary>
+    /// <param name="maxCopied">log.db shrinks only if its rows have at most this many bytes.</param>
+    void ReturnUnused(long maxCopied);
+}
