@@ -488,7 +488,7 @@ tests:
         eval_time: 17m
         exp_samples: []
 
-  - name: Jobs fail, hang and are overdue
+  - name: Jobs fail, hang, are overdue and have invalid entries
     interval: 1m
     input_series:
       - *running
@@ -496,6 +496,8 @@ tests:
       - series: jobs_failed{job="coordination", instance="a"}
         values: 0 2x9 0x5
       - series: jobs_hanging{job="coordination", instance="a"}
+        values: 0 1x9 0x5
+      - series: jobs_invalid{job="coordination", instance="a"}
         values: 0 1x9 0x5
       - series: jobs_overdue{job="coordination", instance="a"}
         values: 0 1x9 0x5
@@ -508,6 +510,7 @@ tests:
         eval_time: 8m
         exp_samples:
           - {labels: '{alertname="CoordinationJobFailed"}', value: 1}
+          - {labels: '{alertname="CoordinationJobEntryInvalid"}', value: 1}
           - {labels: '{alertname="CoordinationJobHanging"}', value: 1}
           - {labels: '{alertname="CoordinationJobOverdue"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -335,6 +335,15 @@ groups:
           summary: "{{ $value }} recurring jobs of {{ $labels.job }} have failed in their last tick"
           description: "`coordination jobs --check` names them. Fix the cause, and use `coordination job rerun`."
 
+      - alert: CoordinationJobEntryInvalid
+        expr: max by (job) (jobs_invalid{job=~"coordination.*"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} recurring jobs of {{ $labels.job }} have an invalid entry in their configuration"
+          description: "`coordination jobs --check` and the silo's log show each entry with its cause. Correct or delete it."
+
       - alert: CoordinationJobHanging
         expr: max by (job) (jobs_hanging{job=~"coordination.*"}) > 0
         for: 5m

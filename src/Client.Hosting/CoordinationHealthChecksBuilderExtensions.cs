@@ -9,7 +9,8 @@ public static class CoordinationHealthChecksBuilderExtensions
     private const string DefaultName = "coordination";
 
     /// <summary>Adds a health check for the client of the application: healthy while the session is connected, degraded while the
-    /// connection is lost or read-only, and unhealthy without a session.</summary>
+    /// connection is lost or read-only, and unhealthy without a session. It is also degraded while jobs wait for live
+    /// configuration.</summary>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The name of the health check, which must be unique; null for <c>coordination</c>.</param>
     /// <param name="failureStatus">The status without a session; null for <see cref="HealthStatus.Unhealthy"/>. A lost connection is
@@ -22,7 +23,9 @@ public static class CoordinationHealthChecksBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new HealthCheckRegistration(
-            name ?? DefaultName, static provider => new SessionHealthCheck(provider.GetRequiredService<ICoordinationClient>()),
+            name ?? DefaultName,
+            static provider => new SessionHealthCheck(
+                provider.GetRequiredService<ICoordinationClient>(), provider.GetServices<JobSection>()),
             failureStatus, tags, timeout));
     }
 

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -14,8 +16,19 @@ internal sealed class RecurringJobService(
     : LoopService(provider)
 {
     private readonly RunLimit? _limit = hostOptions?.Value.MaxRunningJobs is { } places ? new RunLimit(places) : null;
+    private readonly ConcurrentQueue<JobParent> _parents = new();
 
-    internal SchedulingLog Log => new(logger);
+    internal SchedulingLog Log { get; } = new(logger);
+
+    internal ICoordinationClient Client => client;
+
+    internal TimeProvider Time => ApplicationClock.Of(Services);
+
+    /// <summary>The paths of the jobs that the application registers in its code.</summary>
+    internal IEnumerable<string> RegisteredPaths => jobs.Keys;
+
+    /// <summary>The jobs that this instance runs for entries of its configuration.</summary>
+    internal IEnumerable<RunningDefinition> ConfiguredJobs => _parents.SelectMany(static parent => parent.ListJobs());
 
     protected override IEnumerable<Func<CancellationToken, CancellationToken, Task>> Loops
     {
@@ -26,26 +39,27 @@ internal sealed class RecurringJobService(
                 yield return (stop, cancel) => Create(path, job, CancellationToken.None)
                     .RunAsync((tick, token) => WorkAsync(job.Type, null, tick, token), stop, cancel);
             }
-            if (sections.Any())
-                yield return (stop, cancel) => new JobSectionLoop(this, [.. sections], stop, cancel).RunAsync();
+            foreach (var siblings in sections.GroupBy(static section => section.Parent))
+                yield return (stop, cancel) => FollowAsync(new JobParent(this, [.. siblings], stop, cancel));
         }
     }
 
-    internal bool IsRegistered(string path) => jobs.ContainsKey(path);
+    internal DistributedJob Create(string path, RecurringJobRegistration job, CancellationToken replaced, string? version = null) =>
+        new(client, path, job.Schedule, Complete(job.Options)) { Limit = _limit, Replaced = replaced, EntryVersion = version };
 
-    internal DistributedJob Create(string path, RecurringJobRegistration job, CancellationToken replaced) =>
-        new(client, path, job.Schedule, Complete(job.Options)) { Limit = _limit, Replaced = replaced };
-
-    internal Task RecordRemovalAsync(string path, CancellationToken cancellationToken) =>
-        Attempts.RunAsync(client, () => JobRemoval.RecordAsync(client, path, cancellationToken), cancellationToken);
-
-    internal Task WorkAsync(Type type, JobEntry? entry, JobTick tick, CancellationToken cancellationToken) => InScopeAsync(scope =>
+    internal Task WorkAsync(Type type, ConfiguredJob? entry, JobTick tick, CancellationToken token) => InScopeAsync(scope =>
     {
         if (entry is not null)
-            scope.GetRequiredService<ConfiguredJobScope>().Job = entry.ToJob();
-        return ((IRecurringJob)scope.GetRequiredService(type)).RunAsync(tick, cancellationToken);
+            scope.GetRequiredService<ConfiguredJobScope>().Job = entry;
+        return ((IRecurringJob)scope.GetRequiredService(type)).RunAsync(tick, token);
     });
 
+    private Task FollowAsync(JobParent parent)
+    {
+        _parents.Enqueue(parent);
+        return new JobSectionLoop(parent, Services.GetService<IConfiguration>()).RunAsync();
+    }
+
     private DistributedJobOptions Complete(DistributedJobOptions options) =>
-        options with { Logger = options.Logger ?? logger, TimeProvider = options.TimeProvider ?? ApplicationClock.Of(Services) };
+        options with { Logger = options.Logger ?? logger, TimeProvider = options.TimeProvider ?? Time };
 }

@@ -45,7 +45,8 @@ public static class RecurringJobServiceCollectionExtensions
     }
 
     /// <summary>Adds a job for each entry of a section, and follows its changes. Running work finishes. An invalid entry is
-    /// logged, and its job keeps its last valid settings.</summary>
+    /// logged and shown in its job's status, and the job keeps its last valid settings. The jobs start when each live provider of
+    /// the section has loaded.</summary>
     /// <typeparam name="TJob">The work. It is a scoped service, and can receive its <see cref="ConfiguredJob"/>.</typeparam>
     /// <param name="services">The services.</param>
     /// <param name="section">The entries by name. Each has the key <c>Cron</c>, and can have those of

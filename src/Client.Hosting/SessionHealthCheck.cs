@@ -3,7 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Coordination.Client.Hosting;
 
 /// <summary>Reports the state of a client's session, without a request to the servers.</summary>
-internal sealed class SessionHealthCheck(ICoordinationClient client) : IHealthCheck
+/// <param name="client">The client.</param>
+/// <param name="sections">The sections whose jobs use that client; null for none.</param>
+internal sealed class SessionHealthCheck(ICoordinationClient client, IEnumerable<JobSection>? sections = null) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -17,6 +19,14 @@ internal sealed class SessionHealthCheck(ICoordinationClient client) : IHealthCh
         var status = client.State == SessionState.Connected ? HealthStatus.Healthy
             : isDegraded && failure < HealthStatus.Degraded ? HealthStatus.Degraded
             : failure;
+        foreach (var section in sections ?? [])
+        {
+            if (LiveSection.MissingIn(LiveSection.Of(section.Entries)) is not { } missing)
+                continue;
+            description += $". The jobs of {section.Description} wait for {missing}";
+            if (status == HealthStatus.Healthy && failure != HealthStatus.Healthy)
+                status = HealthStatus.Degraded;
+        }
         return Task.FromResult(new HealthCheckResult(status, description));
     }
 }

@@ -7,7 +7,7 @@ namespace Coordination.Client.Hosting;
 /// <param name="settings">The values of the entry.</param>
 public sealed class ConfiguredJob(string name, IConfiguration settings)
 {
-    /// <summary>The key of the entry, which is the name of the job.</summary>
+    /// <summary>The name of the job's znode. It is the key of the entry, as that was spelled when the job was created.</summary>
     public string Name { get; } = name ?? throw new ArgumentNullException(nameof(name));
 
     /// <summary>The schedule, the options and the application's own parameters, as they were when the attempt began.</summary>

@@ -48,7 +48,10 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
     internal void AddHealthCheck(IServiceCollection services, string? key = null)
     {
         string name = key is null ? HealthCheck : $"{HealthCheck}_{key}";
-        var own = new HealthCheckRegistration(name, provider => new SessionHealthCheck(ClientOf(provider, key)), null, null);
+        var own = new HealthCheckRegistration(
+            name,
+            provider => new SessionHealthCheck(ClientOf(provider, key), key is null ? provider.GetServices<JobSection>() : null),
+            null, null);
         services.AddHealthChecks();
         services.Configure<HealthCheckServiceOptions>(options => options.Registrations.Add(own));
         services.PostConfigure<HealthCheckServiceOptions>(options =>

@@ -12,8 +12,16 @@ internal sealed record LiveSection(CoordinationConfigurationProvider Provider, s
     [ThreadStatic]
     private static List<LiveSection>? s_found;
 
-    /// <summary>What the section lacks; null if the provider has read it.</summary>
-    internal string? Missing => MissingIn(Provider.Snapshot);
+    private string? Missing => Provider.Snapshot.Unreadable switch
+    {
+        null => $"the first load of the configuration at {Provider.Path}",
+        var keys when keys.Any(Hides) => $"the permission to read the configuration at {Provider.Path}",
+        _ => null,
+    };
+
+    /// <summary>What any of the live providers of a section lacks; null if all have read it.</summary>
+    internal static string? MissingIn(IEnumerable<LiveSection> parts) =>
+        parts.Select(static part => part.Missing).OfType<string>().FirstOrDefault();
 
     /// <summary>Finds the live providers of a section, also in a chained configuration.</summary>
     /// <remarks>A section does not reveal its providers, but it asks each of them for a key that none has.</remarks>
@@ -38,11 +46,6 @@ internal sealed record LiveSection(CoordinationConfigurationProvider Provider, s
         if (s_found is { } found && key.EndsWith(UnusedKey, StringComparison.Ordinal))
             found.Add(new LiveSection(provider, key[..^UnusedKey.Length]));
     }
-
-    internal string? MissingIn(SettingsSnapshot snapshot) =>
-        snapshot.Unreadable is null ? $"the first load of the configuration at {Provider.Path}"
-        : snapshot.Unreadable.Any(Hides) ? $"the permission to read the configuration at {Provider.Path}"
-        : null;
 
     private bool Hides(string key) =>
         key is "" || Prefix.StartsWith(key + ConfigurationPath.KeyDelimiter, StringComparison.OrdinalIgnoreCase);

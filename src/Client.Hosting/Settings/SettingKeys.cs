@@ -26,7 +26,12 @@ internal sealed class SettingKeys(string root)
     internal void Set(string key, string? value)
     {
         lock (_gate)
-            _current = new SettingsSnapshot(_current.Values.SetItem(key, value), _current.Unreadable, _current.Change.Append([key]));
+        {
+            _current = new SettingsSnapshot(_current.Values.SetItem(key, value), _current.Unreadable, _current.Change.Append([key]))
+            {
+                Ambiguous = _current.Ambiguous,
+            };
+        }
     }
 
     /// <summary>Shows the values of some znodes at once. Null removes a value.</summary>
@@ -41,6 +46,7 @@ internal sealed class SettingKeys(string root)
             if (changes.Count == 0 && _current.Unreadable is { } earlier && earlier.SequenceEqual(hidden))
                 return false;
             var values = _current.Values.ToBuilder();
+            var ambiguous = _current.Ambiguous;
             foreach (var (path, text) in changes)
             {
                 string key = KeyOf(path);
@@ -48,8 +54,13 @@ internal sealed class SettingKeys(string root)
                 values.Remove(key);
                 if (_znodes.TryGetValue(key, out var znodes))
                     values[znodes.Select(znode => KeyOf(znode.Path)).Min(StringComparer.Ordinal)!] = znodes[^1].Value;
+                bool isAmbiguous = znodes?.Exists(znode => znode.Value != znodes[0].Value) == true;
+                ambiguous = isAmbiguous ? ambiguous.Add(key) : ambiguous.Remove(key);
             }
-            _current = new SettingsSnapshot(values.ToImmutable(), hidden, _current.Change.Append([.. changes.Keys.Select(KeyOf)]));
+            _current = new SettingsSnapshot(values.ToImmutable(), hidden, _current.Change.Append([.. changes.Keys.Select(KeyOf)]))
+            {
+                Ambiguous = ambiguous,
+            };
             return true;
         }
     }

@@ -16,6 +16,10 @@ internal sealed class SettingsSnapshot(ImmutableDictionary<string, string?> valu
 
     internal SettingsChange Change => change;
 
+    /// <summary>The keys that several znodes have, with different values. Which one wins depends on the order of the
+    /// reads.</summary>
+    internal ImmutableHashSet<string> Ambiguous { get; init; } = ImmutableHashSet.Create<string>(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>The names after each prefix. Binding lists each section, so a search of all keys would be quadratic.</summary>
     internal Lazy<ILookup<string, string>> Children { get; } = new(() => values.Keys.SelectMany(Split)
         .ToLookup(static part => part.Prefix, static part => part.Name, StringComparer.OrdinalIgnoreCase));

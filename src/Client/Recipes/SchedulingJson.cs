@@ -13,6 +13,8 @@ namespace Coordination.Client.Recipes;
 [JsonSerializable(typeof(JobControl))]
 [JsonSerializable(typeof(JobResult))]
 [JsonSerializable(typeof(TickRecord))]
+[JsonSerializable(typeof(JobOwner))]
+[JsonSerializable(typeof(EntryProblem))]
 [JsonSerializable(typeof(DeadLetterCause))]
 [JsonSerializable(typeof(PartitionAssignment))]
 [JsonSerializable(typeof(MemberData))]

@@ -112,4 +112,26 @@ internal sealed partial class SchedulingLog(ILogger? logger)
         45, LogLevel.Warning,
         "Job {Path}: dropped the ticks from {From:u} until {Until:u}, because {Reason}. Their dependents wait for an operator")]
     internal partial void TicksDropped(string path, DateTimeOffset from, DateTimeOffset until, string reason);
+
+    [LoggerMessage(60, LogLevel.Warning, "The jobs of {Sections} wait for {Awaited}")]
+    internal partial void JobsWait(string sections, string awaited);
+
+    [LoggerMessage(61, LogLevel.Information, "The configuration is complete, so the jobs of {Sections} follow it")]
+    internal partial void JobsContinue(string sections);
+
+    [LoggerMessage(
+        62, LogLevel.Warning,
+        "{Provider} {Failure}. Its jobs keep their settings; to remove them, save a valid source without their entries")]
+    internal partial void JobSourceFailed(string provider, string failure);
+
+    [LoggerMessage(63, LogLevel.Warning, "The job {Entry} may not do what its author expects: {Warning}")]
+    internal partial void JobEntryIsDoubtful(string entry, string warning);
+
+    [LoggerMessage(64, LogLevel.Warning, "Job {Path}: cannot record the {Subject} of its entry. {Reason}")]
+    internal partial void JobEntryNotRecorded(string path, string subject, string reason);
+
+    [LoggerMessage(
+        65, LogLevel.Warning,
+        "Job {Path}: its entry has returned, but the job is still paused. `coordination job resume` ends the pause")]
+    internal partial void JobReturnsPaused(string path);
 }

@@ -11,14 +11,16 @@ using static Coordination.Hosting.Monitoring.Metric;
 
 namespace Coordination.Hosting.Monitoring;
 
-/// <summary>Counts and logs the recurring jobs that have failed, hang or are overdue. If no instance of a job runs, only a server
-/// can notice that.</summary>
+/// <summary>Counts and logs the recurring jobs that have failed, hang, are overdue or have an invalid entry. If no instance of a
+/// job runs, only a server can notice that it is overdue.</summary>
 internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks, TimeProvider time, ILogger<JobMonitor> logger)
     : IMetricSource, IChecks
 {
     private const string Failed = "has failed", Hanging = "hangs", Overdue = "is overdue", Damaged = "has a damaged znode";
+    private const string Invalid = "has the invalid entry";
 
     private static readonly byte[] _recordName = Encoding.UTF8.GetBytes(JobZnodes.RecordName);
+    private static readonly byte[] _problemPrefix = Encoding.UTF8.GetBytes(EntryProblem.NamePrefix);
 
     private readonly BackgroundTask _task = tasks.Get("job monitor");
     private HashSet<(string Path, string Problem)> _logged = [];
@@ -27,7 +29,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
     public IEnumerable<Metric> ReadMetrics() =>
     [
         Gauge("jobs_failed", Count(Failed) + Count(Damaged)), Gauge("jobs_hanging", Count(Hanging)),
-        Gauge("jobs_overdue", Count(Overdue)),
+        Gauge("jobs_overdue", Count(Overdue)), Gauge("jobs_invalid", Count(Invalid)),
     ];
 
     // Any client can read the findings, so they name no path.
@@ -35,7 +37,8 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
     [
         Finding.Warning(
             Causes.Jobs, "Recurring jobs need attention.",
-            $"Failed: {Count(Failed)}, hanging: {Count(Hanging)}, overdue: {Count(Overdue)}, damaged: {Count(Damaged)}.",
+            $"Failed: {Count(Failed)}, hanging: {Count(Hanging)}, overdue: {Count(Overdue)}, damaged: {Count(Damaged)}, "
+            + $"with an invalid entry: {Count(Invalid)}.",
             "`coordination jobs --check` shows their states, and the silo's log names damaged ones. Pause a job that you no "
             + "longer run."),
     ];
@@ -54,7 +57,7 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
     {
         _counts = counts;
         foreach (var (path, problem) in log.TakeNew())
-            LogProblem(logger, Printable.Line(path), problem);
+            LogProblem(logger, Printable.Line(path), Printable.Line(problem));
         _logged = log.Logged;
         int unlogged = counts.Values.Sum() - _logged.Count;
         if (unlogged > 0)
@@ -105,6 +108,15 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
         return problems;
     }
 
+    private EntryProblem? ReadProblem(string path)
+    {
+        Client.Znode? znode;
+        replica.Lock.YieldToWriter();
+        using (replica.Lock.EnterRead())
+            znode = Read(path);
+        return znode is { Stat.EphemeralOwner: not 0 } found ? EntryProblem.TryParse(found.Data.Span) : null;
+    }
+
     private Client.Znode? Read(string path) =>
         replica.State.Tree.Find(Encoding.UTF8.GetBytes(path)) is { } node ? new Client.Znode(node.ShareData(), node.Stat) : null;
 
@@ -114,14 +126,16 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
     [LoggerMessage(Level = LogLevel.Warning, Message = "Job {Path} {Problem}; `coordination jobs` shows its state")]
     private static partial void LogProblem(ILogger logger, string path, string problem);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more jobs have failed, hang or are overdue")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more jobs have failed, hang, are overdue or have an invalid entry")]
     private static partial void LogMore(ILogger logger, int count);
 
     private sealed class Check(JobMonitor monitor) : ITreeCheck
     {
         private readonly Queue<string> _found = new();
+        private readonly Queue<string> _problems = new();
         private readonly Dictionary<string, int> _counts = [];
         private readonly ProblemLog _log = new(monitor._logged);
+        private string? _lastInvalid;
 
         public int Visit(ReadOnlySpan<byte> parent, Znode node)
         {
@@ -130,6 +144,8 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
             int bytes = parent.Length + node.Name.Length + node.Data.Length;
             if (LooksLikeJob(node.Data))
                 _found.Enqueue($"{Encoding.UTF8.GetString(parent)}/{Encoding.UTF8.GetString(node.Name)}");
+            else if (node.Name.StartsWith(_problemPrefix))
+                _problems.Enqueue($"{Encoding.UTF8.GetString(parent)}/{Encoding.UTF8.GetString(node.Name)}");
             if (parent.IsEmpty || !node.Name.SequenceEqual(_recordName))
                 return bytes;
             // A record reveals a job whose state is overwritten.
@@ -152,6 +168,12 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
                 // A job can have megabytes of JSON.
                 await Task.Yield();
             }
+            while (_problems.TryDequeue(out string? path))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                CountInvalid(path);
+                await Task.Yield();
+            }
         }
 
         public Task FinishAsync()
@@ -161,5 +183,16 @@ internal sealed partial class JobMonitor(Replica replica, BackgroundTasks tasks,
         }
 
         public void Fail(Exception failure) => monitor.Fail(failure);
+
+        // The problems of one job are neighbours in the walk.
+        private void CountInvalid(string path)
+        {
+            string job = path[..path.LastIndexOf('/')];
+            if (job == _lastInvalid || monitor.ReadProblem(path) is not { Error: { } error } problem)
+                return;
+            _lastInvalid = job;
+            _counts[Invalid] = _counts.GetValueOrDefault(Invalid) + 1;
+            _log.Add(job, $"{Invalid} {problem.Entry}: {error}");
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Coordination.Client.Recipes;
 
 namespace Coordination.Inspection.Scheduling;
@@ -8,10 +7,6 @@ internal static class JobDates
 {
     private const string Local = " local";
 
-    // All offsets of zones are multiples of it.
-    private static readonly TimeSpan s_step = TimeSpan.FromMinutes(15);
-    private static readonly TimeSpan s_maxOffset = TimeSpan.FromHours(14);
-
     /// <returns>The first and the last millisecond of the day; null if the text is not a date.</returns>
     /// <exception cref="InvalidOperationException">This machine lacks the job's zone.</exception>
     public static (DateTimeOffset First, DateTimeOffset Last)? DayOf(string text, DistributedJobStatus job, TimeZoneInfo? localZone)
@@ -20,22 +15,13 @@ internal static class JobDates
         var zone = text.EndsWith(Local, StringComparison.Ordinal) ? localZone : null;
         if (zone is not null)
             text = text[..^Local.Length];
-        bool isDate = DateTime.TryParseExact(text, "yyyy-M-d", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day);
+        bool isDate = JobDays.TryParse(text, out var day);
         if (isDate ? day.Year is 1 or 9999 : text is not ("today" or "yesterday"))
             return null;
         zone ??= ZoneOf(job);
         if (!isDate)
             day = TimeZoneInfo.ConvertTime(DateTimeOffset.UtcNow, zone).Date.AddDays(text == "today" ? 0 : -1);
-        return (StartOf(day, zone), StartOf(day.AddDays(1), zone) - JobSchedule.Precision);
-    }
-
-    // A change of the clock can skip or repeat midnight.
-    private static DateTimeOffset StartOf(DateTime day, TimeZoneInfo zone)
-    {
-        var time = new DateTimeOffset(day, TimeSpan.Zero) - s_maxOffset;
-        while (time.UtcDateTime + zone.GetUtcOffset(time) < day)
-            time += s_step;
-        return time;
+        return JobDays.BoundsOf(day, zone);
     }
 
     // Released instances record no zone, but the description of a cron schedule ends with it.

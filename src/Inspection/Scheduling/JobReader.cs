@@ -19,7 +19,9 @@ internal static class JobReader
             if (IsPart(znode) && found.TryGetValue(Paths.Parent(znode.Path)!, out var parent) && parent.TryAdd(znode))
                 continue;
             if (JobState.TryParse(znode.Data.Span) is { } state)
-                found[znode.Path] = new FoundJob(znode, state);
+                found[znode.Path] = new FoundJob(znode.Path, new Znode(znode.Data, znode.Stat.GetValueOrDefault()), state);
+            else if (IsProblem(znode) && EntryProblem.TryParse(znode.Data.Span) is { } problem)
+                await AddProblemAsync(client, found, Paths.Parent(znode.Path)!, problem, cancellationToken);
         }
         return await ReadAhead.SelectAsync(found.Values, job => ReadStatusAsync(client, job, cancellationToken))
             .Select(static read => read.Result).ToListAsync(cancellationToken);
@@ -28,28 +30,42 @@ internal static class JobReader
     /// <summary>Whether a znode has the name of a job's control or record.</summary>
     public static bool IsPart(TreeZnode znode) => znode.Name is JobZnodes.ControlName or JobZnodes.RecordName;
 
+    /// <summary>Whether a znode can be the report of an instance about a job's entry.</summary>
+    public static bool IsProblem(TreeZnode znode) => EntryProblem.IsName(znode.Name) && znode.Stat is { EphemeralOwner: not 0 };
+
+    // The job of an entry that was never valid has no data.
+    private static async Task AddProblemAsync(
+        ICoordinationClient client, OrderedDictionary<string, FoundJob> found, string path, EntryProblem problem,
+        CancellationToken cancellationToken)
+    {
+        if (!found.ContainsKey(path) && await PermittedReads.DataAsync(client, path, cancellationToken) is { Data.IsEmpty: true })
+            found[path] = new FoundJob(path, default, null);
+        if (found.GetValueOrDefault(path) is { Problems.Count: < EntryProblem.MaxPerJob } job)
+            job.Problems.Add(problem);
+    }
+
     private static async Task<DistributedJobStatus> ReadStatusAsync(
         ICoordinationClient client, FoundJob found, CancellationToken cancellationToken)
     {
-        var (job, state) = found;
-        var claims = state.Running.Count == 0 ? null : await ReadClaimsAsync(client, job, cancellationToken);
+        var running = found.State?.Running ?? [];
+        var claims = running.Count == 0 ? null : await ReadClaimsAsync(client, found, cancellationToken);
         var snapshot = new JobSnapshot(
-            state, new Znode(job.Data, job.Stat.GetValueOrDefault()), found.Control,
-            claims ?? [.. state.Running.Select(static entry => entry.Claim).OfType<string>()])
+            found.State, found.Znode, found.Control, claims ?? [.. running.Select(static entry => entry.Claim).OfType<string>()])
         {
             Record = found.Record ?? TickRecord.Empty,
+            Problems = found.Problems,
         };
-        return JobEvaluator.StatusOf(job.Path, snapshot, DateTimeOffset.UtcNow);
+        return JobEvaluator.StatusOf(found.Path, snapshot, DateTimeOffset.UtcNow);
     }
 
     // Null if the job or its ACL has changed since its data was read. The claim of a tick that has just ended would look lost.
     private static async Task<IReadOnlyList<string>?> ReadClaimsAsync(
-        ICoordinationClient client, TreeZnode job, CancellationToken cancellationToken)
+        ICoordinationClient client, FoundJob job, CancellationToken cancellationToken)
     {
         try
         {
             var children = await client.GetChildrenAsync(job.Path, cancellationToken);
-            return children.Stat.Mzxid == job.Stat?.Mzxid ? children.Names : null;
+            return children.Stat.Mzxid == job.Znode.Stat.Mzxid ? children.Names : null;
         }
         catch (CoordinationException exception) when (exception is NoNodeException or AccessDeniedException)
         {
@@ -57,8 +73,10 @@ internal static class JobReader
         }
     }
 
-    private sealed record FoundJob(TreeZnode Znode, JobState State)
+    private sealed record FoundJob(string Path, Znode Znode, JobState? State)
     {
+        public List<EntryProblem> Problems { get; } = [];
+
         public JobControl? Control { get; private set; }
 
         public TickRecord? Record { get; private set; }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Client.Recipes;
 using Coordination.Inspection.Trees;
+using Coordination.Protocol;
 
 namespace Coordination.Inspection.Scheduling;
 
@@ -20,11 +21,8 @@ internal static class SchedulingZnodes
         long bytes = 0;
         await foreach (var znode in tree.WithCancellation(cancellationToken))
         {
-            if (znode.Stat is not { EphemeralOwner: 0 } stat || (stat.DataLength < MinDataLength && !JobReader.IsPart(znode))
-                || ResultName.TryParse(znode.Name) is not null)
-            {
+            if (znode.Stat is not { } stat || !(JobReader.IsProblem(znode) || MayBeState(znode, stat)))
                 continue;
-            }
             reads.Add(ReadAsync(client, znode, cancellationToken));
             bytes += stat.DataLength;
             if (reads.Count < ReadAhead.MaxInFlight && bytes < MaxBytesInFlight)
@@ -38,11 +36,15 @@ internal static class SchedulingZnodes
             yield return found;
     }
 
+    private static bool MayBeState(TreeZnode znode, Stat stat) => stat.EphemeralOwner == 0
+        && (stat.DataLength >= MinDataLength || JobReader.IsPart(znode)) && ResultName.TryParse(znode.Name) is null;
+
     // Parsing would cost an exception for the JSON of every other application.
     private static async Task<TreeZnode?> ReadAsync(
         ICoordinationClient client, TreeZnode znode, CancellationToken cancellationToken) =>
         await PermittedReads.DataAsync(client, znode.Path, cancellationToken) is { } read
-        && (JobReader.IsPart(znode) || read.Data.Span.IndexOf("\"job\""u8) >= 0 || read.Data.Span.IndexOf("\"partitions\""u8) >= 0)
+        && (JobReader.IsPart(znode) || JobReader.IsProblem(znode)
+            || read.Data.Span.IndexOf("\"job\""u8) >= 0 || read.Data.Span.IndexOf("\"partitions\""u8) >= 0)
             ? znode with { Stat = read.Stat, Data = read.Data }
             : null;
 }

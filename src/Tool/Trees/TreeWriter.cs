@@ -102,7 +102,8 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
     {
         string name = change.Path[(change.Path.LastIndexOf('/') + 1)..];
         return change is { Before: { } before, Stat.NumChildren: 0, After.HasChildren: false }
-            && (name is JobZnodes.ControlName or JobZnodes.RecordName || ResultName.TryParse(name) is not null)
+            && (name is JobZnodes.ControlName or JobZnodes.RecordName or JobZnodes.OwnerName
+                || ResultName.TryParse(name) is not null)
             && before.Acl.All(static entry => entry.Permissions == Permissions.Read);
     }
 

@@ -71,6 +71,7 @@ public sealed record JobNode(string Path, DistributedJobStatus? Status)
     internal string State => Status switch
     {
         null => "not found",
+        { EntryErrors.Count: > 0 } => "invalid",
         { IsPaused: true } => "paused",
         { IsOverdue: true } => "overdue",
         _ when Status.Running.Any(static run => run.Owner is not null) => "running",

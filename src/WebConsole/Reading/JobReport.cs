@@ -11,7 +11,8 @@ public sealed record PartitionList(string Path, IReadOnlyList<PartitionInfo> Par
 public sealed record PartitionInfo(
     int Partition, string? Owner, string? Token, string? Assigned, IReadOnlyList<string> Standbys, bool IsOwnerHidden);
 
-/// <summary>The jobs and the groups of partitions in a subtree. Jobs that need attention come first.</summary>
+/// <summary>The jobs and the groups of partitions in a subtree. Jobs that need attention come first, and removed
+/// ones last.</summary>
 public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionList> Groups, IReadOnlyList<string> Notes)
 {
     private const int MaxJobs = 200;
@@ -45,7 +46,7 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
             notes.Add($"Only {groups.Count} of {foundGroups:N0} groups of partitions are shown. Choose a path to see others.");
         var lists = partitions.GroupBy(static partition => partition.Group)
             .Select(static group => new PartitionList(group.Key, [.. group.Select(Describe)]));
-        return (new JobReport([], [.. lists], notes), [.. jobs.OrderByDescending(static job => Job.Of(job).NeedsAttention)]);
+        return (new JobReport([], [.. lists], notes), [.. jobs.OrderBy(RankOf)]);
 
         TreeZnode CollectGroup(TreeZnode znode)
         {
@@ -59,6 +60,9 @@ public sealed record JobReport(IReadOnlyList<Job> Jobs, IReadOnlyList<PartitionL
             return znode;
         }
     }
+
+    private static int RankOf(DistributedJobStatus job) =>
+        job.EntryErrors.Count > 0 ? 0 : job.IsRemoved ? 2 : Job.Of(job).NeedsAttention ? 0 : 1;
 
     private static PartitionInfo Describe(PartitionStatus partition) => new(
         partition.Index, partition.Owner, partition.FencingToken is { } token ? Ids.Format(token) : null, partition.Assigned,

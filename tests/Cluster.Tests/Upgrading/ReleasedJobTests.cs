@@ -2,7 +2,11 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.Loader;
 using Coordination.Client;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Instance = System.Func<
     string, System.Func<System.DateTimeOffset, long, System.Threading.Tasks.Task>, System.Threading.CancellationToken,
     System.Threading.Tasks.Task>;
@@ -67,6 +71,47 @@ public sealed class ReleasedJobTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
     }
 
+    [Fact]
+    public async Task Released_instance_shares_a_job_from_configuration_and_outlasts_its_removal()
+    {
+        var released = Load(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions());
+        await using var client = await CoordinationClient.ConnectAsync(
+            new CoordinationClientOptions { ConnectionString = silo.HostAndPort, SessionTimeout = TimeSpan.FromSeconds(40) });
+        var runs = new ConcurrentQueue<(DateTimeOffset Tick, bool IsReleased)>();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        using var entries = new ConfigurationManager();
+        entries.AddInMemoryCollection([new("job:Cron", $"@every {JobInstance.Interval}ms"), new("job:Enabled", "true")]);
+        builder.Services.AddSingleton(runs).AddCoordination(client)
+            .AddRecurringJobs<RecordTick>(entries, new() { MissedTicks = MissedTickPolicy.RunAll, KeptResults = 10_000 }, "/jobs");
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(() => !runs.IsEmpty);
+        using var stop = new CancellationTokenSource();
+        var running = released($"{silo.HostAndPort}/jobs", RecordAsync, stop.Token);
+        await Wait.UntilAsync(() => runs.SkipWhile(static run => !run.IsReleased).CountBy(static run => run.IsReleased)
+            .Count(static owner => owner.Value >= 5) == 2);
+        var job = new DistributedJobController(client, "/jobs/job");
+        await Wait.UntilAsync(async () => (await job.GetStatusAsync()).EntryWarnings.Count == 1);
+        Assert.NotNull(await client.ExistsAsync("/jobs/job/entry-section"));
+
+        entries.Sources.Clear();
+        await Wait.UntilAsync(async () => (await job.GetStatusAsync()).EntryWarnings.Count == 0);
+        int before = runs.Count;
+        await Wait.UntilAsync(() => runs.Skip(before).Count(static run => run.IsReleased) >= 5);
+        await host.StopAsync();
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        var ticks = runs.Select(static run => run.Tick).ToList();
+        Assert.Equal(ticks.Select((_, index) => ticks[0].AddMilliseconds(JobInstance.Interval * index)), ticks);
+
+        Task RecordAsync(DateTimeOffset tick, long run)
+        {
+            runs.Enqueue((tick, true));
+            return Task.CompletedTask;
+        }
+    }
+
     private static async Task ShareAsync(ReleasedVersion version, bool writesRecord)
     {
         var released = Load(Path.GetDirectoryName(version.SiloAssembly)!);
@@ -127,6 +172,15 @@ public sealed class ReleasedJobTests
         var context = new ReleasedClient(folder);
         return context.LoadFromAssemblyPath(typeof(JobInstance).Assembly.Location).GetType(typeof(JobInstance).FullName!)!
             .GetMethod(method, BindingFlags.Public | BindingFlags.Static)!.CreateDelegate<Instance>();
+    }
+
+    private sealed class RecordTick(ConcurrentQueue<(DateTimeOffset Tick, bool IsReleased)> runs) : IRecurringJob
+    {
+        public Task RunAsync(JobTick tick, CancellationToken cancellationToken)
+        {
+            runs.Enqueue((tick.Time, false));
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class ReleasedClient(string folder) : AssemblyLoadContext

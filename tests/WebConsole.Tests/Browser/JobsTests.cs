@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.WebConsole.Tests.Browser;
 
@@ -246,6 +248,56 @@ public sealed class JobsTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task Tool_console_and_silo_show_the_problems_of_entries()
+    {
+        var console = await servers.GetAsync();
+        string root = await console.CreateRootAsync();
+        string jobs = $"{root}/jobs";
+        await SetAsync("a-removed/cron", "@daily");
+        await SetAsync("doubtful/cron", "@daily");
+        await SetAsync("doubtful/enabled", "false");
+        await SetAsync("json", """{ "cron": "@daily" }""");
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Configuration.AddCoordination(console.Client, $"{root}/conf");
+        builder.Services.AddCoordination(console.Client).AddRecurringJobs<NoWork>(builder.Configuration, parent: jobs);
+        using var host = builder.Build();
+        await host.StartAsync();
+        await Wait.UntilAsync(async () => await console.Client.ExistsAsync($"{jobs}/a-removed") is { DataLength: > 0 });
+        await console.Client.DeleteRecursiveAsync($"{root}/conf/a-removed");
+        await CheckAsync(0, "'enabled' is only a parameter", "json: it is one JSON document");
+
+        await SetAsync("typo/cron", "<daily>");
+        await CheckAsync(4, "invalid entry typo: '<daily>' is not a cron expression");
+        await console.Server.ExpectOutputAsync($"Job {jobs}/typo has the invalid entry typo: '<daily>' is not a cron expression");
+        using var api = console.Api();
+        await Wait.UntilAsync(async () => (await api.GetAsync("/metrics")).Text.Contains("\njobs_invalid 1\n"));
+        var listed = (await api.GetAsync($"jobs{jobs}")).Expect(200).Json["jobs"]!.AsArray();
+        Assert.Equal(["typo", "doubtful", "json", "a-removed"], listed.Select(job => ((string)job!["path"]!)[(jobs.Length + 1)..]));
+        await using var tab = await servers.OpenAsync(console);
+        await tab.GoAsync($"/jobs{jobs}");
+        await tab.ShowsAsync("'enabled' is only a parameter");
+        await tab.GoAsync($"/job{jobs}/typo");
+        await tab.ShowsAsync("'<daily>' is not a cron expression");
+
+        await SetAsync("typo/cron", "@daily");
+        await SetAsync("json/cron", "@daily");
+        await Wait.UntilAsync(async () => await console.Client.ExistsAsync($"{jobs}/json") is { DataLength: > 0 });
+        await CheckAsync(0);
+        await host.StopAsync();
+        await console.Client.DeleteRecursiveAsync(root);
+
+        async Task SetAsync(string key, string value)
+        {
+            await console.Client.EnsurePathAsync($"{root}/conf/{key}");
+            await console.Client.SetDataAsync($"{root}/conf/{key}", value);
+        }
+
+        Task CheckAsync(int exitCode, params string[] parts) => Wait.UntilAsync(async () =>
+            await ToolRun.RunAsync(console.Server.HostAndPort, "jobs", jobs, "--check") is var run
+            && run.ExitCode == exitCode && parts.All((run.Text + run.Error).Contains));
+    }
+
+    [Fact]
     public async Task Dead_letters_are_found_and_put_back()
     {
         var console = await servers.GetAsync();
@@ -285,5 +337,10 @@ public sealed class JobsTests(SharedServers servers)
         Task RunAsync(string name, Func<JobTick, CancellationToken, Task> work) =>
             new DistributedJob(console.Client, $"{root}/{name}", JobSchedule.Every(TimeSpan.FromDays(1)))
                 .RunTickAsync(DateTimeOffset.UtcNow, work);
+    }
+
+    private sealed class NoWork : IRecurringJob
+    {
+        public Task RunAsync(JobTick tick, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

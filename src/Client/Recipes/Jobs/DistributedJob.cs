@@ -80,6 +80,9 @@ public sealed class DistributedJob
     /// <summary>Prevents further starts. Unlike after a stop, a failure of the running work is its result.</summary>
     internal CancellationToken Replaced { get; init; }
 
+    /// <summary>The hash of the entry in the configuration that defines the job; null if it has none.</summary>
+    internal string? EntryVersion { get; init; }
+
     /// <summary>Whether an attempt needs a slot, or a place within the <see cref="Limit"/>.</summary>
     internal bool IsLimited => SlotsPath is not null || Limit is not null;
 

@@ -39,12 +39,12 @@ public sealed class DistributedJobController
 
     /// <summary>Reads what the job is doing.</summary>
     public async Task<DistributedJobStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        JobEvaluator.StatusOf(_path, await ReadAsync(_path, cancellationToken).ConfigureAwait(false), Now);
+        JobEvaluator.StatusOf(_path, await ReadWithProblemsAsync(_path, cancellationToken).ConfigureAwait(false), Now);
 
     /// <summary>Reads the kept results in the order of their ticks.</summary>
     public async Task<IReadOnlyList<JobResult>> GetResultsAsync(CancellationToken cancellationToken = default)
     {
-        await ReadAsync(_path, cancellationToken).ConfigureAwait(false);
+        await ReadWithProblemsAsync(_path, cancellationToken).ConfigureAwait(false);
         return await new JobZnodes(_client, _path).ReadResultsAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -157,6 +157,8 @@ public sealed class DistributedJobController
         }
     }
 
+    private static InvalidDataException NoJob(string path) => new($"{path} is not a job");
+
     private static InvalidOperationException KeepsChanging(string path) =>
         new($"{path} has changed during each of {MaxConflicts} tries; try again");
 
@@ -208,6 +210,10 @@ public sealed class DistributedJobController
         string path, ConcurrentDictionary<(string, ResultName), JobResult?>? known, CancellationToken cancellationToken)
     {
         var job = await ReadAsync(path, cancellationToken).ConfigureAwait(false);
+        if (job.State is null)
+            job = await ReadWithProblemsAsync(path, cancellationToken).ConfigureAwait(false);
+        if (job.State is null)
+            throw new InvalidOperationException($"{path} has never had a valid entry; correct {job.Problems[0].Entry} first");
         if (known is null)
             return new OperatorCommands(path, job, []);
         var children = job.Children ?? await OptionalRead.ChildrenAsync(_client, path, cancellationToken).ConfigureAwait(false);
@@ -220,6 +226,14 @@ public sealed class DistributedJobController
             path, job with { Children = children }, [.. names.Select(name => known[(path, name)]).OfType<JobResult>()]);
     }
 
+    // An entry that was never valid has only its problems.
+    private async Task<JobSnapshot> ReadWithProblemsAsync(string path, CancellationToken cancellationToken)
+    {
+        var problems = await new JobZnodes(_client, path).ReadProblemsAsync(cancellationToken).ConfigureAwait(false);
+        var job = await ReadAsync(path, cancellationToken).ConfigureAwait(false);
+        return job.State is null && problems.Count == 0 ? throw NoJob(path) : job with { Problems = problems };
+    }
+
     private async Task<JobSnapshot> ReadAsync(string path, CancellationToken cancellationToken)
     {
         for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
@@ -228,11 +242,11 @@ public sealed class DistributedJobController
             try
             {
                 if (await new JobZnodes(_client, path).ReadAsync(null, cancellationToken).ConfigureAwait(false) is { } job)
-                    return job.State is null ? throw new InvalidDataException() : job;
+                    return job;
             }
             catch (InvalidDataException exception) when (!exception.Message.Contains($"{path}/", StringComparison.Ordinal))
             {
-                throw new InvalidDataException($"{path} is not a job");
+                throw NoJob(path);
             }
         }
         throw KeepsChanging(path);

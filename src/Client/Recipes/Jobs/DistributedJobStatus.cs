@@ -6,6 +6,8 @@ public sealed class DistributedJobStatus
     private static readonly TimeSpan _tolerance = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan _maxWaitOfLastTick = TimeSpan.FromDays(1);
 
+    private readonly IReadOnlyList<EntryProblem> _problems;
+
     internal DistributedJobStatus(string path, JobSnapshot job, DateTimeOffset now)
     {
         var state = job.State ?? JobState.StartingAfter(now);
@@ -23,6 +25,8 @@ public sealed class DistributedJobStatus
         Waiting = [.. waits.Select(static wait => (wait.Tick, wait.Reason))];
         Waits = waits;
         Policy = record.Policy;
+        IsRemoved = state.IsRemoved;
+        _problems = job.Problems;
         Requested = [.. control.Requests.Select(static request => (request.First, request.Last))];
         Periods = [.. record.Ranges.Select(static range => new JobPeriod(range.From, range.Until, range.State))];
         ForgottenPeriods = record.Forgotten;
@@ -94,8 +98,20 @@ public sealed class DistributedJobStatus
     /// <summary>Whether the latest tick that has run has not succeeded. It is false for a removed job.</summary>
     public bool HasFailed { get; }
 
-    /// <summary>Whether the job has failed, hangs or is overdue. A pause shows that an operator knows about it.</summary>
-    public bool NeedsAttention => !IsPaused && (HasFailed || IsHanging || IsOverdue);
+    /// <summary>Why running instances reject the job's entry in their configuration. Each text begins with the entry's key. The
+    /// <see cref="Schedule"/> is empty if the entry was never valid.</summary>
+    public IReadOnlyList<string> EntryErrors =>
+        [.. _problems.Where(static one => one.Error is not null).Select(static one => $"{one.Entry}: {one.Error}").Distinct()];
+
+    /// <summary>What in that entry probably has another effect than its author expects. It needs no attention.</summary>
+    public IReadOnlyList<string> EntryWarnings =>
+        [.. _problems.SelectMany(static one => one.Warnings, static (one, warning) => $"{one.Entry}: {warning}").Distinct()];
+
+    /// <summary>Whether the job's entry is invalid, or the job has failed, hangs or is overdue. A pause shows that an operator
+    /// knows about the last three.</summary>
+    public bool NeedsAttention => EntryErrors.Count > 0 || (!IsPaused && (HasFailed || IsHanging || IsOverdue));
+
+    internal bool IsRemoved { get; }
 
     internal IReadOnlyList<TickWait> Waits { get; }
 

@@ -14,6 +14,9 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
 
     internal TickRecord Record { get; init; } = TickRecord.Empty;
 
+    /// <summary>What instances report about the job's entry. Only the readers of its status read that.</summary>
+    internal IReadOnlyList<EntryProblem> Problems { get; init; } = [];
+
     /// <summary>Whether the znode of the record exists.</summary>
     internal bool HasRecord { get; init; }
 

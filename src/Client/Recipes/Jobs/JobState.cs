@@ -15,10 +15,12 @@ namespace Coordination.Client.Recipes;
 /// <param name="Last">The result of the latest tick that was not skipped.</param>
 /// <param name="Dates">The dates that were stored with the schedule; null if version 0.5.0 or earlier wrote last.</param>
 /// <param name="Excluded">The periods after the cursor that were outside earlier dates, in order; null for none.</param>
+/// <param name="Removal">Null unless the job's entry has left the configuration, and can undo that.</param>
 internal sealed record JobState(
     string Type, string Schedule, DateTimeOffset Cursor, DateTimeOffset? Next, IReadOnlyList<RunningTick> Running, JobResult? Last,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] JobDates? Dates = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<TickGap>? Excluded = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<TickGap>? Excluded = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ReversibleRemoval? Removal = null)
 {
     private const string TypeName = "job";
     private const string RemovedSchedule = "removed";
@@ -47,7 +49,8 @@ internal sealed record JobState(
     /// <summary>The ticks of a schedule that can become due. Fills and requested runs ignore the excluded periods.</summary>
     internal JobSchedule Due(JobSchedule schedule) => Excluded is null ? schedule : schedule.Except(Excluded);
 
-    internal JobState WithScheduleOf(DistributedJob job) => this with { Schedule = job.Schedule.ToString(), Dates = job.Dates };
+    internal JobState WithScheduleOf(DistributedJob job) =>
+        this with { Schedule = job.Schedule.ToString(), Dates = job.Dates, Removal = null };
 
     /// <summary>Adds a running tick, or replaces its earlier attempt.</summary>
     internal JobState With(RunningTick entry) => this with

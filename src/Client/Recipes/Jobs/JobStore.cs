@@ -64,6 +64,8 @@ internal sealed class JobStore(DistributedJob job)
         }
         if (job.TriggerName is null)
             ReportGaps(before, change);
+        if (before.State is { IsRemoved: true } && !change.State.IsRemoved && change.Control.IsPaused)
+            job.Log.JobReturnsPaused(job.Path);
     }
 
     private void ReportGaps(JobSnapshot before, JobChange change)

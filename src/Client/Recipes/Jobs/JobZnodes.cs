@@ -34,6 +34,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
 {
     internal const string ControlName = "control";
     internal const string RecordName = "tick-record";
+    internal const string OwnerName = "entry-section";
 
     internal string ControlPath { get; } = $"{path}/{ControlName}";
 
@@ -121,10 +122,33 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         return [.. results.OfType<JobResult>()];
     }
 
+    /// <summary>Reads what running instances report about the job's entry in their configuration.</summary>
+    internal async Task<IReadOnlyList<EntryProblem>> ReadProblemsAsync(CancellationToken cancellationToken)
+    {
+        var children = await OptionalRead.ChildrenAsync(client, path, cancellationToken).ConfigureAwait(false);
+        var reads = children.Where(EntryProblem.IsName).Order(StringComparer.Ordinal).Take(EntryProblem.MaxPerJob)
+            .Select(name => ReadProblemAsync(name, cancellationToken));
+        return [.. (await Task.WhenAll(reads).ConfigureAwait(false)).OfType<EntryProblem>()];
+    }
+
     internal async Task<JobResult?> ReadResultAsync(ResultName name, CancellationToken cancellationToken) =>
         await OptionalRead.DataAsync(client, $"{path}/{name}", cancellationToken).ConfigureAwait(false) is { } znode
             ? SchedulingJson.TryParse(znode.Data.Span, SchedulingJson.Default.JobResult)
             : null;
+
+    private async Task<EntryProblem?> ReadProblemAsync(string name, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var znode = await client.GetDataAsync($"{path}/{name}", cancellationToken).ConfigureAwait(false);
+            return EntryProblem.TryParse(znode.Data.Span);
+        }
+        catch (CoordinationException exception) when (exception is NoNodeException or AccessDeniedException)
+        {
+            // It has ended, or it is older than the reader's permission for the job.
+            return null;
+        }
+    }
 
     private async Task<JobSnapshot?> CatchUpAsync(JobSnapshot job, CancellationToken cancellationToken)
     {

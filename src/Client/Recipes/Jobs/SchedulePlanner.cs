@@ -59,7 +59,8 @@ internal sealed class SchedulePlanner(JobInstance instance) : JobPlanner(instanc
             return null;
         // The past ticks of a new schedule were never due, unless the old one had them, too, or this is a rollback.
         bool isRollback = next is { } first && snapshot.Record.At(first)?.ForeignTick == first;
-        bool hasSameTicks = isOwn || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
+        bool hasSameTicks = isOwn || JobRemoval.IsUndoneBy(Job, state, now)
+            || Schedule.HasTicksOf(state.Schedule, state.Cursor, now);
         // Released instances store no dates, but their next tick shows that no earlier one was due.
         var oldDates = state.Dates ?? new JobDates(StartAt: hasSameTicks ? state.Frontier : null);
         if (!hasSameTicks && !isRollback)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
 using Coordination.Client.Recipes;
+using Coordination.Inspection;
 using Coordination.Inspection.Scheduling;
 using Coordination.Inspection.Trees;
 using Coordination.Tool.Commands.Data;
@@ -17,10 +18,11 @@ internal static class SchedulingCommands
     {
         var check = new Option<bool>("--check")
         {
-            Description = "show only jobs that have failed, hang or are overdue, and return the exit code 4 if there are any",
+            Description = "show only jobs that have failed, hang, are overdue or have an invalid entry, "
+                + "and return the exit code 4 if there are any",
         };
         return Create(
-            "jobs", "Show recurring jobs: their last and next tick, owner and result.", JobReader.ReadAsync, ToJson, WriteTable,
+            "jobs", "Show recurring jobs: their last and next tick, owner and result.", ReadJobsAsync, ToJson, WriteTable,
             (check, static job => job.NeedsAttention));
     }
 
@@ -67,6 +69,19 @@ internal static class SchedulingCommands
         return command;
     }
 
+    // The warnings are no rows, so that --check shows them without counting them.
+    private static async Task<List<DistributedJobStatus>> ReadJobsAsync(
+        ICoordinationClient client, IAsyncEnumerable<TreeZnode> tree, CancellationToken cancellationToken)
+    {
+        var jobs = await JobReader.ReadAsync(client, tree, cancellationToken);
+        foreach (var job in jobs)
+        {
+            foreach (string warning in job.EntryWarnings)
+                Messages.Warning(Printable.Line($"{job.Path} has the entry {warning}"));
+        }
+        return jobs;
+    }
+
     private static async IAsyncEnumerable<TreeZnode> ReadTreeAsync(
         ICoordinationClient client, string root, UnreadableZnodes unreadable,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
@@ -100,6 +115,7 @@ internal static class SchedulingCommands
                 && (job.IsOverdue || skipped is not null);
             string?[] states =
             [
+                .. job.EntryErrors.Select(static error => $"invalid entry {error}"),
                 isOutdated ? null : result, job.IsPaused ? "paused" : null, job.IsOverdue ? "overdue" : null,
                 job.IsHanging ? "delays its next tick or exceeds its time limit" : null,
                 job.HasDroppedTick ? "a change of the schedule has dropped a tick" : null,
@@ -109,7 +125,7 @@ internal static class SchedulingCommands
                 isOutdated ? $"last run {result}" : null,
             ];
             table.Add(
-                job.Path, job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-",
+                job.Path, job.Schedule is "" ? "-" : job.Schedule, tick ?? "-", owner ?? "-", job.Next ?? "-",
                 string.Join("; ", states.OfType<string>().DefaultIfEmpty("-")));
         }
         table.Write();
@@ -134,7 +150,8 @@ internal static class SchedulingCommands
             tick.IsCancelled)),
         job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
         job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
-        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))), job.HasDroppedTick);
+        job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))), job.HasDroppedTick,
+        job.EntryErrors, job.EntryWarnings);
 
     private static string Describe(RunningTickJson tick) => tick.IsCancelled ? "cancelled, but not ended"
         : tick.Owner is not null ? "running"

@@ -20,6 +20,7 @@ internal sealed class JobModel(DistributedJobOptions options)
     private readonly HashSet<int> _waiting = [];
     private (int First, int Last) _dates = (1, Never);
     private bool _hasHadDates;
+    private bool _isRemovalReversible;
     private int _period;
     private int _next = Never;
     private int _passedOver;
@@ -29,6 +30,8 @@ internal sealed class JobModel(DistributedJobOptions options)
     public List<JobModel> Dependencies { get; } = [];
 
     public bool IsPaused { get; set; }
+
+    public bool IsRemoved { get; private set; }
 
     /// <summary>No tick up to this minute can start any more.</summary>
     public int Cursor { get; set; }
@@ -49,9 +52,13 @@ internal sealed class JobModel(DistributedJobOptions options)
 
     public void SetSchedule(int period, (int First, int Last) dates, int now)
     {
-        if (period == _period && dates == _dates)
+        bool isUnchanged = period == _period && dates == _dates;
+        bool startsAgain = IsRemoved && !(isUnchanged && _isRemovalReversible);
+        IsRemoved = false;
+        if (isUnchanged && !startsAgain)
             return;
-        var (old, oldDates, isSamePeriod) = (_next, _dates, period == _period);
+        // The time of a removal stays unknown.
+        var (old, oldDates, isSamePeriod) = (startsAgain ? Never : _next, _dates, period == _period && !startsAgain);
         (_period, _dates) = (period, dates);
         _hasHadDates |= dates != (1, Never);
         // A rollback continues with the tick that the withdrawn schedule had replaced.
@@ -77,6 +84,15 @@ internal sealed class JobModel(DistributedJobOptions options)
         var kept = _owed.Where(one => !one.IsFill || IsTick(one.Tick)).ToList();
         _owed.Clear();
         _owed.AddRange(kept.Select(one => one with { Until = Math.Min(one.Until, After(one.Tick)) }));
+    }
+
+    /// <summary>The job's entry has gone. If that may be a failure of its provider, the same entry returns as after an
+    /// outage.</summary>
+    public void Remove(int period, (int First, int Last) dates, bool mayBeFailure)
+    {
+        IsRemoved = true;
+        _isRemovalReversible = mayBeFailure && period == _period && dates == _dates;
+        _waiting.Clear();
     }
 
     /// <summary>An instance waits for a tick. It can begin to do so only if the wait is new, or the tick is not late.</summary>
@@ -212,7 +228,7 @@ internal sealed class JobModel(DistributedJobOptions options)
     {
         bool isLate = now - _next > MaxPeriod + 1 && NextDue(_next) != Never && NextDue(_next) == After(_next);
         bool isRetried = _open.Any(one => one.Key.Number == 0 && one.Value.RetryAt > now && now - one.Key.Tick > 1);
-        Require(isReported || IsPaused || !(isLate || isRetried), "unreported: a late tick");
+        Require(isReported || IsPaused || IsRemoved || !(isLate || isRetried), "unreported: a late tick");
     }
 
     private void CheckFresh(int tick, int now)

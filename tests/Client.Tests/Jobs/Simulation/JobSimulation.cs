@@ -22,6 +22,8 @@ public enum Sabotage
     KeepWaitAfterPause,
     KeepWaitWithoutInstance,
     IgnoreWaiters,
+    MakeRemovalsFinal,
+    MakeRemovalsReversible,
 }
 
 /// <summary>Runs the decisions of instances and operators on znodes in memory, for an hour. Other actors can run between the
@@ -130,8 +132,24 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
         AddInstance(job);
     }
 
-    private void AddInstance(SimulatedJob job) =>
-        job.Instances.Add(new SimulatedInstance(new DistributedJob(unused, job.Path, new MinuteSchedule(job.Period), job.Options)));
+    private DistributedJob Define(SimulatedJob job) =>
+        new(unused, job.Path, new MinuteSchedule(job.Period), job.Options) { EntryVersion = $"{job.Period} {DatesOf(job)}" };
+
+    private void AddInstance(SimulatedJob job) => job.Instances.Add(new SimulatedInstance(Define(job)));
+
+    // The entry returns with the next instance, unchanged or after a deployment.
+    private void LoseEntry(SimulatedJob job)
+    {
+        job.Instances.ToList().ForEach(instance => Remove(job, instance));
+        bool mayBeFailure = Chance(70);
+        bool isReversible = sabotage == Sabotage.MakeRemovalsReversible || (mayBeFailure && sabotage != Sabotage.MakeRemovalsFinal);
+        var last = Define(job);
+        if (JobRemoval.Plan(job.Snapshot, isReversible ? new ReturnableEntry(last, last.EntryVersion!) : null) is not { } removal)
+            return;
+        Note(job, mayBeFailure ? "incomplete configuration" : "deleted entry");
+        job.Model.Remove(job.Period, DatesOf(job), mayBeFailure);
+        job.Store(removal, GetUtcNow());
+    }
 
     private void Remove(SimulatedJob job, SimulatedInstance instance)
     {
@@ -317,7 +335,7 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
 
     private void Disturb(SimulatedJob job)
     {
-        int choice = _random.Next(21);
+        int choice = _random.Next(23);
         if (job.Instances.Count == 0 && Chance(50))
             AddInstance(job);
         else if (choice == 0)
@@ -330,9 +348,11 @@ internal sealed class JobSimulation(ICoordinationClient unused, int seed, Sabota
             AddInstance(job);
         else if (choice == 4)
             _slots = _random.Next(4);
-        else if (choice == 5)
+        else if (choice is 5 or 6)
             Deploy(job, changesPeriod: Chance(20), changesDates: true);
-        else if (_jobs.TrueForAll(static one => one.Snapshot.State is not null))
+        else if (choice == 7)
+            LoseEntry(job);
+        else if (_jobs.TrueForAll(static one => one.Snapshot.State is { IsRemoved: false }))
             Operate(job);
     }
 

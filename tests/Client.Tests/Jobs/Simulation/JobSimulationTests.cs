@@ -1,7 +1,7 @@
 namespace Coordination.Client.Tests.Jobs.Simulation;
 
-/// <summary>Dependent jobs with random options, commands, outages and changes of their schedules and dates obey a simple
-/// model.</summary>
+/// <summary>Dependent jobs with random options, commands, outages, incomplete configuration, and changes of their schedules and
+/// dates obey a simple model.</summary>
 public sealed class JobSimulationTests : IAsyncLifetime
 {
     private readonly CoordinationClient _unused =
@@ -27,6 +27,8 @@ public sealed class JobSimulationTests : IAsyncLifetime
     [InlineData(Sabotage.KeepWaitAfterPause, "stale: a missed tick")]
     [InlineData(Sabotage.KeepWaitWithoutInstance, "stale: a missed tick")]
     [InlineData(Sabotage.IgnoreWaiters, "lost: a waiting tick")]
+    [InlineData(Sabotage.MakeRemovalsFinal, "lost: a tick has neither run")]
+    [InlineData(Sabotage.MakeRemovalsReversible, "two results: a tick was due twice")]
     public void Model_detects_a_broken_rule(Sabotage sabotage, string rule) => Assert.Contains(Enumerable.Range(1, 500), seed =>
         Record.Exception(new JobSimulation(_unused, seed, sabotage).Run) is BrokenRuleException broken
         && broken.Message.StartsWith(rule, StringComparison.Ordinal));
@@ -51,7 +53,7 @@ public sealed class JobSimulationTests : IAsyncLifetime
             "start", "requested start", "restart", "retry", "release", "crash", "missed", "an earlier tick was running", "pause",
             "run", "rerun", "dependents", "fill", "force", "mark", "cancel", "cancelled by an operator", "Succeeded", "Failed",
             "completion", "rollback", "reservation", "withdrawal", "premature", "continued wait", "ended wait",
-            "due before excluded",
+            "due before excluded", "incomplete configuration", "deleted entry",
         ];
         foreach (int seed in Enumerable.Range(first, count))
         {

@@ -36,7 +36,7 @@ internal sealed class TickRecorder
         var started = _write.Claim is { Attempt: 1 } ? claimed : null;
         if (_write.Reserved is { } reserved)
             _ranges.Set(reserved);
-        if (_before.State is { } old && !TryAddScheduled(old, state, started) && old.Next != state.Next)
+        if (_before.State is { } old && !TryAddScheduled(old, state, started) && old.Next != state.Next && !Resumes(old, now))
             MoveNextTick(old.Frontier, state.Frontier, now);
         if (started is { Run: > 0 } requested)
         {
@@ -59,6 +59,9 @@ internal sealed class TickRecorder
         };
         return new JobChange(state, control.For(state, record), record.For(state, control), results);
     }
+
+    // The job gets back the next tick that it had before its removal, so the record after that tick stays true.
+    private bool Resumes(JobState old, DateTimeOffset now) => old.Dates == _job.Dates && JobRemoval.IsUndoneBy(_job, old, now);
 
     // A run can end after the dates have changed. Its own dates would hide the next tick, or bring back one that was removed.
     private JobSchedule ScheduleFor(JobState state) => state.Dates is { } dates && state.Schedule == _job.Schedule.ToString()

@@ -1,21 +1,12 @@
-using System.Threading.Channels;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using static Coordination.Client.Tests.Jobs.ShiftedClock;
 
-namespace Coordination.Client.Tests.Jobs;
+namespace Coordination.Client.Tests.Jobs.Configured;
 
 /// <summary>Jobs that znodes define while their hosts run, and the limit of a host's running jobs.</summary>
-public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
+public sealed class ConfiguredJobTests(Servers servers) : ConfiguredJobTest(servers)
 {
-    private readonly string _settings = NewPath();
-    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
-    private readonly RecordedLog _log = new();
-
     [Theory]
     [InlineData(ServerKind.Silo)]
     [InlineData(ServerKind.Grains)]
@@ -39,7 +30,7 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         Clock.Set("01:30");
         var second = await NextAsync();
         Assert.Equal("clicks", second.Job.Settings["Table"]);
-        await client.DeleteRecursiveAsync($"{_settings}/jobs/job");
+        await client.DeleteRecursiveAsync($"{Settings}/jobs/job");
         await NextTickAsync(client, "job", null);
         second.End.SetResult();
         await ExpectAsync(client, "01:00 Failed", "01:30 Succeeded");
@@ -49,7 +40,7 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         Clock.Set("05:00");
         await SetAsync(client, "job/cron", "30 * * * *");
         await NextTickAsync(client, "job", "05:30");
-        Assert.Equal(0, _calls.Reader.Count);
+        Assert.Equal(0, Calls.Reader.Count);
         await Task.WhenAll(one.StopAsync(), two.StopAsync());
     }
 
@@ -148,16 +139,16 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         await SetAsync(client, "job/cron", "oops");
         await SetAsync(client, "fixed/cron", "@daily");
         using var host = await StartHostAsync(client);
-        await Wait.UntilAsync(() => _log.Warnings.Count == 2);
+        await Wait.UntilAsync(() => Log.Warnings.Count == 2);
         await NextTickAsync(client, "fixed", "2027-01-01");
-        await client.DeleteRecursiveAsync($"{_settings}/jobs/fixed");
+        await client.DeleteRecursiveAsync($"{Settings}/jobs/fixed");
         await RemoveAsync(client, "job");
         await host.StopAsync();
         await NextTickAsync(client, "fixed", "2027-01-01");
     }
 
     [Fact]
-    public async Task Tick_that_a_new_schedule_drops_is_logged_once()
+    public async Task Tick_that_a_new_schedule_drops_isLogged_once()
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         await (await StartAsync(client, Named("earlier"))).DisposeAsync();
@@ -191,9 +182,9 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         using var host = await StartHostAsync(client);
         await NextTickAsync(client, "job", "01:00");
         await client.CreateAsync(Sibling("foreign"), "something else");
-        Assert.Empty(_log.Warnings);
+        Assert.Empty(Log.Warnings);
         await SetAsync(client, key, value);
-        await Wait.UntilAsync(() => _log.Warnings.Any(line => line.Contains(message, StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => Log.Warnings.Any(line => line.Contains(message, StringComparison.Ordinal)));
         Clock.Set("01:00");
         (await NextAsync()).End.SetResult();
         await ExpectAsync(client, "01:00 Succeeded");
@@ -225,108 +216,12 @@ public sealed class ConfiguredJobTests(Servers servers) : JobTest(servers)
         for (int started = 2; started < names.Length; started++)
         {
             running.Enqueue(await NextAsync());
-            await Wait.AssertPendingAsync(_calls.Reader.WaitToReadAsync().AsTask());
+            await Wait.AssertPendingAsync(Calls.Reader.WaitToReadAsync().AsTask());
             running.Dequeue().End.SetResult();
         }
         running.ToList().ForEach(static call => call.End.SetResult());
         await Task.WhenAll(one.StopAsync(), two.StopAsync());
     }
 
-    [Fact]
-    public void Entry_sets_each_option_and_rejects_damaged_values_clearly()
-    {
-        var expected = new DistributedJobOptions
-        {
-            MissedTicks = MissedTickPolicy.Skip,
-            MissedAfter = TimeSpan.FromHours(2),
-            Overlap = OverlapPolicy.Allow,
-            MaxTakeovers = 1,
-            TakeoverDelay = TimeSpan.FromSeconds(1.5),
-            Retries = 2,
-            RetryDelay = TimeSpan.FromMinutes(3),
-            MaxRetryDelay = TimeSpan.FromDays(2),
-            TimeLimit = TimeSpan.FromMinutes(4),
-            StartAt = At("01:00"),
-            EndAt = At("2030-01-31"),
-            Slots = "warehouse",
-            InitialSlots = 3,
-            KeptResults = 4,
-        };
-        var values = typeof(DistributedJobOptions).GetProperties()
-            .ToDictionary(static option => option.Name, option => option.GetValue(expected)?.ToString());
-        (values["Cron"], values["DependsOn"], values["DependsOn:7"]) = ("@daily\n", "a", "b");
-        (values["StartAt"], values["EndAt"]) = ("2026-01-01T02:00:00+01:00", "2030-01-31T00:00Z");
-        Assert.Equal(["a", "b"], Parse(values).DependsOn);
-        Assert.Equal(expected, Parse(values) with { DependsOn = expected.DependsOn });
-
-        var random = new Random(1);
-        foreach (string key in random.GetItems(values.Keys.ToArray(), 500))
-        {
-            string text = values[key] ?? "";
-            text = text.Insert(random.Next(text.Length + 1), random.GetString("099:.-/ T\0é", random.Next(1, 12)));
-            Assert.True(Record.Exception(() => Parse(new(values) { [key] = text })) is null or FormatException, $"{key}={text}");
-        }
-
-        static DistributedJobOptions Parse(Dictionary<string, string?> entry)
-        {
-            var all = new ConfigurationBuilder()
-                .AddInMemoryCollection(entry.Select(static pair => KeyValuePair.Create($"job:{pair.Key}", pair.Value))).Build();
-            return new JobEntry(all.GetSection("job")).Parse(typeof(Work), new() { DependsOn = ["replaced"] }).Options;
-        }
-    }
-
-    private async Task<IHost> StartHostAsync(ICoordinationClient client, DistributedJobOptions? defaults = null, int? limit = null)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddFilter("Microsoft", LogLevel.None).AddProvider(_log);
-        builder.Configuration.AddCoordination(client, _settings, Soon);
-        builder.Services.AddSingleton(_calls).AddSingleton<TimeProvider>(Clock).AddCoordination(client);
-        builder.Services.Configure<CoordinationHostOptions>(options => options.MaxRunningJobs = limit)
-            .AddRecurringJobs<Work>(builder.Configuration.GetSection("Jobs"), defaults, Sibling("").TrimEnd('/'))
-            .AddRecurringJob<Work>(Sibling("fixed"), "@yearly");
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
-
-    private async Task SetAsync(CoordinationClient client, string key, string value)
-    {
-        await client.EnsurePathAsync($"{_settings}/jobs/{key}");
-        await client.SetDataAsync($"{_settings}/jobs/{key}", value);
-    }
-
-    private async Task AddAsync(CoordinationClient client, string name, string firstTick)
-    {
-        await SetAsync(client, $"{name}/cron", "@hourly");
-        await NextTickAsync(client, name, firstTick);
-    }
-
-    private async Task RemoveAsync(CoordinationClient client, string name)
-    {
-        await client.DeleteRecursiveAsync($"{_settings}/jobs/{name}");
-        await NextTickAsync(client, name, null);
-    }
-
-    private string DroppedWarning() => Assert.Single(_log.Warnings, static line => line.Contains("dropped"));
-
-    private Task NextTickAsync(ICoordinationClient client, string name, string? time) => Wait.UntilAsync(async () =>
-        await OptionalRead.DataAsync(client, Sibling(name), default) is { } znode && JobState.TryParse(znode.Data.Span) is { } state
-        && state.Next == (time is null ? (DateTimeOffset?)null : At(time)));
-
-    private Task<Call> NextAsync() => Wait.ForAsync(_calls.Reader.ReadAsync().AsTask());
-
-    private sealed record Call(ConfiguredJob Job, JobTick Tick)
-    {
-        public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    }
-
-    private sealed class Work(ConfiguredJob job, Channel<Call> calls) : IRecurringJob
-    {
-        public Task RunAsync(JobTick tick, CancellationToken cancellationToken)
-        {
-            var call = new Call(job, tick);
-            calls.Writer.TryWrite(call);
-            return call.End.Task.WaitAsync(cancellationToken);
-        }
-    }
+    private string DroppedWarning() => Assert.Single(Log.Warnings, static line => line.Contains("dropped"));
 }
