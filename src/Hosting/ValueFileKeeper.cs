@@ -1,4 +1,5 @@
 using Coordination.Hosting.Options;
+using Coordination.Server.Background;
 using Coordination.Storage;
 using Coordination.Storage.Values;
 
@@ -29,7 +30,10 @@ internal sealed partial class ValueFileKeeper
             return;
         // An operator who has declined waits for the report, also if an earlier process has done the work.
         if (folder.AllowsReferences || _isMoving || isDeclined)
-            tasks.RunOnce(stopping => MoveBackAsync(folder, store.Description, logger, stopping));
+        {
+            var task = tasks.Get<BackgroundTasks>().Get("move of the value files into log.db");
+            tasks.RunOnce(stopping => MoveBackAsync(folder, store.Description, task, logger, stopping));
+        }
         if (!isDeclined && !_hasHinted)
             tasks.RunOnce(stopping => HintAsync(folder, logger, stopping));
     }
@@ -41,7 +45,8 @@ internal sealed partial class ValueFileKeeper
         LogValueFilesWouldPay(logger);
     }
 
-    private async Task MoveBackAsync(IValueFileStore folder, string path, ILogger logger, CancellationToken stopping)
+    private async Task MoveBackAsync(
+        IValueFileStore folder, string path, BackgroundTask task, ILogger logger, CancellationToken stopping)
     {
         _isMoving = true;
         if (folder.AllowsReferences)
@@ -49,10 +54,12 @@ internal sealed partial class ValueFileKeeper
         Type? reported = null;
         while (_isMoving)
         {
+            task.Progressed();
             await Task.Delay(folder.AllowsReferences ? _pause : _pauseForWal, stopping);
             try
             {
                 _isMoving = !folder.MoveValuesBack();
+                task.Succeeded();
             }
             // The silo may never need a damaged row, and a trim or a repair removes it.
             catch (Exception failure) when (failure is LogUnavailableException or IOException or UnauthorizedAccessException
@@ -61,9 +68,11 @@ internal sealed partial class ValueFileKeeper
                 if (failure.GetType() != reported)
                     LogCannotMoveBack(logger, failure.Message);
                 reported = failure.GetType();
+                task.Failed(failure);
                 await Task.Delay(_retryDelay, stopping);
             }
         }
+        task.Idle();
         LogMovedBack(logger, path);
     }
 

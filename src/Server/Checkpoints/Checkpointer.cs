@@ -29,8 +29,11 @@ internal sealed partial class Checkpointer(
 
     // A step that has waited for a hung disk was no work, and backups wait for the next one.
     private static readonly TimeSpan _maxPause = TimeSpan.FromSeconds(5);
+    // One step can write tens of megabytes to a busy disk, and a shrink copies the whole checkpoint.
+    private static readonly TimeSpan _maxStep = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan _maxShrink = TimeSpan.FromMinutes(10);
 
-    private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName);
+    private readonly BackgroundTask _advance = (tasks ?? new BackgroundTasks(time)).Get(TaskName, _maxStep);
     private readonly BackgroundTask _trim = (tasks ?? new BackgroundTasks(time)).Get("log trimming");
     private readonly CheckpointLag _allowedLag = new(options, isShared: IsInDatabase(log));
     private readonly CheckpointStepper _stepper = new(log, checkpoint);
@@ -94,6 +97,7 @@ internal sealed partial class Checkpointer(
             try
             {
                 var interval = options.PollInterval * Math.Min(1 + _failures, MaxRetryPolls);
+                _advance.Progressed(interval);
                 await UnlessCleanupIsDueAsync(Polling.PauseAsync(interval, time, cancellationToken));
                 ShrinkIfDue(cancellationToken);
                 if (log.Margin is { CleanupDue.IsCompleted: true } margin)
@@ -103,13 +107,14 @@ internal sealed partial class Checkpointer(
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                return;
+                break;
             }
             catch (LogUnavailableException e)
             {
                 AdvanceFailed(e);
             }
         }
+        _advance.Idle();
     }
 
     async Task<bool> ILogCleaner.TryAdvanceCheckpointAsync(CancellationToken cancellationToken)
@@ -174,6 +179,7 @@ internal sealed partial class Checkpointer(
             return;
         try
         {
+            _advance.Progressed(_maxShrink);
             checkpoint.Shrink(cancellationToken);
             _pollsUntilShrink = PollsPerShrink;
         }
@@ -182,6 +188,7 @@ internal sealed partial class Checkpointer(
             LogShrinkFailed(e);
             _pollsUntilShrink = PollsAfterFailedShrink;
         }
+        _advance.Progressed();
     }
 
     // Returns false if nothing was due, which does not show whether the log is available.
@@ -265,6 +272,7 @@ internal sealed partial class Checkpointer(
         long through = await checkpoint.PrepareAsync(target.Position, cancellationToken);
         while (state.Position < through)
         {
+            _advance.Progressed(_maxPause);
             long started = time.GetTimestamp();
             var (appliedBefore, foldedBefore) = (replica.AppliedBytes, _foldedBytes);
             Interlocked.CompareExchange(ref _stepStarted, started, NoStep);
@@ -339,6 +347,7 @@ internal sealed partial class Checkpointer(
             firstKept = Math.Min(durable.Position, firstKept);
             while (await log.TrimAsync(firstKept, cancellationToken))
             {
+                _advance.Progressed();
                 // With full pauses, a fast disk would append more than is trimmed.
                 bool isLate = IsUrgent || replica.AppliedBytes - applied > retention / 4;
                 await Task.Delay(options.TrimPause / (isLate ? 10 : 1), time, cancellationToken);

@@ -13,8 +13,8 @@ internal sealed partial class DiskSpaceMonitor(
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _reporting = new();
+    private readonly BackgroundTask _task = tasks.Get("measurement of the disk");
     private volatile StrongBox<DiskSpace?> _latest = new();
-    private BackgroundTask? _task;
     private bool _isReported;
     private bool _wasFull;
 
@@ -26,10 +26,12 @@ internal sealed partial class DiskSpaceMonitor(
     {
         do
         {
+            _task.Progressed(_interval);
             Refresh();
             await Polling.PauseAsync(_interval, time, cancellationToken);
         }
-        while (Latest is not null || _task is not null);
+        while (Latest is not null || _task.Cause is not null);
+        _task.Idle();
         await Task.Delay(Timeout.InfiniteTimeSpan, time, cancellationToken);
     }
 
@@ -39,11 +41,11 @@ internal sealed partial class DiskSpaceMonitor(
         try
         {
             _latest = new StrongBox<DiskSpace?>(measure());
-            _task?.Succeeded();
+            _task.Succeeded();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            (_task ??= tasks.Get("measurement of the disk")).Failed(failure);
+            _task.Failed(failure);
         }
         lock (_reporting)
         {

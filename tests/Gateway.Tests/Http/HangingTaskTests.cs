@@ -15,12 +15,16 @@ namespace Coordination.Gateway.Tests.Http;
 [Trait("Length", "long")]
 public sealed class HangingTaskTests : IDisposable
 {
+    // With PostgreSQL, the task ends at once.
+    private const string DiskTask = "measurement of the disk";
+
     private static readonly string[] s_ofAllModes =
     [
         "check of the certificates", "check of the memory", "deactivation of idle grains", "extensions", "format level",
         "reading of the certificates of the secure client port", "removal of containers and expired znodes",
         "sampling of the figures", "search for hanging tasks", "search for jobs, queues and counters", "session expiry",
         "update of the restrictions", "backup", "backup of changes", "backup program", "backup program for changes",
+        "checkpoint",
     ];
 
     private static readonly string[] s_ofClusters =
@@ -28,8 +32,9 @@ public sealed class HangingTaskTests : IDisposable
 
     private static readonly Dictionary<string, string[]> s_periodic = new()
     {
-        ["Standalone"] = [.. s_ofAllModes],
-        ["Ensemble"] = [.. s_ofAllModes, .. s_ofClusters, "measurement of the links", "report of damage", "search for damage"],
+        ["Standalone"] = [.. s_ofAllModes, DiskTask, "check for a full disk"],
+        ["Ensemble"] =
+            [.. s_ofAllModes, .. s_ofClusters, DiskTask, "measurement of the links", "report of damage", "search for damage"],
         ["Postgres"] =
             [.. s_ofAllModes, .. s_ofClusters, "check of the log grain", "database check", "search for paused database sessions"],
     };
@@ -41,7 +46,7 @@ public sealed class HangingTaskTests : IDisposable
     // These only record the failures of a step of another task, which is the one that hangs.
     private static readonly string[] s_steps =
     [
-        "check of the counters", "check of the queues", "job monitor", "log trimming", "start of Orleans", "checkpoint",
+        "check of the counters", "check of the queues", "job monitor", "log trimming", "start of Orleans",
     ];
 
     private readonly TemporaryDirectory _folder = new();
@@ -68,7 +73,7 @@ public sealed class HangingTaskTests : IDisposable
         await using var silo = await StartAsync(mode, tasks, database);
         await Wait.UntilAsync(
             () => !s_periodic[mode].Except(NamesOf(tasks)).Any(), () => $"the tasks are: {string.Join(", ", NamesOf(tasks))}");
-        Assert.Empty(NamesOf(tasks).Except([.. s_periodic[mode], .. s_afterStart, .. s_steps]));
+        Assert.Empty(NamesOf(tasks).Except([.. s_periodic[mode], .. s_afterStart, .. s_steps, DiskTask]));
 
         foreach (string name in s_periodic[mode])
         {
