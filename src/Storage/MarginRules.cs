@@ -29,8 +29,8 @@ internal static class MarginRules
         return Math.Max(0, space.Available - space.Margin - owed) / DiskPerLogByte;
     }
 
-    /// <summary>How many bytes of changes a transaction of the checkpoint may have. Appends may add as many after each cleanup, even
-    /// within the margin.</summary>
+    /// <summary>How many bytes of changes a transaction of the checkpoint may have. Appends may add as many after each cleanup,
+    /// even within the margin.</summary>
     public static long FindStepBytes(in DiskSpace space) =>
         space.IsKnown ? Math.Clamp(space.Available / (2 * DiskPerLogByte), MinStepBytes, MaxStepBytes) : MaxStepBytes;
 

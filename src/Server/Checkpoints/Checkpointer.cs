@@ -212,8 +212,9 @@ internal sealed partial class Checkpointer(
             : _allowedLag.FindMaxBytes(cluster.OwnsCheckpoint, isLazy);
         bool isFarBehind = replica.AppliedBytes - _foldedBytes >= factor * Math.Min(maxLag, MaxLagOnDisk);
         bool isQuiet = cluster.OwnsCheckpoint && time.GetElapsedTime(_lastRowSeen) >= options.IdleDelay;
+        bool isRecent = time.GetElapsedTime(_lastAdvance) < factor * options.MaxAge;
         // After a failure, the checkpoint remains due.
-        if (_advance.Cause is null && !isFarBehind && (Lag == 0 || (!isQuiet && time.GetElapsedTime(_lastAdvance) < factor * options.MaxAge)))
+        if (_advance.Cause is null && !isFarBehind && (Lag == 0 || (!isQuiet && isRecent)))
         {
             if (_trim.Cause is not null && time.GetElapsedTime(_lastTrim) >= MaxRetryPolls * options.PollInterval)
                 await TrimAsync(Retention, cancellationToken);
