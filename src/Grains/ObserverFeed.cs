@@ -21,7 +21,7 @@ internal sealed class ObserverFeed(ICommittedRowObserver observer, MemoryBudget 
     /// <exception cref="InvalidOperationException">The observer has failed or was too slow.</exception>
     public void Send(CommittedRow row)
     {
-        if (_waiting.Count >= MaxRows || _bytes > memory.Limit / 4)
+        if (_waiting.Count >= MaxRows || _bytes > memory.Shares.ObserverBacklog)
             Fail(new InvalidOperationException($"the observer is too slow: {_waiting.Count} rows with {_bytes >> 10} kB wait"));
         if (_failure is not null)
             throw new InvalidOperationException("the observer no longer receives messages after an earlier failure", _failure);

@@ -37,7 +37,7 @@ internal sealed class SessionCallRoom(MemoryBudget budget)
         lock (_lock)
         {
             long own = _principals.GetValueOrDefault(principal);
-            long max = Math.Max(MinBytesOfPrincipal, budget.Limit / 4);
+            long max = Math.Max(MinBytesOfPrincipal, budget.Shares.SessionCalls);
             if (own + bytes > max || _bytes + bytes > 2 * max)
             {
                 throw new TimeoutException(

@@ -67,7 +67,7 @@ internal sealed class ChildListCache : IDisposable
             foreach (var entry in unused.ToList())
                 Remove(entry);
             long bytes = Measure(_byLastUse);
-            while (bytes > _memory.Limit / 4)
+            while (bytes > _memory.Shares.ChildLists)
             {
                 Remove(_byLastUse.MaxBy(static entry => Measure([entry])));
                 bytes = Measure(_byLastUse);

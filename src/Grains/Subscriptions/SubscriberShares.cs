@@ -28,7 +28,8 @@ internal sealed class SubscriberShares(MemoryBudget memory) : IDisposable
         lock (_lock)
         {
             long held = _held.GetValueOrDefault(client) + cost;
-            bool hasRoom = held <= Math.Min(memory.MinLimit, MaxRoom) - _total - cost && _total + cost <= memory.Limit / 3 * 2;
+            bool hasRoom = held <= Math.Min(memory.MinLimit, MaxRoom) - _total - cost
+                && _total + cost <= memory.Shares.Subscriptions;
             if (!isRestored && !hasRoom)
                 return false;
             _held[client] = held;

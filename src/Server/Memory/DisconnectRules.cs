@@ -54,7 +54,7 @@ internal static class DisconnectRules
         }
         foreach (var holding in Rank(holdings.Where(static one => !one.Account.IsClosed)))
         {
-            if (budget.Used <= budget.Target || budget.Owned <= budget.Limit / 8)
+            if (budget.Used <= budget.Target || budget.Owned <= budget.Shares.Harmless)
                 return;
             var cause = holding.Backlog > holding.Own ? DisconnectCause.Behind : DisconnectCause.Largest;
             budget.Disconnect(holding.Account, cause, holding.Bytes);
@@ -67,7 +67,7 @@ internal static class DisconnectRules
         long rest = accounts.Sum(static account => account.Lasting);
         foreach (var holding in Rank(accounts.Select(static account => new Holding(account, account.Lasting, 0))))
         {
-            holding.Account.IsAmongLargest = rest > budget.Limit / 2;
+            holding.Account.IsAmongLargest = rest > budget.Shares.Unthrottled;
             rest -= holding.Own;
         }
     }

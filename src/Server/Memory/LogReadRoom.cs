@@ -31,7 +31,7 @@ internal sealed class LogReadRoom(Func<long> limit)
 
     public bool HasWaiters => _turns.Count > 0;
 
-    private long Limit => limit();
+    private MemoryShares Shares => new(limit());
 
     public Lease Open(string principal)
     {
@@ -50,10 +50,13 @@ internal sealed class LogReadRoom(Func<long> limit)
     private bool TryGrant(Lease lease, long bytes, bool hasBegun)
     {
         bool holdsLittle = lease.Application.Bytes + (hasBegun ? 0 : bytes) <= Allowance;
-        long max = (holdsLittle ? Limit / 8 * 3 : Limit / 4) + (hasBegun ? Limit / 16 : 0);
+        var shares = Shares;
+        long max = holdsLittle ? shares.SmallLogReads : shares.LogReads;
+        if (hasBegun)
+            max += shares.LogReadHeadroom;
         if (_needed + bytes > max && _overdrawn != lease)
         {
-            if (_overdrawn is not null || _needed - lease.Bytes > Limit / 2)
+            if (_overdrawn is not null || _needed - lease.Bytes > shares.MaxLogReads)
                 return false;
             _overdrawn = lease;
         }
@@ -71,7 +74,7 @@ internal sealed class LogReadRoom(Func<long> limit)
 
     private void GrantWaiting()
     {
-        if (_needed <= Limit / 4 || _overdrawn?.Bytes == 0)
+        if (_needed <= Shares.LogReads || _overdrawn?.Bytes == 0)
             _overdrawn = null;
         var turn = _turns.First;
         while (turn is not null)
@@ -169,7 +172,7 @@ internal sealed class LogReadRoom(Func<long> limit)
             lock (room._lock)
             {
                 long total = room._optional - _optional + bytes;
-                if (bytes > _optional && total > room.Limit / 8)
+                if (bytes > _optional && total > room.Shares.OptionalLogReads)
                     return false;
                 room._optional = total;
                 _optional = bytes;

@@ -54,12 +54,14 @@ internal sealed class MemoryBudget
 
     public long Limit => Volatile.Read(ref _limit);
 
+    public MemoryShares Shares => new(Limit);
+
     /// <inheritdoc cref="MemoryLimits.MinClients"/>
     public long MinLimit => _limits.MinClients;
 
     /// <remarks>One read of the log can be larger than a small budget. That must not cost other clients their connections.
     /// </remarks>
-    public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Limit / 2);
+    public long Used => Owned + Volatile.Read(ref _unowned) + Math.Min(LogReads.Bytes, Shares.MaxLogReads);
 
     /// <summary>What connections, logins, activations, admitted grain calls and samples need. No client should be disconnected for
     /// that, so it is not part of <see cref="Used"/>. It lowers the limit instead, like the tree.</summary>
@@ -78,16 +80,16 @@ internal sealed class MemoryBudget
     /// <summary>The number of connections that were closed for their memory.</summary>
     public long Disconnects => Volatile.Read(ref _disconnects);
 
-    public bool IsUnderPressure => Used > Limit / 3 * 2;
+    public bool IsUnderPressure => Used > Shares.Pressure;
 
     /// <summary>Whether connections should keep their buffers small.</summary>
-    public bool IsShort => Volatile.Read(ref _transit) > Limit / 4 || IsUnderPressure;
+    public bool IsShort => Volatile.Read(ref _transit) > Shares.Transit || IsUnderPressure;
 
     /// <summary>Whether large requests or responses wait for room.</summary>
     public bool HasWaiters => !_waiting.IsEmpty;
 
-    /// <summary>The use down to which memory is freed, so that the next change does not exceed the limit again.</summary>
-    public long Target => Limit / 8 * 7;
+    /// <inheritdoc cref="MemoryShares.Target"/>
+    public long Target => Shares.Target;
 
     // The updates of one entry neither use up the budget, nor make a client that reads count as too far behind.
     private long RoomForUpdates => Math.Clamp((Target - Used) / 2, MinRoomForUpdates, DisconnectRules.MaxBacklog / 4 * 3);
@@ -98,7 +100,7 @@ internal sealed class MemoryBudget
     /// <remarks>Waiting updates are shared with other clients, and reading them from the log is not. So a client may be far behind
     /// while memory is free.</remarks>
     public bool HasRoomForLag(int batches, long bytes) =>
-        batches < MaxWaitingBatches && (bytes <= MaxLagWhenScarce || (bytes <= MaxLag && Used <= Limit / 2));
+        batches < MaxWaitingBatches && (bytes <= MaxLagWhenScarce || (bytes <= MaxLag && Used <= Shares.RoomForLag));
 
     /// <summary>Returns the highest use that a check has seen since the last call.</summary>
     public long TakePeak() => Math.Max(Used, Interlocked.Exchange(ref _peak, Used));
@@ -132,7 +134,7 @@ internal sealed class MemoryBudget
         {
             Apply(DisconnectRules.Enforce);
         }
-        else if (IsUnderPressure && Lasting > Volatile.Read(ref _lastingAtMarking) + (Limit / 32))
+        else if (IsUnderPressure && Lasting > Volatile.Read(ref _lastingAtMarking) + Shares.MarkingStep)
         {
             // A leak can use up the last third before the next check.
             Volatile.Write(ref _lastingAtMarking, Lasting);
@@ -171,7 +173,7 @@ internal sealed class MemoryBudget
     {
         lock (_lock)
         {
-            if (!reservation.Task.IsCompleted && Used + reservation.Bytes <= Limit / 3 * 2)
+            if (!reservation.Task.IsCompleted && Used + reservation.Bytes <= Shares.Pressure)
                 Grant(reservation);
         }
     }
@@ -279,14 +281,14 @@ internal sealed class MemoryBudget
     private bool HasRoomFor(MemoryAccount account, long bytes)
     {
         long others = _largeTransit - account.LargeTransit;
-        return others == 0 || (others + bytes <= Limit / 4 && Used + bytes <= Target);
+        return others == 0 || (others + bytes <= Shares.Transit && Used + bytes <= Target);
     }
 
     private void GrantWaiting()
     {
         if (!HasWaiters)
             return;
-        while (_waiting.FindUnserved(MaxFirstReservation) is { } first && Used + first.Bytes <= Limit / 4 * 3)
+        while (_waiting.FindUnserved(MaxFirstReservation) is { } first && Used + first.Bytes <= Shares.FirstReservations)
             Grant(first);
         while (_waiting.FindNext() is { } next && HasRoomFor(next.Account, next.Bytes))
             Grant(next);

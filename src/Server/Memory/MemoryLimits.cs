@@ -1,6 +1,6 @@
 namespace Coordination.Server.Memory;
 
-/// <summary>Divides the heap. All limits on memory are derived here, in bytes.</summary>
+/// <summary>Divides the heap, in bytes. <see cref="MemoryShares"/> divides the part of the clients further.</summary>
 /// <remarks>By default the tree gets 75 % of the heap, its reserve 2.3 %, the clients 15 %, and the writes in flight 5 %.</remarks>
 /// <param name="Heap">The memory that the runtime may use.</param>
 internal sealed record MemoryLimits(long Heap)
