@@ -100,7 +100,7 @@ public sealed class CoordinatingStatusTests
             {"findings": [], "servers": [{"id": 1, "address": "{{address}}"}, {"id": 2, "address": null}]}
             """);
         var run = await ToolRun.RunAsync($"{address},{unlisted.Address}", "status", "--all");
-        Assert.Matches($"{address} +leader.*\n{unlisted.Address} +{role}", run.Text);
+        Assert.Matches($"{address} +leader.* server 1\n{unlisted.Address} +{role}.* -\n", run.Text);
         Assert.DoesNotContain("shown", run.Error);
         Assert.Contains("server 2 is not shown", (await ToolRun.RunAsync(address, "status", "--all")).Error);
     }
@@ -147,6 +147,7 @@ public sealed class CoordinatingStatusTests
 
         Assert.True(run.ExitCode == 0, run.Error);
         var servers = JsonDocument.Parse(run.Text).RootElement.GetProperty("servers").EnumerateArray().ToList();
+        Assert.Equal([1, 2, 3], servers.Select(static server => server.GetProperty("id").GetInt32()).Order());
         Assert.Equal(
             ports.Select(static port => $"127.0.0.1:{port}"), servers.Select(static each => $"{each.GetProperty("server")}"));
         Assert.Equal(["follower", "follower", "leader"], servers.Select(static each => $"{each.GetProperty("role")}").Order());

@@ -13,22 +13,24 @@ internal static partial class ConfigServers
     private const string Host = @"(\[(?<host>[\w:.%]{1,253})\]|(?<host>[\w.-]{1,253}))";
 
     /// <returns>The addresses for clients. The port is null if the server has it only in its <c>clientPort</c>.</returns>
-    public static IEnumerable<(string Host, int? Port)> Parse(string config, string ownHost) =>
-        from parts in Lines(config)
+    public static IEnumerable<(string Id, string Host, int? Port)> Parse(string config, string ownHost) =>
+        from line in Lines(config)
+        let parts = line.Parts
         from peer in PeersOf(parts[0], ownHost).Take(1)
         let client = ClientAddress().Match(parts.ElementAtOrDefault(1) ?? "")
         let port = PortOf(client, "port")
         where client.Success && (port is not null || client.Length == 0)
-        select (HostOf(client) ?? peer.Host, port);
+        select (line.Id, HostOf(client) ?? peer.Host, port);
 
     /// <returns>The addresses at which servers reach each other. A line can have several.</returns>
     public static IEnumerable<(string Host, int QuorumPort, int ElectionPort)> ParsePeers(string config, string ownHost) =>
-        Lines(config).SelectMany(parts => PeersOf(parts[0], ownHost));
+        Lines(config).SelectMany(line => PeersOf(line.Parts[0], ownHost));
 
-    private static IEnumerable<string[]> Lines(string config) =>
+    private static IEnumerable<(string Id, string[] Parts)> Lines(string config) =>
         from line in config.Split('\n', StringSplitOptions.TrimEntries)
         where line.StartsWith("server.", StringComparison.Ordinal)
-        select line[(line.IndexOf('=') + 1)..].Split(';', StringSplitOptions.TrimEntries);
+        let sides = line["server.".Length..].Split('=', 2, StringSplitOptions.TrimEntries)
+        select (sides[0], sides[^1].Split(';', StringSplitOptions.TrimEntries));
 
     private static IEnumerable<(string Host, int QuorumPort, int ElectionPort)> PeersOf(string addresses, string ownHost)
     {

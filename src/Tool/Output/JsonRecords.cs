@@ -90,7 +90,7 @@ internal sealed record StatusJson(
 internal sealed record ServerStatusJson(
     string Server, string? Role, string? Version, string? Zxid, double? Lag, double? Clients,
     double? MinLatency, double? AvgLatency, double? MaxLatency, double? Outstanding, double? Znodes,
-    double? FlushTime, long? Elections, bool IsDraining, bool IsWaiting);
+    double? FlushTime, long? Elections, bool IsDraining, bool IsWaiting, long? Id);
 
 // ensemble
 internal sealed record EnsembleStatusJson(

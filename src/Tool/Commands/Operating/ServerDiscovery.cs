@@ -1,3 +1,4 @@
+using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Inspection.Servers;
@@ -7,14 +8,20 @@ using Coordination.Tool.Output;
 namespace Coordination.Tool.Commands.Operating;
 
 /// <summary>Finds all servers of a cluster from one of them, for <c>status --all</c>.</summary>
-internal static class ServerDiscovery
+internal sealed class ServerDiscovery
 {
     private const string Config = "/zookeeper/config";
+
+    private readonly Dictionary<string, long> _ids = [];
+
+    /// <summary>Returns the id with which a found server is listed; null if it is not.</summary>
+    public long? FindId(ServerAddress server) =>
+        _ids.TryGetValue($"{server}", out long id) || _ids.TryGetValue($"{server.Entry}", out id) ? id : null;
 
     /// <summary>Returns the servers that the first serving one lists, or else the first waiting one. If that list is unusable,
     /// it returns the given ones.</summary>
     /// <remarks>The result replaces the given addresses, which can be other names of the same servers or a load balancer.</remarks>
-    public static async Task<IReadOnlyList<ServerAddress>> FindAsync(CommandScope scope, ServerQueries queries)
+    public async Task<IReadOnlyList<ServerAddress>> FindAsync(CommandScope scope, ServerQueries queries)
     {
         var token = scope.CancellationToken;
         var given = await queries.FindServersAsync(token);
@@ -42,6 +49,7 @@ internal static class ServerDiscovery
             : FindProblem(found, first.Server, usesPlainPortsForTls: queries.UsesTls && !isSecure);
         if (problem is null)
             return [.. found.Distinct(), .. FindUnlisted(unlisted, found, statuses)];
+        _ids.Clear();
         Messages.Warning($"{first.Server} {problem}, so only the given servers are shown; name all of them with --servers");
         return given;
     }
@@ -80,7 +88,7 @@ internal static class ServerDiscovery
         return null;
     }
 
-    private static async Task<List<ServerAddress>> ReadReportAsync(
+    private async Task<List<ServerAddress>> ReadReportAsync(
         SiloReport report, bool isSecure, ServerQueries queries, Action<long> onNoAddress, CancellationToken cancellationToken)
     {
         var found = new List<ServerAddress>();
@@ -101,11 +109,12 @@ internal static class ServerDiscovery
                 address = resolved with { Host = name, SharesName = true };
             }
             found.Add(address);
+            _ids[$"{address}"] = server.Id;
         }
         return found;
     }
 
-    private static async Task<List<ServerAddress>> ReadConfigAsync(CommandScope scope, ServerAddress server)
+    private async Task<List<ServerAddress>> ReadConfigAsync(CommandScope scope, ServerAddress server)
     {
         var options = ConnectionOptions.Read(scope.Arguments, withRoot: false).For(server) with { AllowReadOnly = true };
         await using var client = await CoordinationClient.ConnectAsync(options, scope.CancellationToken);
@@ -116,6 +125,12 @@ internal static class ServerDiscovery
         var listed = ConfigServers.Parse(config.Text, server.OwnHost).ToList();
         if (listed.Exists(static each => each.Port is null))
             Messages.Hint($"{Config} lacks client ports, so {server.Port} is assumed.");
-        return [.. listed.Select(each => new ServerAddress(each.Host, each.Port ?? server.Port))];
+        var found = listed.ConvertAll(each => new ServerAddress(each.Host, each.Port ?? server.Port));
+        foreach (var (address, line) in found.Zip(listed))
+        {
+            if (long.TryParse(line.Id, CultureInfo.InvariantCulture, out long id))
+                _ids[$"{address}"] = id;
+        }
+        return found;
     }
 }

@@ -16,7 +16,7 @@ internal static class StatusCommand
     {
         var maxLag = NumberOption.Create(
             "--max-lag", "NUMBER", "how many transactions a server may be behind", minimum: 0, DefaultMaxLag);
-        var all = new Option<bool>("--all") { Description = "ask a server for all others, and show these" };
+        var all = new Option<bool>("--all") { Description = "ask a server for all others, and show these with their ids" };
         var failOn = new Option<string>("--fail-on")
         {
             Description = "also fail if the diagnosis has a finding with at least this severity",
@@ -35,14 +35,16 @@ internal static class StatusCommand
     private static async Task<int> RunAsync(CommandScope scope, bool findsAll, string? failOn, int maxLag)
     {
         var queries = ConnectionOptions.Queries(scope.Arguments);
+        var discovery = new ServerDiscovery();
         if (findsAll)
-            queries = queries.For(await ServerDiscovery.FindAsync(scope, queries));
+            queries = queries.For(await discovery.FindAsync(scope, queries));
         var status = await ClusterStatus.ReadAsync(queries, maxLag, scope.CancellationToken, asksWaiting: findsAll);
-        var servers = status.Servers.Select(static server => new ServerStatusJson(
+        var servers = status.Servers.Select(server => new ServerStatusJson(
             server.Server.ToString(), server.Role, server.Version, server.Zxid is { } zxid ? ZnodeText.Hex(zxid) : null, server.Lag,
             server.Number("num_alive_connections"), server.Number("min_latency"), server.Number("avg_latency"),
             server.Number("max_latency"), server.Number("outstanding_requests"), server.Number("znode_count"),
-            server.FlushMilliseconds, server.Elections, server.Number("draining") == 1, server.IsWaiting));
+            server.FlushMilliseconds, server.Elections, server.Number("draining") == 1, server.IsWaiting,
+            discovery.FindId(server.Server)));
         var problems = status.Problems.Select(static problem => problem.Text);
         if (scope.IsJson)
             JsonOutput.Write(new StatusJson(servers, problems, status.Findings, status.LogGrain));
@@ -76,10 +78,15 @@ internal static class StatusCommand
     {
         bool isEnsemble = servers.Any(static server => server.Elections is not null);
         string[] more = isEnsemble ? ["#FLUSH", "#ELECTIONS"] : [];
+        bool hasIds = servers.Any(static server => server.Id is not null);
+        if (hasIds)
+            more = [.. more, "NAME"];
         var table = new ConsoleTable(["SERVER", "ROLE", "ZXID", "#LAG", "#CLIENTS", "#AVG LATENCY", "#MAX LATENCY", .. more]);
         foreach (var server in servers)
         {
             more = isEnsemble ? [Text(server.FlushTime, " ms"), Text(server.Elections)] : [];
+            if (hasIds)
+                more = [.. more, server.Id is { } id ? $"server {id}" : "-"];
             string role = server.Role ?? (server.IsWaiting ? "waiting" : "unknown");
             table.Add([
                 server.Server, role + (server.IsDraining ? ", draining" : ""), server.Zxid ?? "-",

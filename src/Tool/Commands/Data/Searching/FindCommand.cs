@@ -14,7 +14,8 @@ internal sealed class FindCommand
     // The find of Unix has -name.
     private readonly Option<string?> _name = new("--name", "-n", "-name")
     {
-        Description = "only znodes with this name, in which * stands for any text and ? for one character",
+        // The help lists only one of two names that differ in their dashes.
+        Description = "only znodes with this name, in which * stands for any text and ? for one character; also --name",
         HelpName = "PATTERN",
     };
 
