@@ -21,6 +21,7 @@ internal sealed class TcpConnection(SocketStream socket, Stream stream) : ITrans
         resumeWriterThreshold: MaxUnreadBytes / 2, minimumSegmentSize: SegmentLength, useSynchronizationContext: false));
 
     private Heartbeat? _heartbeat;
+    private bool _hasEnded;
 
     /// <inheritdoc/>
     public PipeReader Input => _received.Reader;
@@ -56,7 +57,12 @@ internal sealed class TcpConnection(SocketStream socket, Stream stream) : ITrans
     internal void Write(ReadOnlySpan<byte> frames)
     {
         lock (_writing)
+        {
+            // With TLS 1.3, a server rejects the client's certificate after the handshake, possibly before the first write.
+            if (_hasEnded)
+                throw new IOException(this.EndOfInput().Message, Failure);
             stream.Write(frames);
+        }
     }
 
     /// <summary>Reports all further bytes to a heartbeat.</summary>
@@ -93,6 +99,9 @@ internal sealed class TcpConnection(SocketStream socket, Stream stream) : ITrans
         // Without the exception, because a pipe that has failed withholds the responses that arrived before.
         writer.Complete();
         lock (_writing)
+        {
+            _hasEnded = true;
             stream.Dispose();
+        }
     }
 }
