@@ -94,6 +94,8 @@ internal sealed partial class ScheduledBackups(
         // New machines must not displace the backups of the service that they are to restore.
         if ((schedule.HasProgram || changes is not null) && !ClientWrites.AreIn(replica))
         {
+            if (!_wasEmpty)
+                LogEmptyService();
             _wasEmpty = true;
             return _minInterval;
         }
@@ -146,6 +148,10 @@ internal sealed partial class ScheduledBackups(
             LogChangesUnreadable(file);
         return file;
     }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Writing no backup until a client has written, so that an empty "
+        + "service displaces no backup with data")]
+    private partial void LogEmptyService();
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Wrote the backup {File}")]
     private partial void LogWritten(string file);

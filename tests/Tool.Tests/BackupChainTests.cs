@@ -82,19 +82,19 @@ public sealed class BackupChainTests : IDisposable
     [InlineData("true")]
     public async Task Empty_service_copies_nothing_until_the_first_write(string changes)
     {
-        await using var silo = await StartAsync($"--backup-changes={changes}");
-        await using var session = await ConnectAsync(silo.ConnectionString);
-        // A service with data copies its first backup within a second.
-        await Task.Delay(2000);
+        await using var silo =
+            await BackupSilo.StartProcessAsync([.. Prepare(), "--http-port", $"{_port}", $"--backup-changes={changes}"]);
+        await using var session = await ConnectAsync(silo.HostAndPort);
+        await silo.ExpectOutputAsync("Writing no backup");
         Assert.Empty(Copies("*"));
-        await SaveAsync(silo.ConnectionString, "/shop");
+        await SaveAsync(silo.HostAndPort, "/shop");
         Assert.Single(Copies("*.backup"));
         if (changes == "")
         {
             Assert.All(Directory.GetFiles(_files.Combine("local")), static file => Assert.Contains(".backup", file));
             return;
         }
-        await SaveAsync(silo.ConnectionString, "/shop/first");
+        await SaveAsync(silo.HostAndPort, "/shop/first");
         Assert.Single(Copies("*.changes"));
         Assert.Equal(60, await ReadMetricAsync("backup_changes_interval_seconds"));
     }

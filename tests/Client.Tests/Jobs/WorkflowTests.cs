@@ -41,8 +41,18 @@ public sealed class WorkflowTests(Servers servers, ITestOutputHelper output) : J
         // The first run outlasts the search for cycles, and each is long enough to watch for its cancellation.
         async Task WorkAsync(JobTick tick, CancellationToken cancellationToken)
         {
-            await Task.Delay(Started.IsEmpty ? 4000 : 250, cancellationToken);
+            await (Started.IsEmpty ? AwaitSearchesAsync() : Task.Delay(250, cancellationToken));
             Started.Enqueue(tick);
+        }
+
+        // A job searches two seconds after it has recorded its wait, and sleeps for at most one second at a time.
+        async Task AwaitSearchesAsync()
+        {
+            Activity.Current = null;
+            foreach (int index in Enumerable.Range(1, count - 1))
+                await Wait.UntilAsync(async () => await client.ExistsAsync($"{Sibling($"{index}")}/control") is not null);
+            int sleeps = clock.Sleeps;
+            await Wait.UntilAsync(() => clock.Sleeps >= sleeps + (4 * count) && clock.Sleepers >= count - 1);
         }
     }
 

@@ -11,8 +11,6 @@ namespace Coordination.Client.Tests.Protected;
 /// <remarks>Each first runs as usual, and leaves its znodes as another application with the same names.</remarks>
 public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper output) : ClientTest(servers)
 {
-    private const int SampleStep = 12;
-
     private static readonly string[] s_folders = ["Hosting", "Recipes", "Jobs", "Partitions"];
     private static readonly Type[] s_providers = [typeof(GrainStorageTests), typeof(ReminderTests)];
 
@@ -33,8 +31,34 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
 
     public static TheoryData<string> All => [.. s_cases.Keys];
 
+    /// <summary>Quick tests of most classes. The number is the row of a theory.</summary>
     public static TheoryData<string> Sample =>
-        [.. s_cases.Values.Where(static one => !HasLength(one.Method, "long")).Chunk(SampleStep).Select(static c => c[0].Name)];
+    [
+        "BarrierAndGroupTests.Barrier_blocks_until_it_is_removed 0",
+        "ConfiguredJobTests.Invalid_entry_is_reported_and_stops_no_job 0",
+        "ConfiguredJobTests.Open_tick_of_a_removed_job_raises_no_alert_and_can_be_cancelled 0",
+        "EntryProblemTests.Ambiguous_start_becomes_valid_when_it_has_passed 0",
+        "GrainStorageTests.Concurrent_activations_lose_no_update 0",
+        "IncompleteConfigurationTests.Broken_file_keeps_its_jobs_until_a_valid_one_removes_them 0",
+        "IncompleteConfigurationTests.Jobs_wait_for_the_first_load_and_report_that 0",
+        "JobDeploymentTests.Tick_that_has_moved_twice_serves_and_reruns_its_dependent 0",
+        "JobIdentityTests.Jobs_of_released_instances_keep_their_paths 0",
+        "JobOperationTests.Cancelled_run_fails_without_a_retry 0",
+        "JobPolicyTests.Another_spelling_of_the_schedule_drops_no_tick 0",
+        "JobPolicyTests.Ticks_during_a_run_follow_the_policy 0",
+        "JobRecordTests.Change_drops_a_tick_that_it_moves_into_the_past 0",
+        "JobRecordTests.Replacement_serves_only_the_same_period 0",
+        "LeaderTests.Selector_leads_again_when_task_loses_session 0",
+        "LockProviderTests.Lock_has_one_holder 0",
+        "LockTests.Semaphore_limits_number_of_leases 0",
+        "QueueClaimTests.Element_costs_three_requests_with_any_number_of_consumers 0",
+        "QueueOptionTests.Successors_are_added_only_with_the_claim 0",
+        "RecurringJobTests.Constructed_tick_is_held_until_its_token_is_cancelled 0",
+        "RejectionTests.Candidate_continues_after_rejected_creates 0",
+        "SharedSessionTests.Newest_node_of_a_path_takes_over_its_znode 0",
+        "StaleTickTests.Resume_ends_a_wait_only_after_a_pause 0",
+        "ValueTests.Cached_value_follows_changes_and_is_set_only_if_current 0",
+    ];
 
     [Theory]
     [Trait("Length", "long")]

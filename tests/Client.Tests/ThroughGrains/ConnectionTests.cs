@@ -153,25 +153,31 @@ public sealed class ConnectionTests(Servers servers) : ClientTest(servers)
     [Fact]
     public async Task Stopping_silo_answers_accepted_requests()
     {
-        var silo = await SiloInProcess.StartAsync(FreePort.Take());
+        await using var silo = await SiloInProcess.StartAsync(FreePort.Take());
         await using var client = await ConnectAsync(Options("/").UseOrleans(silo.Grains) with { CloseTimeout = TimeSpan.FromSeconds(1) });
         var disconnected = ReachAsync(client, SessionState.Disconnected);
         var sets = Enumerable.Range(0, 100).Select(_ => client.SetDataAsync("/", new byte[10]).AsTask()).ToArray();
         await sets[0];
         // The pending call for later data must not delay the shutdown.
-        await silo.DisposeAsync().AsTask().WaitAsync(Soon);
+        await silo.EndAsync().WaitAsync(Soon);
         await disconnected;
+        int answered = 0;
         foreach (var set in sets)
         {
             try
             {
                 await set.WaitAsync(Soon);
+                answered++;
             }
             catch (CoordinationException e) when (e is ConnectionLossException or SessionExpiredException)
             {
                 // The silo did not accept the request, and there is no other silo.
             }
         }
+
+        await silo.StartAgainAsync();
+        await using var reader = await ConnectAsync(Options("/").UseOrleans(silo.Grains));
+        Assert.Equal(answered, (await reader.GetDataAsync("/")).Stat.Version);
     }
 
     private static async Task<ConnectionChunk> DelayAsync(Func<Task<ConnectionChunk>> call)

@@ -55,8 +55,12 @@ public sealed class AdministrationTests
         await report.OpenAsync();
         await using var snapshot = new NpgsqlCommand("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1", report);
         await snapshot.ExecuteNonQueryAsync();
-        // The silo counts the growth from its next check on.
-        await Task.Delay(TimeSpan.FromSeconds(15));
+        // The silo counts the growth from its first check after a later transaction. That check also reports the setting.
+        await database.QueryAsync("SELECT pg_current_xact_id()");
+        await database.DisableFsyncAsync();
+        await diagnosed.ExpectAsync(Stopwatch.StartNew(), "unsafe-database");
+        await database.SetAsync("fsync", "on");
+        await diagnosed.ExpectEndAsync("unsafe-database");
         await using var client = await diagnosed.Cluster.ConnectAsync(0);
         byte[] value = new byte[1_000_000];
         new Random(1).NextBytes(value);
