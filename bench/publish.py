@@ -85,6 +85,21 @@ def format_modes(record: list[Line], profile: str, figure: str) -> str:
         for load, modes in read_results(record, profile).items()})
 
 
+def count_losses(record: list[Line], mode: str) -> tuple[int, int]:
+    """Returns in how many loads ZooKeeper is faster than a mode, and how many loads the mode has. Each load counts once."""
+    ratios = [modes[mode] for load, modes in read_ratios(record, "zones").items()
+              if mode in modes and not load.endswith(WITHOUT_VALUE_FILES)]
+    return sum(ratio < 1 for ratio in ratios), len(ratios)
+
+
+def format_summary(record: list[Line]) -> str:
+    rows = {}
+    for mode in MODES.values():
+        lost, total = count_losses(record, mode)
+        rows[mode] = {"loads in which ZooKeeper is faster": f"{lost} of {total}"}
+    return format_table("mode", rows)
+
+
 def format_losses(record: list[Line]) -> str:
     rows = {}
     for profile, suffix in (("zones", ""), ("local", ", on a fast disk")):
@@ -123,6 +138,8 @@ def format_figures(record: list[Line], table: str) -> str:
 def format_block(record: list[Line], name: str) -> str:
     if name == "run":
         return format_run(record[0])
+    if name == "summary":
+        return format_summary(record)
     if name == "losses":
         return format_losses(record)
     if name == "idle":
@@ -135,9 +152,15 @@ def format_block(record: list[Line], name: str) -> str:
 
 
 def format_readme(record: list[Line], text: str) -> str:
-    """Its bold numbers are the reads and the writes of an ensemble, and then their ratios."""
-    loads = [read_results(record, "zones")[load]["ensemble"] for load in ("get 50x16", "set 50x16")]
-    numbers = [median_of(series["silos"], RATE) for series in loads] + [f"{float(ratio_of(series, RATE)):.1f}" for series in loads]
+    """Its bold numbers describe an ensemble: the rates and then the ratios of many reads and many writes in flight, the rate and
+    the ratio of one write at a time, the number of loads in which ZooKeeper is faster, and the number of all loads."""
+    results = read_results(record, "zones")
+    numbers: list[str] = []
+    for loads in (["get 50x16", "set 50x16"], ["set 1x1"]):
+        measured = [results[load]["ensemble"] for load in loads]
+        numbers += [median_of(series["silos"], RATE) for series in measured]
+        numbers += [f"{float(ratio_of(series, RATE)):.1f}" for series in measured]
+    numbers += map(str, count_losses(record, MODES["ensemble"]))
     if len(BOLD_NUMBER.findall(text)) != len(numbers):
         sys.exit(f"A README has the bold numbers {BOLD_NUMBER.findall(text)}, but needs {len(numbers)}")
     return BOLD_NUMBER.sub(lambda _: f"**{numbers.pop(0)}**", text)
