@@ -63,6 +63,7 @@ public sealed class CoordinatingStatusTests
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Matches(
             $@"coordination: {severity}: It is slow.\s+cause: +slow-disk\s+evidence: 800 ms.*\s+action: +Wait.", run.Error);
+        Assert.Contains("runbook:  docs/operate/alerts.md#slow-disk", run.Error);
         Assert.DoesNotContain('\u001b', run.Error);
     }
 

@@ -52,4 +52,7 @@ internal static class Causes
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, OtherEnsemble, MovedServer, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
     ];
+
+    /// <summary>The section of the manual that says what a finding means, what to check, and what to do.</summary>
+    public static string RunbookOf(string cause) => $"docs/operate/alerts.md#{cause}";
 }

@@ -20,7 +20,7 @@ public sealed partial class MonitoringTests
         Assert.Contains("SUCCESS", await ClientProgram.RunAsync(test, Package, s_maxRun));
         string[] alerts = Names(AlertName(), Read("alerts.yml"));
         Assert.Equal(alerts, Names(AlertName(), Read("alerts.test.yml")));
-        Assert.Equal(alerts, Names(AlertName(), Read("../../docs/operate/monitoring.md")));
+        Assert.Equal(alerts, Names(AlertName(), Read("../../docs/operate/alerts.md")));
     }
 
     [Fact]

@@ -67,7 +67,8 @@ public sealed class ClusterPageTests(SharedServers servers)
         await WriteUntilAsync(async () => await tab["[data-cause=vanished-silo], [data-cause=slow-disk]"].CountAsync() == 2);
         await Expect(tab["[data-cause=vanished-silo] strong"]).ToContainTextAsync($"{cluster.Silos[1].HostAndPort} has vanished");
         await Expect(tab["[data-cause=slow-disk] strong"]).ToHaveTextAsync("The database is slow, so writes are slow.");
-        await Expect(tab["[data-cause=slow-disk] dd"]).ToContainTextAsync(["the limit is 10 ms", "Check the disk"]);
+        await Expect(tab["[data-cause=slow-disk] dd"]).ToContainTextAsync(
+            ["the limit is 10 ms", "Check the disk", "docs/operate/alerts.md#slow-disk"]);
         await Expect(tab.Main).Not.ToContainTextAsync("No problems were found.");
         await tab.Field("Update every second").UncheckAsync();
         Assert.Empty(await AppearanceTests.FindProblemsAsync(tab.Page, "silo-cluster-findings"));

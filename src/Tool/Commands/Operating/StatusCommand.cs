@@ -72,6 +72,7 @@ internal static class StatusCommand
         if (finding.Evidence.Length > 0)
             Messages.Hint($"  evidence: {finding.Evidence}");
         Messages.Hint($"  action:   {finding.Action}");
+        Messages.Hint($"  runbook:  {Causes.RunbookOf(finding.Cause)}");
     }
 
     private static void WriteTable(IEnumerable<ServerStatusJson> servers)
