@@ -2,7 +2,7 @@ using Coordination.Storage.Sqlite;
 
 namespace Coordination.Storage.Backups;
 
-/// <summary>The format of backups, which docs/operate/backup.md describes.</summary>
+/// <summary>The format of backups, which docs/internals/storage-format.md describes.</summary>
 internal static class BackupFormat
 {
     public const int Version = 1;
