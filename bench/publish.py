@@ -85,28 +85,23 @@ def format_modes(record: list[Line], profile: str, figure: str) -> str:
         for load, modes in read_results(record, profile).items()})
 
 
-def count_losses(record: list[Line], mode: str) -> tuple[int, int]:
-    """Returns in how many loads ZooKeeper is faster than a mode, and how many loads the mode has. Each load counts once."""
-    ratios = [modes[mode] for load, modes in read_ratios(record, "zones").items()
-              if mode in modes and not load.endswith(WITHOUT_VALUE_FILES)]
-    return sum(ratio < 1 for ratio in ratios), len(ratios)
+def read_mode(record: list[Line], mode: str) -> dict[str, float]:
+    """Returns the ratios of a mode in three zones. Each load counts once: with value files, if the mode has them."""
+    return {load: ratios[mode] for load, ratios in read_ratios(record, "zones").items()
+            if mode in ratios and not load.endswith(WITHOUT_VALUE_FILES)}
 
 
-def format_summary(record: list[Line]) -> str:
-    rows = {}
-    for mode in MODES.values():
-        lost, total = count_losses(record, mode)
-        rows[mode] = {"loads in which ZooKeeper is faster": f"{lost} of {total}"}
-    return format_table("mode", rows)
+def find_losses(ratios: dict[str, float]) -> list[str]:
+    return [load for load, ratio in ratios.items() if ratio < 1]
 
 
 def format_losses(record: list[Line]) -> str:
     rows = {}
-    for profile, suffix in (("zones", ""), ("local", ", on a fast disk")):
-        for load, ratios in read_ratios(record, profile).items():
-            if modes := [mode for mode, ratio in ratios.items() if ratio < 1]:
-                rows[load + suffix] = {"modes that are slower than ZooKeeper": ", ".join(modes)}
-    return format_table("load", rows) or "No mode has less throughput than ZooKeeper."
+    for mode in MODES.values():
+        ratios = read_mode(record, mode)
+        losses = find_losses(ratios)
+        rows[mode] = {"ZooKeeper is faster in": f"{len(losses)} of {len(ratios)} loads", "these loads": ", ".join(losses)}
+    return format_table("mode", rows)
 
 
 def format_idle(record: list[Line]) -> str:
@@ -138,8 +133,6 @@ def format_figures(record: list[Line], table: str) -> str:
 def format_block(record: list[Line], name: str) -> str:
     if name == "run":
         return format_run(record[0])
-    if name == "summary":
-        return format_summary(record)
     if name == "losses":
         return format_losses(record)
     if name == "idle":
@@ -160,7 +153,8 @@ def format_readme(record: list[Line], text: str) -> str:
         measured = [results[load]["ensemble"] for load in loads]
         numbers += [median_of(series["silos"], RATE) for series in measured]
         numbers += [f"{float(ratio_of(series, RATE)):.1f}" for series in measured]
-    numbers += map(str, count_losses(record, MODES["ensemble"]))
+    ratios = read_mode(record, MODES["ensemble"])
+    numbers += [str(len(find_losses(ratios))), str(len(ratios))]
     if len(BOLD_NUMBER.findall(text)) != len(numbers):
         sys.exit(f"A README has the bold numbers {BOLD_NUMBER.findall(text)}, but needs {len(numbers)}")
     return BOLD_NUMBER.sub(lambda _: f"**{numbers.pop(0)}**", text)
