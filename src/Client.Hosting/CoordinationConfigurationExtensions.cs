@@ -11,6 +11,16 @@ public static class CoordinationConfigurationExtensions
     /// <c>/app/conf/jobs/timeout</c> is the value of <c>jobs:timeout</c>. Changes are applied immediately, also to
     /// <c>IOptionsMonitor</c>. While the connection is lost, the last known values remain. On silos, a transaction is one
     /// reload. A znode that the client may not read is logged, and keeps its last value.</summary>
+    /// <remarks>
+    /// <para>After a changed ACL or a gap in the silo's log, one reload can cover several transactions. On Apache ZooKeeper, and
+    /// with your own <c>ICoordinationClient</c>, a reload follows when the writes pause. If they never pause, a reload can show a
+    /// part of a transaction. No value changes while the callbacks of a reload run.</para>
+    /// <para>Servers send no event when an ACL hides a znode, so the warning follows the next check. Checks run every 10 to 20
+    /// seconds, or after a second for each 20 znodes if that is longer. The settings of a znode that was never read are
+    /// missing.</para>
+    /// <para>Siblings whose names differ only in case are merged with a warning, and a key that both have can get either
+    /// value.</para>
+    /// </remarks>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="client">The client. The caller disposes it.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>

@@ -9,7 +9,30 @@ namespace Coordination.Client;
 
 /// <summary>Makes schedulers with the same in-memory triggers fire each one in a single instance.</summary>
 /// <remarks>Each trigger becomes a <see cref="DistributedJob"/>. One instance runs a firing, and the others veto it. If the owner
-/// is lost, one of them runs the job instead.</remarks>
+/// is lost, one of them runs the job instead.
+/// <para>A cron trigger or a daily time interval runs once for each time. A recurrence rule runs once for each occurrence, even if
+/// the instances derive its second, hour or week from different start times. A trigger without repetition runs once for each start
+/// time, and its znodes are deleted after a day.</para>
+/// <para>A simple or calendar interval runs once in each multiple of the interval, because instances start at different times. A
+/// restart does not fire it again within that time, and each instance has its own repeat count. With
+/// <c>PreserveHourOfDayAcrossDaylightSavings</c>, intervals of a day or more follow the dates of the trigger's time zone.</para>
+/// <para>Triggers are the same if they have the same key. Triggers without an identity are the same if they have the same job,
+/// schedule and data as text. If one scheduler has several such triggers, each of them runs, and the instances match them by the
+/// order in which they fire. So triggers need identities if they differ only in an object without <c>ToString</c>, or if Quartz.NET
+/// 3 and 4 run together. A GUID in the group <c>DEFAULT</c> is no identity, because Quartz.NET generates such keys: put your own
+/// GUIDs in another group.</para>
+/// <para>If several instances reschedule a trigger for a time that has already run, one of them runs that firing again. For this, a
+/// scheduler remembers 256 times of each trigger, until ten minutes after the next one was due.</para>
+/// <para>A recovered job has a trigger of the group <c>RECOVERING_JOBS</c>, with the data, the priority and the scheduled time of
+/// the original, which <c>RecoveringTriggerKey</c> names. An instance that starts later cannot recover a firing of
+/// <c>TriggerJob</c> or of another trigger without repetition, because its data was only in memory. Of several equal triggers
+/// without an identity, such an instance recovers only the first.</para>
+/// <para>A deferred firing has a trigger of the group <c>DEFERRED_JOBS</c>. Its data has the original key in
+/// <c>SchedulerConstants.FailedJobOriginalTriggerName</c> and <c>FailedJobOriginalTriggerGroup</c>. Up to 1,000 firings of a
+/// trigger can wait in each instance. After a wait of <c>MissedAfter</c>, only the newest firing runs, unless the trigger ignores
+/// misfires. An instance leaves a deferred or recovered firing to the others if it has no free thread for a minute. It also does so
+/// if it has paused the trigger meanwhile, or has removed a trigger that had further times.</para>
+/// </remarks>
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The required parameters differ, so no call is ambiguous.")]
 public static class CoordinationQuartzExtensions
 {

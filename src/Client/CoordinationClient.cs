@@ -14,7 +14,20 @@ namespace Coordination.Client;
 /// another <see cref="CoordinationClientOptions.Transport"/>.</summary>
 /// <remarks>The client connects in the background until it is disposed. When it loses a server, it attaches its session to another
 /// one; when a session ends, it opens a new one. Ephemeral znodes belong to the <see cref="ClientSession"/> in which they were
-/// created, and are deleted with it.</remarks>
+/// created, and are deleted with it.
+/// <para>After a lost connection, the client sends unanswered reads again. With silos, it also repeats creates, deletes, sets of
+/// data and ACLs, transactions and <c>DeleteRecursiveAsync</c>, which are applied only once. A write within 20 bytes of
+/// <c>LongestRequest</c> is not repeated, because it has no room for its number. The outcome of a request is also unknown if ten
+/// connections in a row are lost while it is the next to be answered.</para>
+/// <para>Over TCP, each connection has a thread that receives, and one thread of the process sends all heartbeats. These threads
+/// run none of your code. A session therefore survives a starved thread pool and a blocked watcher, until 64 MB of responses are
+/// unread. <c>Ended</c> and the <c>LostToken</c> of locks are cancelled without the pool, too.</para>
+/// <para>Responses, watchers, <c>StateChanged</c> and reconnecting need the thread pool. So do the heartbeats of a client that
+/// connects through Orleans or has its own <c>TimeProvider</c>.</para>
+/// <para><c>IsAlive</c> and <c>IsHeld</c> use a monotonic clock, which continues while the process is paused, but not while its
+/// machine is suspended. When the client gives a session up by that clock, it closes the session as soon as it reaches a server. So
+/// the old ephemeral znodes do not block the next session.</para>
+/// </remarks>
 public sealed class CoordinationClient : ICoordinationClient
 {
     /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> of all clients, which has an activity for each

@@ -166,7 +166,10 @@ public sealed class DistributedJob
     /// instance runs the tick, the call waits, so that it can take over.</summary>
     /// <remarks>The call runs the work at most once, except for <see cref="DistributedJobOptions.Retries"/>. It does not run it
     /// while the job is paused, or if a later tick has started first. Ticks that it passes over are recorded as skipped. If an
-    /// owner is lost while no call waits for its tick, the next tick records it as abandoned.</remarks>
+    /// owner is lost while no call waits for its tick, the next tick records it as abandoned.
+    /// <para>Recording a lost tick delays the call's own work by at least 2 seconds plus <c>TakeoverDelay</c>, unless
+    /// <c>Overlap</c> is <c>Allow</c>. The call records an operator's requested runs as skipped.</para>
+    /// </remarks>
     /// <param name="time">Selects the last tick of the schedule up to this time, so a late call still finds its tick.</param>
     /// <param name="work">The work, as for <c>RunAsync</c>. The call throws its exceptions.</param>
     /// <param name="cancellationToken">Cancels the wait and the work.</param>

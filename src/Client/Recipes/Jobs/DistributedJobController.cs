@@ -72,6 +72,8 @@ public sealed class DistributedJobController
 
     /// <summary>Requests another run of a tick, and of all past ticks that depend on it, directly or not. One transaction changes
     /// all jobs, so the client needs the permissions for each.</summary>
+    /// <remarks>The transaction can have up to 900 kB. The client may have another root than the jobs. If a job's record does not
+    /// name its root, the command assumes the nearest ancestor below which the dependency exists.</remarks>
     /// <param name="tick">The tick.</param>
     /// <param name="searchRoot">The subtree to search for dependent jobs, with at most a million znodes. Jobs that the client may
     /// not read are not found.</param>
@@ -102,6 +104,9 @@ public sealed class DistributedJobController
 
     /// <summary>Records a success without running the work, so that dependent ticks start. It withdraws the requests for that time,
     /// and is rejected while a run in that time has no result.</summary>
+    /// <remarks>A range covers the whole periods of its ticks: a day of <c>0 22 * * *</c> lasts from 22:00 to the next 22:00. The
+    /// kept results and the record decide where a period begins, and otherwise the current schedule does. The range ends before the
+    /// next due tick, which needs its own mark.</remarks>
     /// <param name="tick">A tick that waits or has a kept result, or the beginning of a range.</param>
     /// <param name="until">The first time after the range; null for one tick. Each tick in the range is marked up to its next tick.
     /// Unless the schedule is an interval, the kept results or the periods must show the ticks at both ends.</param>
@@ -111,6 +116,7 @@ public sealed class DistributedJobController
         MarkAsync(tick, until, cancellationToken);
 
     /// <summary>Requests a run of each tick in a past range, in order, whether it has run before or not.</summary>
+    /// <remarks>The fill passes over ticks that must wait, and stays within <c>StartAt</c> and <c>EndAt</c>.</remarks>
     /// <param name="from">The earliest time.</param>
     /// <param name="to">The latest time.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
