@@ -236,7 +236,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
         if (File.Exists(files.Checkpoint))
         {
             if (!IsIncomplete(files))
-                throw new DataFolderException($"{files.Log} is missing, but {files.Checkpoint} needs it") { MayBeDamage = true };
+                throw FolderChecks.Missing(files.Log, neededBy: files.Checkpoint);
         }
         else
         {

@@ -6,6 +6,9 @@ namespace Coordination.Storage;
 /// (<see cref="Reading.StoredFolder"/>) use these checks, so that no command succeeds with what a silo rejects.</summary>
 internal static class FolderChecks
 {
+    public static DataFolderException Missing(string file, string neededBy) =>
+        new($"{file} is missing, but {neededBy} needs it. If you still have the file, put it back") { MayBeDamage = true };
+
     private const int LastRows = 16;
     private const int LastBytes = 4 << 20;
 
@@ -13,7 +16,7 @@ internal static class FolderChecks
     public static void CheckExists(string checkpoint, string log)
     {
         if (!File.Exists(checkpoint))
-            throw new DataFolderException($"{checkpoint} is missing, but {log} needs it") { MayBeDamage = true };
+            throw Missing(checkpoint, neededBy: log);
     }
 
     /// <exception cref="LogCorruptException">The first or the last rows are damaged or lost.</exception>

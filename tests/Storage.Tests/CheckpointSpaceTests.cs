@@ -52,6 +52,26 @@ public sealed class CheckpointSpaceTests : IAsyncLifetime
         Assert.Equal([.. before.Znodes, ZnodeRow.Of(Changes.Add("/later"))], (await _checkpoint.LoadAsync()).Znodes);
     }
 
+    [Fact]
+    public async Task File_gets_room_for_the_pages_that_a_reader_keeps_in_the_WAL()
+    {
+        string data = new('y', Size);
+        using (var reader = SqliteDatabase.Open(CheckpointPath, SqliteAccess.Read, cacheKilobytes: 64))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM state");
+            await AdvanceAsync(Changes.Add("/first", data));
+            _checkpoint.CopyWal();
+            await AdvanceAsync(Changes.Add("/second", data));
+            Assert.Equal("ok", reader.QueryText("PRAGMA quick_check"));
+        }
+        long allocated = Length;
+
+        _checkpoint.TruncateWal();
+
+        Assert.Equal(allocated, Length);
+        Assert.Equal(Count + 2, (await _checkpoint.LoadAsync()).Znodes.Count());
+    }
+
     // The remaining rows exceed the writer's cache, one step of the replacement, and the usual length of the WAL.
     [Fact]
     [Trait("Length", "long")]

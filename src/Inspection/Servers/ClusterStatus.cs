@@ -115,7 +115,7 @@ internal sealed class ClusterStatus
             Add(
                 server, Causes.StalledDisk,
                 $"the disk of {server.Server} is stalled: a flush has not ended after {(long?)server.FlushMilliseconds} ms",
-                "Check that disk. Until then, stop no other server.");
+                "Check that disk and its free space. Until then, stop no other server.");
         }
         else if (server.Number("ensemble_behind") == 1)
         {

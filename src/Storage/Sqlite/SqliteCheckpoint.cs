@@ -23,6 +23,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     private readonly SqliteDatabase _flusher;
     private readonly SqliteStatement _flush;
     private int _walPages;
+    // Whether a reader or a full disk has kept the last copy of the WAL from completing.
+    private bool _isWalHeld;
     private long _position;
     private long _unusedBytes;
     private volatile bool _isLoaded;
@@ -137,6 +139,8 @@ internal sealed class SqliteCheckpoint : ICheckpoint
                     writer.WriteCounter(name, next);
                 writer.Move(delta.Target);
                 long unused = FileSpace.ReadUnusedBytes(_database);
+                if (_isWalHeld)
+                    AllocatePages();
                 _commit.Run();
                 Volatile.Write(ref _unusedBytes, unused);
                 Volatile.Write(ref _position, delta.Target.Position);
@@ -194,7 +198,7 @@ internal sealed class SqliteCheckpoint : ICheckpoint
     });
 
     /// <inheritdoc cref="IFolderSpace.CopyCheckpointWal"/>
-    public void CopyWal() => Maintain(() => _flusher.CheckpointWal());
+    public void CopyWal() => Maintain(CopyWalOrAllocate);
 
     /// <inheritdoc cref="FileSpace.TruncateWal"/>
     public void TruncateWal() => Maintain(() => FileSpace.TruncateWal(_flusher));
@@ -271,7 +275,7 @@ internal sealed class SqliteCheckpoint : ICheckpoint
             return;
         try
         {
-            _flusher.CheckpointWal();
+            CopyWalOrAllocate();
         }
         catch (LogUnavailableException)
         {
@@ -284,6 +288,20 @@ internal sealed class SqliteCheckpoint : ICheckpoint
         }
         _walPages = 0;
     }
+
+    private void CopyWalOrAllocate()
+    {
+        _isWalHeld = true;
+        var (length, copied) = _flusher.CheckpointWal();
+        _isWalHeld = copied < length;
+        if (_isWalHeld)
+            AllocatePages();
+    }
+
+    // While a backup reads, new pages stay in the WAL. Copying them later needs as much space again, and only the end of that copy
+    // frees the WAL. If the disk had filled meanwhile, it would stay full for ever. So the file gets the room for each page before
+    // the page is committed.
+    private void AllocatePages() => _database.Allocate(FileSpace.ReadAllBytes(_database));
 
     private void Maintain(Action change)
     {

@@ -146,6 +146,14 @@ internal sealed class SqliteDatabase : IDisposable
         return (length, copied);
     }
 
+    /// <summary>Extends the database file to a length, so that copying the WAL into it needs no further space.</summary>
+    /// <exception cref="LogUnavailableException">The disk is full.</exception>
+    public void Allocate(long bytes)
+    {
+        if (SqliteFile.FindDatabase(Handle)?.Allocate(bytes) is not (null or SQLITE_OK))
+            throw new LogUnavailableException($"{Path}: the disk has no room for its new pages") { IsDiskFull = true };
+    }
+
     /// <summary>Syncs the database file. <see cref="CheckpointWal"/> leaves that to its next call if a commit has arrived
     /// meanwhile.</summary>
     public void Sync()

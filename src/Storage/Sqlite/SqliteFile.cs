@@ -9,6 +9,9 @@ internal readonly record struct SqliteFile(nint Handle)
     // SQLITE_FCNTL_FILE_POINTER and SQLITE_FCNTL_JOURNAL_POINTER.
     private const int DatabasePointer = 7;
     private const int WalPointer = 28;
+    // SQLITE_FCNTL_SIZE_HINT and SQLITE_FCNTL_CHUNK_SIZE.
+    private const int SizeHint = 5;
+    private const int ChunkSize = 6;
     // SQLITE_SYNC_FULL, which also empties the cache of the drive on macOS.
     private const int FullSync = 3;
 
@@ -20,6 +23,12 @@ internal readonly record struct SqliteFile(nint Handle)
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     public delegate int ControlMethod(nint file, int operation, out int value);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int ChunkMethod(nint file, int operation, in int bytes);
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int HintMethod(nint file, int operation, in long bytes);
 
     /// <summary>The indexes in <c>sqlite3_io_methods</c>.</summary>
     public enum Slot
@@ -45,6 +54,19 @@ internal readonly record struct SqliteFile(nint Handle)
 
     /// <returns>SQLite's result code.</returns>
     public int Sync() => GetMethod<SyncMethod>(Slot.Sync)(Handle, FullSync);
+
+    /// <summary>Extends the file to a length, and allocates its blocks. A longer file stays as it is.</summary>
+    /// <remarks>It uses SQLite's handle, because closing another handle would release SQLite's locks of the file.</remarks>
+    /// <returns>SQLite's result code.</returns>
+    public int Allocate(long bytes)
+    {
+        var setChunk = GetMethod<ChunkMethod>(Slot.Control);
+        // SQLite follows a hint only while the file has a chunk size.
+        setChunk(Handle, ChunkSize, SqliteDatabase.PageSize);
+        int result = GetMethod<HintMethod>(Slot.Control)(Handle, SizeHint, bytes);
+        setChunk(Handle, ChunkSize, 0);
+        return result;
+    }
 
     // A file that is not open has no methods.
     private static SqliteFile? Find(ConnectionHandle connection, int pointer)

@@ -1,4 +1,5 @@
 using Coordination.Cluster.Tests.Ensembles;
+using Coordination.Storage.Sqlite;
 
 namespace Coordination.Cluster.Tests.Disks;
 
@@ -63,6 +64,27 @@ public sealed class MarginTests
         await disks.AwaitGrowthAsync(name: Tree);
         await disks.RewriteAsync(Tree, megabytes: 50);
         disks.AssertAllRun();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Disk_that_fills_during_a_backup_has_room_after_it(bool hasValueFiles)
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles);
+        Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
+        int znodes;
+        string file = Path.Combine(disks.Silos[0].DataDirectory, CheckpointFile.Name);
+        // A backup reads one state of the checkpoint in the same way.
+        using (var reader = SqliteDatabase.Open(file, SqliteAccess.Read, cacheKilobytes: 64))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM state");
+            znodes = Tree + await disks.GrowAsync(Tree, SmallDisks.Megabytes);
+            Assert.InRange(znodes, 2 * Tree, SmallDisks.Megabytes - 1);
+        }
+
+        await disks.AwaitGrowthAsync(name: znodes);
+        await disks.RewriteAsync(Tree, megabytes: 50);
     }
 
     [Theory]

@@ -62,7 +62,8 @@ internal sealed class EnsembleReport(CommandResult result)
         "down" when RemarkOf(server) is { } remark => $"server {server.Id} does not respond to the leader, and {remark}",
         "down" =>
             $"server {server.Id} does not respond. If its data folder is lost, run 'coordination ensemble replace {server.Id}'",
-        "stalled" => $"the disk of server {server.Id} is stalled: a flush has not ended after {FlushTimeOf(server)}",
+        "stalled" => $"the disk of server {server.Id} is stalled: a flush has not ended after {FlushTimeOf(server)}. "
+            + "Check whether it is full or hangs",
         "behind" when HealthOf(server) is null => $"server {server.Id} does not confirm writes, or does not answer this silo",
         "behind" => $"server {server.Id} does not confirm writes in time; a flush of its disk takes {FlushTimeOf(server)}",
         "damaged" => $"server {server.Id} has a damaged file, and has not completed its repair",
