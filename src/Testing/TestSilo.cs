@@ -14,7 +14,7 @@ public sealed class TestSilo : IAsyncDisposable
     private const int MaxStarts = 10;
 
     private readonly TestSiloOptions _options;
-    private readonly int _port;
+    private int _port;
     private readonly int _gatewayPort;
     private readonly bool _ownsFolder;
     private RunningSilo? _running;
@@ -82,6 +82,9 @@ public sealed class TestSilo : IAsyncDisposable
         try
         {
             var setup = SetupOf(arguments);
+            // The arguments can name another port.
+            if (setup.Options.ClientEndPoint.Port is not 0 and int port)
+                _port = port;
             int gateway = setup.Options.GatewayPort;
             _gateway = gateway == 0 ? null : string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{gateway}");
             _running = await RunningSilo.StartAsync(setup, static setup => new StandaloneMode(setup), cancellationToken)

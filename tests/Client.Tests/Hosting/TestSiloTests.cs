@@ -10,6 +10,14 @@ namespace Coordination.Client.Tests.Hosting;
 public sealed class TestSiloTests
 {
     [Fact]
+    public async Task Connection_string_has_the_port_of_the_arguments()
+    {
+        int port = FreePort.Take();
+        await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--client-port", $"{port}"] });
+        Assert.Equal($"127.0.0.1:{port}", silo.ConnectionString);
+    }
+
+    [Fact]
     public async Task Silos_run_at_the_same_time_with_data_of_their_own()
     {
         var silos = await Task.WhenAll(Enumerable.Range(0, 3).Select(static _ => TestSilo.StartAsync()));
