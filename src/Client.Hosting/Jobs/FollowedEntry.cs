@@ -77,6 +77,9 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
         var problem = ProblemOf(_parseError?.Message ?? TryRun());
         Log(problem);
         string name = _runner?.Name ?? (_hasValidName ? Entry!.Name : Escape(Entry!.Name));
+        // The job itself logs the warning of its schedule.
+        if (_parsed?.Schedule.Warning is { } warning)
+            problem = EntryProblem.Of(section.PathOf(Entry!), problem?.Error, [warning, .. problem?.Warnings ?? []]);
         _report.Set(parent.Stored.PathOf(name), problem);
     }
 
@@ -118,7 +121,7 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
         }
         catch (ArgumentException exception)
         {
-            return exception.Message;
+            return EntryValues.Describe(exception);
         }
     }
 

@@ -11,6 +11,8 @@ internal sealed class JobSectionLoop(JobParent parent, IConfiguration? applicati
     // An application whose live configuration connects at its start always waits for a moment.
     private static readonly TimeSpan _unreportedWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(1);
+    // A file with a syntax error causes no reload, and its author needs the warning.
+    private static readonly TimeSpan _fileCheckPeriod = TimeSpan.FromSeconds(2);
 
     private readonly List<SectionReader> _readers =
         [.. parent.Sections.Select(section => new SectionReader(section.Entries, application, parent.Log))];
@@ -31,11 +33,7 @@ internal sealed class JobSectionLoop(JobParent parent, IConfiguration? applicati
             {
                 signal.Reset();
                 Update();
-                bool mustReport = _waitsSince is not null && _reportedWait is null;
-                bool needsTimer = mustReport || _readers.Exists(static reader => reader.IsUnsettled);
-                await signal.Changed.WaitAsync(needsTimer ? _retryDelay : Timeout.InfiniteTimeSpan, Time, parent.Ending)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                parent.Ending.ThrowIfCancellationRequested();
+                await WaitAsync(signal).ConfigureAwait(false);
             }
         }
         finally
@@ -43,6 +41,21 @@ internal sealed class JobSectionLoop(JobParent parent, IConfiguration? applicati
             subscriptions.ForEach(static subscription => subscription.Dispose());
             await parent.StopAsync().ConfigureAwait(false);
         }
+    }
+
+    private async Task WaitAsync(ChangeSignal signal)
+    {
+        bool mustReport = _waitsSince is not null && _reportedWait is null;
+        bool needsTimer = mustReport || _readers.Exists(static reader => reader.IsUnsettled);
+        var timeout = needsTimer ? _retryDelay
+            : _readers.Exists(static reader => reader.FollowsFile) ? _fileCheckPeriod
+            : Timeout.InfiniteTimeSpan;
+        do
+        {
+            await signal.Changed.WaitAsync(timeout, Time, parent.Ending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            parent.Ending.ThrowIfCancellationRequested();
+        }
+        while (!needsTimer && !signal.Changed.IsCompleted && !_readers.Exists(static reader => reader.HasFileChanged));
     }
 
     private void Update()

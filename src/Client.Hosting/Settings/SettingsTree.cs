@@ -12,6 +12,7 @@ internal sealed class SettingsTree(
     private const int ListsPerRequest = 64;
     private const int MaxConcurrentReads = 128;
     private const double CheckedPerSecond = 20;
+    private const string Schedule = $"/{JobEntry.Cron}";
 
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
     private readonly SettingSpellings _spellings = new();
@@ -88,6 +89,20 @@ internal sealed class SettingsTree(
         return replaced;
     }
 
+    /// <summary>Finds the unreadable znodes beside the written schedules of jobs.</summary>
+    /// <remarks>A schedule completes its entry. Until the next check, the job would run without an option that an ACL
+    /// hides.</remarks>
+    internal async Task FindHiddenOptionsAsync(IEnumerable<string> written, CancellationToken cancellationToken)
+    {
+        List<string> entries =
+        [
+            .. written.Where(path => path.EndsWith(Schedule, StringComparison.OrdinalIgnoreCase) && _values.ContainsKey(path))
+                .Select(static path => path[..^Schedule.Length]).Where(entry => entry.Length > root.Length),
+        ];
+        var (_, denied) = await ListTreesAsync(entries, cancellationToken).ConfigureAwait(false);
+        _denied.UnionWith(denied);
+    }
+
     /// <summary>Whether znodes have become readable or unreadable. It is false until a check is due.</summary>
     internal async Task<bool> HaveAclsChangedAsync(CancellationToken cancellationToken)
     {
@@ -120,14 +135,21 @@ internal sealed class SettingsTree(
     private async Task<(List<string> Readable, HashSet<string> Denied)> ListAllAsync(CancellationToken cancellationToken)
     {
         _listedAt = client.TimeProvider.GetTimestamp();
+        var (readable, denied) = await ListTreesAsync([root], cancellationToken).ConfigureAwait(false);
+        _listed = readable.Count + denied.Count;
+        return (readable, denied);
+    }
+
+    private async Task<(List<string> Readable, HashSet<string> Denied)> ListTreesAsync(
+        List<string> roots, CancellationToken cancellationToken)
+    {
         var (readable, denied) = (new List<string>(), new HashSet<string>());
-        for (List<string> level = [root]; level.Count > 0;)
+        for (var level = roots; level.Count > 0;)
         {
             var lists = await ListAsync(level, denied, cancellationToken).ConfigureAwait(false);
             readable.AddRange(lists.Select(static list => list.Path));
             level = [.. lists.SelectMany(static list => list.Names, static (list, name) => $"{list.Path.TrimEnd('/')}/{name}")];
         }
-        _listed = readable.Count + denied.Count;
         return (readable, denied);
     }
 

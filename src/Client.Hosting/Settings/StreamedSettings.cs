@@ -111,5 +111,6 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
         var replaced = await tree.FindReplacedAsync(deleted, cancellationToken).ConfigureAwait(false);
         foreach (var change in changes.Where(change => change.Kind != ZnodeChangeKind.AclSet && !replaced.Contains(change.Path)))
             tree.Set(change.Path, change.Data is { } data ? Encoding.UTF8.GetString(data.Span) : null);
+        await tree.FindHiddenOptionsAsync(changes.Select(static change => change.Path), cancellationToken).ConfigureAwait(false);
     }
 }

@@ -43,9 +43,12 @@ internal sealed class WatchedSettings(ICoordinationClient client, SettingsTree t
             (dirty, _dirty) = (_dirty, []);
         }
         if (dirty is null || await tree.HaveAclsChangedAsync(cancellationToken).ConfigureAwait(false))
+        {
             await tree.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-        else
-            await tree.ReadAsync(dirty, areWritten: true, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+        await tree.ReadAsync(dirty, areWritten: true, cancellationToken).ConfigureAwait(false);
+        await tree.FindHiddenOptionsAsync(dirty, cancellationToken).ConfigureAwait(false);
     }
 
     private void OnEvent(WatchEvent watchEvent)

@@ -44,11 +44,19 @@ internal static partial class EntryValues
         {
             string plain = Unquote(Comment().Replace(text, "").TrimEnd());
             plain = ZoneWithoutDoubleQuotes().Replace(plain, "TZ=\"${zone}\"");
+            if (TrailingZone().Match(plain) is { Success: true } match)
+                throw new FormatException($"begin {JobEntry.Cron} with CRON_TZ={match.Groups["zone"]}, instead of ending with it");
             if (plain == text)
                 throw;
             return CronSchedule.Parse(plain);
         }
     }
+
+    internal static bool HasIntervalOfCapitalM(string schedule) => IntervalOfCapitalM().IsMatch(schedule);
+
+    /// <summary>The message of an exception, without the name of the C# parameter and the value that .NET appends.</summary>
+    internal static string Describe(Exception exception) =>
+        exception is ArgumentException ? exception.Message.Split(" (Parameter '")[0] : exception.Message;
 
     private static string Unquote(string text) =>
         text is ['"', .., '"'] or ['\'', .., '\''] or ['“', .., '”'] ? text[1..^1].Trim() : text;
@@ -88,4 +96,10 @@ internal static partial class EntryValues
 
     [GeneratedRegex(@"^[0-9.]+\s*M$")]
     private static partial Regex Months();
+
+    [GeneratedRegex(@"(?i:@every)\s{1,100}[0-9.]{1,20}\s?M\b")]
+    private static partial Regex IntervalOfCapitalM();
+
+    [GeneratedRegex(@"\s(?<zone>UTC|[A-Z][a-z]{3,10}/[A-Za-z_/-]{2,40})\z")]
+    private static partial Regex TrailingZone();
 }

@@ -59,6 +59,8 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
                 yield return $"it is one JSON document, which is not read: give {Cron} and each other setting a key of its own";
             if (NamesZone && ZoneParameter is { Length: > 0 } zone && !HasZone(zone))
                 yield return $"{TimeZone} is only a parameter: the zone in {Cron} decides about the ticks";
+            if (CronText is { } cron && EntryValues.HasIntervalOfCapitalM(cron))
+                yield return $"M in {Cron} means minutes, and not months: write m, or a schedule such as @monthly";
             var parameters = _values.Select(static pair => Head(pair.Key)).Distinct(StringComparer.OrdinalIgnoreCase)
                 .Where(static key => !Defines(key) && !Is(key, TimeZone));
             foreach (string warning in parameters.Select(OptionLookalikes.WarningFor).OfType<string>())
@@ -113,7 +115,8 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
             }
             catch (Exception exception) when (exception is FormatException or ArgumentException)
             {
-                throw new FormatException($"{key} is '{SchedulingRules.Shorten(text)}': {exception.Message}", exception);
+                string cause = EntryValues.Describe(exception);
+                throw new FormatException($"{key} is '{SchedulingRules.Shorten(text)}': {cause}", exception);
             }
         }
         return new RecurringJobRegistration(type, schedule, options);

@@ -25,6 +25,8 @@ internal sealed class ProviderLayer(IConfigurationProvider provider, string? sec
 
     internal bool WasRead => _entries is not null;
 
+    internal bool FollowsFile => Entries.Count > 0 && provider is FileConfigurationProvider { Source.ReloadOnChange: true };
+
     /// <summary>Why the entries are not the provider's present ones; null if they are.</summary>
     internal string? Failure { get; private set; }
 

@@ -21,6 +21,12 @@ internal sealed class SectionReader(IConfiguration section, IConfiguration? appl
     /// <summary>Whether a refresh must follow without a reload.</summary>
     internal bool IsUnsettled => Others.Any(static layer => layer.IsUnsettled);
 
+    /// <summary>Whether a file with entries is read again when it changes.</summary>
+    internal bool FollowsFile => Others.Any(static layer => layer.FollowsFile);
+
+    /// <summary>Whether such a file may have other values. That costs only the keys of one entry for each file.</summary>
+    internal bool HasFileChanged => Others.Any(static layer => layer.FollowsFile && layer.MayHaveChanged);
+
     private IEnumerable<ProviderLayer> Others => _layers.Select(static one => one.Layer).OfType<ProviderLayer>();
 
     private string? SectionPath => _root is null ? null : (section as IConfigurationSection)?.Path;

@@ -85,6 +85,39 @@ public sealed class IncompleteConfigurationTests(Servers servers) : ConfiguredJo
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task New_entry_with_an_unreadable_option_never_runs()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartHostAsync(client);
+        await SetAsync(client, "job/table", "orders");
+        var hidden = new CreateOptions { Acl = [new Acl(Permissions.Admin, OwnIdentity)] };
+        await client.CreateAsync($"{Settings}/jobs/job/startAt", "2030-01-01", hidden);
+
+        await SetAsync(client, "job/cron", "@hourly");
+
+        await WarningAsync("may not read startAt: check the ACL");
+        Assert.Empty(JobsOf(host));
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("@every 1M", "means minutes")]
+    [InlineData("0 9 * * ? *", "")]
+    public async Task Ambiguous_schedule_is_shown_as_a_warning_of_its_entry(string schedule, string warning)
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartHostAsync(client);
+
+        await SetAsync(client, "job/cron", schedule);
+
+        await Wait.UntilAsync(async () => (await OptionalRead.ChildrenAsync(client, JobPath, default)).Any(EntryProblem.IsName));
+        var status = await new DistributedJobController(client, JobPath).GetStatusAsync();
+        Assert.Contains(CronSchedule.Parse(schedule).Warning ?? warning, Assert.Single(status.EntryWarnings));
+        Assert.Empty(status.EntryErrors);
+        await host.StopAsync();
+    }
+
     [Theory]
     [InlineData("{ \"Jobs\": ", "cannot read its file")]
     [InlineData("", "cannot read its file")]
@@ -106,8 +139,8 @@ public sealed class IncompleteConfigurationTests(Servers servers) : ConfiguredJo
         else
             await File.WriteAllTextAsync(file, content);
         await Wait.UntilAsync(() => host.Services.GetRequiredService<IConfiguration>()["Jobs:job:Cron"] is null);
-        await SetAsync(client, "job/table", "live");
         await WarningAsync(warning);
+        await SetAsync(client, "job/table", "live");
         await Wait.UntilAsync(() => JobsOf(host).Exists(static job => job.Entry.ToSettings()["table"] == "live"));
         Clock.Set("01:00");
         await FinishNextAsync();

@@ -68,6 +68,16 @@ public sealed class JobEntryTests
     }
 
     [Theory]
+    [InlineData("cron=0 3 * * * Europe/Berlin", "with CRON_TZ=Europe/Berlin")]
+    [InlineData("retries=-1", "retries is '-1'")]
+    public void Error_is_one_line_in_the_terms_of_the_entry(string setting, string expected)
+    {
+        string message = Assert.Throws<FormatException>(() => Parse("cron=@daily", setting)).Message;
+        Assert.Contains(expected, message);
+        Assert.DoesNotMatch("\n|Parameter", message);
+    }
+
+    [Theory]
     [InlineData("timeLimit=30")]
     [InlineData("timeLimit=5:00")]
     [InlineData("timeLimit=24:00:00")]
