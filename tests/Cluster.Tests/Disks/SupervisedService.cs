@@ -38,10 +38,10 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
     }
 
     /// <summary>Starts each silo that has exited, until a condition holds.</summary>
-    internal Task SuperviseUntilAsync(string description, Func<Task<bool>> condition) => Wait.UntilAsync(
+    internal Task SuperviseUntilAsync(string description, Func<Task<bool>> condition, int? staysDown = null) => Wait.UntilAsync(
         async () =>
         {
-            foreach (var silo in Silos.Where(static silo => silo.HasExited))
+            foreach (var silo in Silos.Where((silo, index) => silo.HasExited && index != staysDown))
             {
                 int exitCode = await silo.WaitForExitAsync(Wait.Timeout);
                 _lastExit = silo.Output;
@@ -112,10 +112,12 @@ internal sealed class SupervisedService(ITestCluster cluster, FaultInjection[] d
         long last = ReadLog(Silos[victim], "max");
         // A leader also sends trimmed rows while it has them in memory.
         long uncached = CachedRowBytes + LargeWrite;
-        await Wait.UntilAsync(
+        // A silo can still be stopping because of the previous fault.
+        await SuperviseUntilAsync(
+            "the log is trimmed",
             async () => await TryWriteAsync(writer, LargeWrite) && (uncached -= LargeWrite) < 0
                 && Silos.Where((_, silo) => silo != victim).All(silo => ReadLog(silo, "min") > last + 1),
-            () => $"the log is not trimmed:{cluster.Output}");
+            staysDown: victim);
     }
 
     /// <summary>Kills a silo, and destroys its log.</summary>
