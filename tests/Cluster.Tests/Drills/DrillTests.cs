@@ -99,11 +99,13 @@ public sealed class DrillTests(ITestOutputHelper output)
         // At another silo than the leader, so that its opening is forwarded.
         await using var session = await cluster.ConnectAsync((await cluster.FindLeaderAsync() + 1) % cluster.Silos.Count);
         if (doCopiesFail)
-            File.Delete(site.Files.Combine("copy"));
+            File.Move(site.Files.Combine("copy"), site.Files.Combine("missing"));
         await load.ContinueAsync((doCopiesFail ? 3 : 2) * SecuredSite.Interval);
         long timestamp = Stopwatch.GetTimestamp();
         await Task.WhenAll(cluster.Silos.Select(static silo => silo.KillAsync()));
-        if (!doCopiesFail)
+        if (doCopiesFail)
+            File.Move(site.Files.Combine("missing"), site.Files.Combine("copy"));
+        else
             Directory.Delete(site.Files.Combine("disks"), recursive: true);
         return new Disaster(timestamp, load, new() { SessionId = session.SessionId, Password = session.Password });
     }
