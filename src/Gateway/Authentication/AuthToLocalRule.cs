@@ -3,6 +3,9 @@ using System.Text.RegularExpressions;
 namespace Coordination.Gateway.Authentication;
 
 /// <summary>A rule of <c>auth_to_local</c>: <c>DEFAULT</c>, or <c>RULE:[N:FORMAT](FILTER)s/FROM/TO/g</c>.</summary>
+/// <remarks>DEFAULT matches the default_realm of krb5.conf, or else the realm of the silo's principal. RULE applies to principals
+/// with N components. In FORMAT, $0 is the realm, $1 the name and $2 the host. FILTER must match the whole result. FROM is replaced
+/// once, or everywhere with g. The filter and the substitution are optional. The first matching rule gives the name.</remarks>
 internal sealed partial class AuthToLocalRule
 {
     private readonly int _components;

@@ -1,6 +1,6 @@
 namespace Coordination.Gateway.Tests.Security;
 
-/// <summary>The requests of ZooKeeper's security advisories, which docs/operate/security.md lists.</summary>
+/// <summary>The requests of ZooKeeper's security advisories, which SECURITY.md lists.</summary>
 [Trait("Length", "long")]
 public sealed class AdvisoryTests
 {
