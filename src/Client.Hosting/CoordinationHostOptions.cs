@@ -1,6 +1,9 @@
 namespace Coordination.Client.Hosting;
 
 /// <summary>Configures all recurring jobs and queue workers of an application. Set it with <c>services.Configure</c>.</summary>
+/// <remarks>By default, work is cancelled five seconds before the host's ShutdownTimeout, or after half of a timeout below 10 s.
+/// Leaders, partitions, providers and programs without an IHostApplicationLifetime never wait for the application's
+/// start.</remarks>
 public sealed class CoordinationHostOptions
 {
     /// <summary>Whether jobs and queue workers take work only after all hosted services have started. True by default. Set it to

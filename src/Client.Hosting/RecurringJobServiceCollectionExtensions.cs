@@ -9,6 +9,11 @@ namespace Coordination.Client.Hosting;
 
 /// <summary>Adds jobs whose ticks each run in one instance of an application; see <see cref="DistributedJob"/>. They use the
 /// application's <see cref="ICoordinationClient"/>.</summary>
+/// <remarks>Jobs from configuration keep the values of a provider that throws, and an entry that the client may not read is
+/// invalid. A provider that loses its values without an error removes its jobs. If such entries are not znodes, and return
+/// unchanged within 24 hours, their lost ticks count as missed. If a section does not belong to the host's configuration, pass its
+/// root or chain that root with AddConfiguration: otherwise each reload reads the whole section, and a broken file looks like a
+/// removal. A job keeps the spelling of the path with which it was created.</remarks>
 public static class RecurringJobServiceCollectionExtensions
 {
     private const string Root = "/recurring-jobs";

@@ -12,6 +12,8 @@ using Orleans.Serialization;
 namespace Coordination.Client;
 
 /// <summary>Asks a silo for the gateways every second, and gives Orleans those that this client reaches.</summary>
+/// <remarks>Orleans binds each of 8,192 groups of grains to a gateway until the connection ends. So a rebalance rarely moves a
+/// client to an added silo if that client has called many thousand znode grains directly.</remarks>
 internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycleParticipant<IClusterClientLifecycle>, IDisposable
 {
     public static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);

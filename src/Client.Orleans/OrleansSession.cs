@@ -14,7 +14,8 @@ namespace Coordination.Client;
 /// their calls, and a write is applied once, also if its silo dies. Thread-safe.</para>
 /// <para>If the session ends all the same, as after a long outage, the next one is opened, and watches continue. Ephemeral znodes
 /// and locks do not: see <see cref="Ended"/>.</para>
-/// </remarks>
+/// <para>For a slow reader of watches, the client buffers up to 8 MB for the first path, and down to about 1 MB for further paths.
+/// The session leaves a frozen silo after two fifths of its timeout.</para></remarks>
 public sealed class OrleansSession : IAsyncDisposable
 {
     private readonly IGrainFactory _grains;

@@ -6,7 +6,9 @@ namespace Coordination.Embedded;
 
 /// <summary>Lets the copies of an application that stop together keep their servers until the last one has written.</summary>
 /// <remarks>A copy has an ephemeral znode from the beginning of its stop until it closes its session. Waiting for all writes
-/// instead would delay each copy of a rolling restart for the whole shutdown timeout.</remarks>
+/// instead would delay each copy of a rolling restart for the whole shutdown timeout.
+/// <para>A stop without a majority or a database ends within 10 s, unless the application's own services take
+/// longer.</para></remarks>
 internal static class StoppingCopies
 {
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);

@@ -42,6 +42,8 @@ internal enum SettingsState
 internal sealed record RegistrationFacts(bool IsTcp, bool HasDefaultName, bool HasString);
 
 /// <summary>The rules that choose the connection of live configuration.</summary>
+/// <remarks>If no host with a client starts within 10 seconds, a configuration that waits for the application's client writes a
+/// warning to standard error, and stays empty until such a host starts.</remarks>
 internal static class SettingsRoutes
 {
     /// <summary>It is pure. It is applied when the configuration is added, when the registration is, and when the host starts.

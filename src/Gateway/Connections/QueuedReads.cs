@@ -7,7 +7,9 @@ namespace Coordination.Gateway.Connections;
 /// <summary>The reads of a connection that follow a write in flight. The thread that applies entries answers each at its place:
 /// after the connection's previous write is applied, and before its next one is.</summary>
 /// <remarks>That thread cannot wait for the client, so a read is queued only if its largest possible response fits: see
-/// <see cref="ReadReservation"/>. The outbox's gate guards the queue.</remarks>
+/// <see cref="ReadReservation"/>. The outbox's gate guards the queue.
+/// <para>A connection can queue 1,000 reads, among them about 128 reads of data or ACLs, 256 lists of children, or 25 pages. A
+/// larger --jute-max-buffer lowers the limits for data, ACLs, pages and multiReads.</para></remarks>
 internal sealed class QueuedReads(ClientChannel channel, ConnectionReads reads, Replica replica, GatewayOptions options)
 {
     // While the memory budget is short, a read that can have a large response waits instead.

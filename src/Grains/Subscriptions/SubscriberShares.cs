@@ -5,7 +5,9 @@ namespace Coordination.Grains.Subscriptions;
 
 /// <summary>Bounds the subscriptions of this silo's grains, and those of each Orleans client among them. Thread-safe.</summary>
 /// <remarks>A subscription keeps its grain, so a leak would fill the heap, and the index of all silos. A client may hold as much
-/// as remains free. So one client gets half of the room, and still leaves room for the others.</remarks>
+/// as remains free. So one client gets half of the room, and still leaves room for the others.
+/// <para>A subscription counts as 4 kB, plus 32 bytes for each byte of its path. All subscriptions get two thirds of the clients'
+/// memory. The index admits a path of 256 kB, and about 30 MB of paths in total.</para></remarks>
 internal sealed class SubscriberShares(MemoryBudget memory) : IDisposable
 {
     // An activation with its timer, watch and record. A path is held several times, and is also charged for its room in the index.

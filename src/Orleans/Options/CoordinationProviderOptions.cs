@@ -4,7 +4,9 @@ namespace Orleans.Configuration;
 
 /// <summary>The options that all Orleans providers for Coordination and Apache ZooKeeper have.</summary>
 /// <remarks>Without a <see cref="ConnectionString"/> or a <see cref="ServiceKey"/>, a provider uses the application's
-/// <see cref="Coordination.Client.ICoordinationClient"/>.</remarks>
+/// <see cref="Coordination.Client.ICoordinationClient"/>.
+/// <para>When a silo starts without a server, clustering waits for Orleans' MaxJoinAttemptTime instead of the operation's timeout.
+/// A silo that stops during an outage retries its last writes until the host's ShutdownTimeout.</para></remarks>
 public abstract class CoordinationProviderOptions
 {
     private protected CoordinationProviderOptions()

@@ -29,7 +29,8 @@ internal enum PastVisibility
 /// too, so that neither a deletion nor a new creation reveals anything. If no znode has the path, the nearest ancestor applies,
 /// unless its ACL is still that of the time of the change: ACLs are not inherited.</para>
 /// <para>An instance serves one request, and decides on changes in the order of the log.</para>
-/// </remarks>
+/// <para>A change whose earlier ACL is unknown still reveals a name. So it is reported only if the client has asked for that path,
+/// may read the znode that has the path now, or may read a parent whose ACL has not changed since.</para></remarks>
 internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, long maxCost, LogReadRoom.Lease lease)
 {
     private readonly LaterAcls _later = new(log, scope, maxCost, lease);

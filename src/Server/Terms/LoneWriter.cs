@@ -5,7 +5,9 @@ namespace Coordination.Server.Terms;
 
 /// <summary>Finds out from the applied rows whether only one silo has writes.</summary>
 /// <remarks>That silo competes with no other, so a term only costs it a round trip and the publication of each row. The result
-/// affects only speed. It runs on the thread that applies rows, so it reads the state without a lock.</remarks>
+/// affects only speed. It runs on the thread that applies rows, so it reads the state without a lock.
+/// <para>Moving the grain to the writing silo would not help: with the benchmark's profile zones, the load set 1x1 is then 9 %
+/// slower than without a term.</para></remarks>
 internal sealed class LoneWriter(CoordinationState state)
 {
     /// <summary>The end of a term and the next beginning cost two rows, which is little against this number.</summary>

@@ -10,7 +10,12 @@ namespace Coordination.Client.Recipes;
 /// possible.</summary>
 /// <remarks>While the session of an owner lives, its callback returns before another member starts the partition. An owner that has
 /// lost its session, because it was suspended for example, can still be running: check the
-/// <see cref="OwnedPartition.FencingToken"/>.</remarks>
+/// <see cref="OwnedPartition.FencingToken"/>.
+/// <para>The znodes contain JSON, to which later versions may add properties. PATH has the assignment: type, members, and for each
+/// partition the indexes of its owner and standbys. The ephemeral PATH/members/_c_GUID-member-NUMBER has name, weight, partitions
+/// and hanging. PATH/owners/INDEX is the lock of a partition. If a callback still runs 5 s after a lost session, the member joins
+/// again, and up to 100 such partitions go to other members. If a new member's share is below ten, chance decides about its
+/// rounding, so that many small groups spread over all members.</para></remarks>
 public sealed class PartitionGroup
 {
     // The assignment is one znode.

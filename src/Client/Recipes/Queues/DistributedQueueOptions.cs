@@ -4,6 +4,8 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>Configures a <see cref="DistributedQueue"/>. All consumers of a queue should use the same values. A value outside its
 /// range causes an <see cref="ArgumentException"/>.</summary>
+/// <remarks>A crash costs an attempt of every element that the process has claimed. If one element can kill its process, use a
+/// concurrency of 1. Retries that are due alternate with the other elements, whatever their priority.</remarks>
 public sealed record DistributedQueueOptions
 {
     /// <summary>How often an element is taken before it becomes a dead letter, at least 1. Each take counts, even if its consumer

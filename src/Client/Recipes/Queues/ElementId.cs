@@ -7,6 +7,7 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>The id of an element follows from its first znode, so producers such as Curator need not know about it. Retries have it
 /// in their names, and dead letters in their causes.</summary>
+/// <remarks>The path includes the client's root, so a consumer with its own ICoordinationClient computes other ids.</remarks>
 internal static class ElementId
 {
     /// <summary>Returns a UUID of version 7: the time of the znode's creation, and a hash of its czxid and its path. The path
