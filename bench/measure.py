@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Measures all figures of the page about performance, and publishes them. After an interruption, the same command continues."""
 import argparse
+import contextlib
 import hashlib
 import json
 import os
@@ -14,11 +15,12 @@ import time
 from pathlib import Path
 
 from compare import other_zookeeper
+from comparison.contest import Contest
 from comparison.loads import CLIENT
 from comparison.machine import ROOT, Failure, compile_tools
 from comparison.report import ZOOKEEPER
 from comparison.servers import JARS, SILO, find_postgres, knows_value_files
-from comparison.steps import Line, Setup, Step, plan_steps
+from comparison.steps import Line, Step, plan_steps
 from publish import RECORD, publish
 from queues import CURATOR
 
@@ -50,6 +52,7 @@ def describe_run(zookeepers: dict[str, list[Path]]) -> Line:
         "processor": models[0] if models else os.uname().machine,
         "cores": len(os.sched_getaffinity(0)),
         "version": version_of("dotnet", ROOT / SILO, "--version", after="-coordination-"),
+        "sides take turns": True,
         "build": build.hexdigest(),
         "PostgreSQL": version_of(find_postgres() / "postgres", "--version"),
         ZOOKEEPER: [version_of("java", "-cp", ":".join(map(str, jars)), "org.apache.zookeeper.Version")
@@ -74,11 +77,12 @@ def begin_or_continue(folder: Path, run: Line) -> None:
             sys.exit(f"{folder} has a run with the {key} {earlier.get(key)} instead of {value}: use a new folder")
 
 
-def run_step(file: Path, step: Step) -> bool:
+def run_step(file: Path, step: Step, contest: Contest) -> bool:
     print(f"{time.strftime('%H:%M:%S')} {file.stem}", flush=True)
     try:
-        save(file, [*step()])
+        save(file, [*step(contest), *contest.take_warm_ups()])
     except (Failure, OSError, subprocess.SubprocessError) as failure:
+        contest.close()
         message = f"{file.stem} has failed: {failure}"
         print(message, file=sys.stderr)
         with open(file.with_name("failures.txt"), "a") as failures:
@@ -98,15 +102,15 @@ def main() -> None:
     # An exception stops the servers and removes their data.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
-    with tempfile.TemporaryDirectory(prefix="coordination-bench-") as tools:
-        steps = {options.folder / f"{name}.json": step for name, step in plan_steps(Setup(Path(tools), zookeepers)).items()}
+    with tempfile.TemporaryDirectory(prefix="coordination-bench-") as tools, contextlib.closing(Contest(Path(tools))) as contest:
+        steps = {options.folder / f"{name}.json": step for name, step in plan_steps(zookeepers).items()}
         chosen = [file for file in steps if options.only in file.stem]
         if not chosen:
             parser.error(f"no step has '{options.only}' in its name: {', '.join(file.stem for file in steps)}")
         run = describe_run(zookeepers)
         begin_or_continue(options.folder, run)
         compile_tools(Path(tools))
-        successes = [run_step(file, steps[file]) for file in chosen if not file.exists()]
+        successes = [run_step(file, steps[file], contest) for file in chosen if not file.exists()]
     if remaining := [file.stem for file in steps if not file.exists()]:
         print(f"Nothing is published until these steps have run: {', '.join(remaining)}")
         sys.exit(0 if all(successes) else 1)

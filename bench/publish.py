@@ -9,7 +9,7 @@ import textwrap
 from comparison.chart import draw_ratios
 from comparison.machine import ROOT
 from comparison.report import RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, find_baseline, format_number, format_ratio
-from comparison.steps import IDLE, PASSES, ZNODES, Line
+from comparison.steps import IDLE, ROUNDS, ZNODES, Line
 
 RECORD = ROOT / "bench/published.json"
 PAGE = ROOT / "docs/reference/performance.md"
@@ -24,7 +24,8 @@ TABLES = {
     "regions": ("servers", "The median time in ms, after a short warm-up. The client uses a follower or the observer, unless the "
                 "load names the leader. With an observer, the three voters are close to each other."),
     "failover": ("fault", "Disks and links have no added delay."),
-    "orleans": ("load", f"Operations per second, as the median of {PASSES} passes after a short warm-up:"),
+    "orleans": ("load", f"Operations per second, as the median of {ROUNDS} measurements after a short warm-up:"),
+    "scaling": ("ensemble", f"The CPU time of the busiest silo for each write in µs, as the median of {ROUNDS} measurements:"),
     "tree": ("server", "One run without a warm-up. Memory is the maximum resident size, and ZooKeeper has a heap of 2 GB."),
     "neighbours": ("the neighbour sends", "The p99 in ms, from one run:"),
     "queues": ("queue", "One run without a warm-up:"),
@@ -35,6 +36,11 @@ TABLES = {
 Runs = list[dict[str, float]]
 # By the load, the mode and the servers.
 Results = dict[str, dict[str, dict[str, Runs]]]
+
+
+def took_turns(run: Line) -> bool:
+    """If each side ran alone, its measurements do not pair up with those of the others, and their ratios have no valid range."""
+    return bool(run.get("sides take turns"))
 
 
 def read_results(record: list[Line], profile: str) -> Results:
@@ -61,10 +67,10 @@ def median_of(runs: Runs, figure: str) -> str:
     return rounded(statistics.median(run[figure] for run in runs))
 
 
-def ratio_of(series: dict[str, Runs], figure: str) -> str:
+def ratio_of(series: dict[str, Runs], figure: str, with_range: bool = False) -> str:
     if len(set(map(len, series.values()))) > 1 or ZOOKEEPER not in series:
         sys.exit(f"{RECORD.name} has an incomplete run")
-    return str(format_ratio(series["silos"], find_baseline(series), figure))
+    return str(format_ratio(series["silos"], find_baseline(series), figure, with_range))
 
 
 def read_ratios(record: list[Line], profile: str) -> dict[str, dict[str, float]]:
@@ -80,7 +86,7 @@ def format_table(heading: str, rows: dict[str, dict[str, str]]) -> str:
 
 def format_modes(record: list[Line], profile: str, figure: str) -> str:
     return format_table("load", {
-        load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure)})"
+        load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure, took_turns(record[0]))})"
                for mode, series in modes.items() if figure in series["silos"][0]}
         for load, modes in read_results(record, profile).items()})
 
@@ -112,11 +118,17 @@ def format_idle(record: list[Line]) -> str:
 
 
 def format_run(run: Line) -> str:
+    method = (
+        f"the sides take turns for {ROUNDS} rounds. A cell has the median of the rounds, and in brackets the median, the lowest "
+        "and the highest ratio within a round."
+        if took_turns(run) else
+        "a cell is the median of 3 passes on the same servers, but creates are measured once. Unlike in the benchmark's present "
+        "method, each side ran alone for minutes, and the warm-up was too short for `register` with three silos.")
     return textwrap.fill(
         f"All figures are from one run of version {run['version']}, on {run['cores']} cores of this processor: {run['processor']}. "
         f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
-        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, a cell is the median of {PASSES} "
-        f"passes on the same servers, but creates are measured once. Later sections compare with ZooKeeper {run[ZOOKEEPER][0]}.",
+        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, {method} "
+        f"Later sections compare with ZooKeeper {run[ZOOKEEPER][0]}.",
         LINE_LENGTH, break_on_hyphens=False)
 
 
@@ -137,6 +149,8 @@ def format_block(record: list[Line], name: str) -> str:
         return format_losses(record)
     if name == "idle":
         return format_idle(record)
+    if name == "scaling" and not took_turns(record[0]):
+        return "The published run does not include this measurement."
     profile, _, figure = name.partition(", ")
     text = format_figures(record, name) if name in TABLES else format_modes(record, profile, figure)
     if not text:

@@ -9,6 +9,8 @@
 //   -c N      sessions (default 10)            -d N   operations in flight per session (default 16)
 //   -k N      keys per session (default 100)   -s N   value size in bytes (default 128)
 //   -j        values are pieces of JSON, which can be compressed, instead of random bytes
+//   -e        the keys exist, because an earlier run with the same -R, -c, -k and -s has created them
+//   -l N      handoff: locks over which the sessions are spread (default 1)
 //   -t SEC    measured seconds (default 10)    -w SEC warm-up seconds (default 3)
 //   -p PID[,PID...]  server processes: their CPU time per operation and RSS are printed
 //   -n N      operations in all, instead of -t and -w;  fanout: rounds;  hold: seconds to hold
@@ -185,13 +187,15 @@ static void parse_servers(char *list) {
 // Returns the name of the load.
 static const char *parse_options(int count, char **arguments) {
   const char *name = "get", *hosts = "127.0.0.1:2181";
-  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:j")) > 0;) switch (option) {
+  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:l:je")) > 0;) switch (option) {
     case 'h': hosts = optarg; break;
     case 'o': name = optarg; break;
     case 'c': session_count = atoi(optarg); break;
     case 'd': depth = atoi(optarg); break;
     case 'k': key_count = atoi(optarg); break;
     case 'j': uses_json = 1; break;
+    case 'e': keys_exist = 1; break;
+    case 'l': shared_lock_count = atoi(optarg); break;
     case 's': value_size = atoi(optarg); break;
     case 't': seconds = atof(optarg); break;
     case 'w': warm_up_seconds = atof(optarg); break;
@@ -204,7 +208,7 @@ static const char *parse_options(int count, char **arguments) {
       break;
     default: exit(2);
     }
-  if (session_count < 1 || depth < 1 || key_count < 1) fail("-c, -d and -k must be at least 1");
+  if (session_count < 1 || depth < 1 || key_count < 1 || shared_lock_count < 1) fail("-c, -d, -k and -l must be at least 1");
   if (value_size < 0 || count_option < 0) fail("-s and -n must not be negative");
   if (strlen(root) > MAX_PATH / 2) fail("-R has more than %d characters", MAX_PATH / 2);
   parse_servers(strdup(hosts));

@@ -1,6 +1,7 @@
 """The loads, and how each is measured on running servers."""
 import argparse
 import collections
+import itertools
 import json
 import re
 import subprocess
@@ -8,7 +9,8 @@ import threading
 import time
 
 from .machine import ROOT, Failure
-from .warming import ROUND_SECONDS, warm_until_steady
+from .report import BUSIEST, IDLE_AFTER, RATE
+from .warming import ROUND_SECONDS, warm
 
 CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.dll"
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
@@ -25,14 +27,20 @@ FORMS = (
     rf"(fanout|idle|restart|crash) ({NUMBER})()()",
 )
 # Lets all workers get into their rhythm before the measured seconds.
-RAMP_SECONDS = 0.5
+RAMP_SECONDS = 0.25
+# A turn ends after this time without background work.
+IDLE_WINDOW_SECONDS = 0.25
+# Loads with their own size of values have longer turns, so that a turn can contain checkpoints and garbage collections.
+VALUES_TIME_FACTOR = 2
 FANOUT_ROUNDS = 200
+# One lock would need more than a minute for the operations of a warm-up.
+WARM_UP_LOCKS = 10
 # In addition to the length of a load.
 MAX_EXTRA_SECONDS = 180
 MIN_CREATES_PER_SECOND = 1000
-# Of loads with their own size of values: the data of all znodes that are read or set, and of those that are created.
+# Of loads with their own size of values: the data of all znodes that are read or set, and of those that a turn creates.
 VALUES_BYTES = 10_000_000
-CREATED_BYTES = 300_000_000
+CREATED_BYTES = 100_000_000
 
 
 class Load(collections.namedtuple("Load", "name kind size depth is_at_leader value_bytes")):
@@ -41,6 +49,17 @@ class Load(collections.namedtuple("Load", "name kind size depth is_at_leader val
     @property
     def is_orleans(self):
         return self.kind.startswith("orleans-")
+
+    @property
+    def transports(self):
+        return ("TCP", "Orleans") if self.is_orleans else ("",)
+
+    @property
+    def warm_up_kinds(self):
+        """`delete` runs the code of creates without growing the tree."""
+        small = {"create": "delete", "restart": "delete", "crash": "delete", "idle": "set", "kill": "set"}.get(self.kind, self.kind)
+        large = ["large get" if self.kind == "get" else "large set"] if self.value_bytes else []
+        return ["set", small, *large]
 
     @property
     def znodes(self):
@@ -74,113 +93,126 @@ def group_by_servers(loads):
 
 
 class Series:
-    """Measures loads on one set of servers, one after the other."""
+    """Measures loads on one set of servers, one after the other. Each measurement ends when the servers are idle."""
 
-    def __init__(self, servers, options):
+    def __init__(self, servers, client, loaded):
         self.servers = servers
-        self.options = options
-        self.loads_with_keys = set()
+        self.client = client
+        self.loaded = loaded or len(servers.ports)
+        self.warm_kinds = set()
+        self.roots = set()
+        self.create_numbers = itertools.count()
 
-    def warm_up(self, loads):
-        """Lets both runtimes compile the code of the loads. Returns the rates of the rounds of each kind."""
-        # `delete` runs the code of creates without growing the tree.
-        kinds = {"delete" if load.kind == "create" or load.znodes else load.kind for load in loads if not load.is_orleans}
-        rates = {kind: self.warm_with(kind, 50, 4) for kind in ("set", *sorted(kinds - {"set", "idle", "kill"}))}
-        for kind in sorted({"get" if load.kind == "get" else "set" for load in loads if load.value_bytes}):
-            rates[f"large {kind}"] = self.warm_with(kind, 10, 2, "-s", 100_000, "-k", 1)
-        if not self.options.quick:
-            self.servers.wait_until_idle()
-        return rates
+    def warm_up(self, load, is_quick):
+        """Lets both runtimes compile the code of a load. Yields each kind of request that was cold, and the rates of its rounds."""
+        for kind in load.warm_up_kinds:
+            if kind not in self.warm_kinds:
+                rates = warm(self.servers, self.loaded, lambda: self.run_warm_up_round(kind), is_quick)
+                self.warm_kinds.add(kind)
+                self.servers.wait_until_idle(IDLE_WINDOW_SECONDS)
+                yield kind, rates
 
-    def warm_with(self, kind, sessions, depth, *options):
-        rounds = ("-n", FANOUT_ROUNDS) if kind == "fanout" else ("-w", 0, "-t", ROUND_SECONDS)
-        command = self.zkload(kind, sessions, depth, f"warm-up-{kind}-{sessions}", *rounds, *options)
+    def run_warm_up_round(self, kind):
+        """Returns the rate and the number of operations."""
+        root, sessions = f"warm-up-{kind}", 50
+        if kind == "fanout":
+            result, _ = self.run(self.zkload(kind, sessions, 1, root, "-n", FANOUT_ROUNDS))
+            return 1000 / result["mean_ms"], sessions * FANOUT_ROUNDS
+        if kind.startswith("orleans-"):
+            command = self.client_load(kind, 15, 10, 1, "Orleans")
+        else:
+            values = ("-s", 10_000, "-k", 2) if kind.startswith("large ") else ()
+            command = self.zkload(kind.removeprefix("large "), sessions, 4, root, "-w", 0, "-t", ROUND_SECONDS,
+                                  "-l", WARM_UP_LOCKS, *values)
+        result, _ = self.run(command)
+        return result["ops_per_s"], result["all_ops"]
 
-        def run_round():
-            result, _ = self.run(command)
-            return 1000 / result["mean_ms"] if kind == "fanout" else result["ops_per_s"]
-        return [run_round()] if self.options.quick else warm_until_steady(self.servers, run_round)
-
-    def measure(self, load):
-        """Yields the name of a row, the transport if the load compares two, and the figures."""
+    def measure(self, load, seconds, transport=""):
+        """Yields the name of each row, and its figures."""
         if load.is_orleans:
-            gateways = ",".join(f"127.0.0.1:{port}" for port in self.servers.gateway_ports)
-            for transport, target in (("TCP", self.servers.hosts()), ("Orleans", f"orleans:{gateways}")):
-                command = ["dotnet", CLIENT, target, load.kind.partition("-")[2], f"{load.size}x{load.depth}", self.options.seconds]
-                yield load.name, transport, self.measure_operations([*command, "json"])
+            command = self.client_load(load.kind, load.size, load.depth, seconds, transport)
+            yield load.name, self.measure_operations(command, seconds)
         elif load.znodes:
             yield from self.measure_restart(load)
         elif load.kind == "kill":
-            yield load.name, "", self.measure_kill(load)
+            yield load.name, self.measure_kill(load, VALUES_TIME_FACTOR * seconds)
         elif load.kind == "idle":
-            yield load.name, "", self.measure_idle(load.size)
+            yield load.name, self.measure_idle(load.size)
         elif load.kind == "fanout":
-            yield load.name, "", self.measure_fanout(load.size)
+            yield load.name, self.measure_fanout(load.size)
         elif load.value_bytes:
-            yield load.name, "", self.measure_values(load)
+            yield load.name, self.measure_values(load, VALUES_TIME_FACTOR * seconds)
         else:
-            command = self.zkload(load.kind, load.size, load.depth, load.name.replace(" ", "-"), "-w", RAMP_SECONDS,
-                                  "-t", self.options.seconds, leader_only=load.is_at_leader)
-            yield load.name, "", self.measure_operations(command)
+            command = self.zkload(load.kind, load.size, load.depth, load.name, "-w", RAMP_SECONDS, "-t", seconds,
+                                  leader_only=load.is_at_leader)
+            yield load.name, self.measure_operations(command, seconds)
 
     def zkload(self, kind, sessions, depth, root, *options, leader_only=False):
-        hosts = self.servers.hosts(leader_only)
-        return [self.servers.machine.tools / "zkload", "-h", hosts, "-o", kind, "-c", sessions, "-d", depth, "-R", root, *options]
+        """Returns a command. Only the first command for a root creates its keys, so the caller must run each."""
+        if kind == "create":
+            root += f"-{next(self.create_numbers)}"
+        keys_exist = ["-e"] if root in self.roots else []
+        self.roots.add(root)
+        return [self.servers.machine.tools / "zkload", "-h", self.servers.hosts(leader_only, self.loaded), "-o", kind,
+                "-c", sessions, "-d", depth, "-R", root.replace(" ", "-"), *keys_exist, *options]
 
-    def run(self, command, extra_seconds=0):
-        """Returns the result of a load generator, and the CPU time that the servers had used when its load began."""
+    def client_load(self, kind, sessions, depth, seconds, transport):
+        gateways = ",".join(f"127.0.0.1:{port}" for port in self.servers.gateway_ports)
+        target = self.servers.hosts() if transport == "TCP" else f"orleans:{gateways}"
+        return ["dotnet", self.client, target, kind.removeprefix("orleans-"), f"{sessions}x{depth}", seconds, "json"]
+
+    def run(self, command, seconds=0):
+        """Returns the result of a load generator, and the usages of the servers when its load began."""
         process = self.servers.machine.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        timeout = threading.Timer(self.options.seconds + MAX_EXTRA_SECONDS + extra_seconds, process.kill)
+        timeout = threading.Timer(seconds + MAX_EXTRA_SECONDS, process.kill)
         timeout.start()
         try:
-            lines, cpu = [], None
+            lines, usages = [], None
             for line in process.stdout:
                 if line == "running\n":
-                    cpu = self.servers.cpu_seconds()
+                    usages = self.servers.usages()
                 else:
                     lines.append(line)
             if process.wait():
                 raise Failure(f"the load ended with {process.returncode}: {''.join(lines).strip()}")
-            return json.loads(lines[-1]), cpu
+            return json.loads(lines[-1]), usages
         finally:
             timeout.cancel()
 
-    def measure_operations(self, command, extra_seconds=0, waits=False):
-        return self.figures_of(*self.run(command, extra_seconds), waits)
+    def measure_operations(self, command, seconds, window=IDLE_WINDOW_SECONDS):
+        return self.figures_of(*self.run(command, seconds), window)
 
-    def figures_of(self, result, cpu, waits):
-        figures = {"per second": result["ops_per_s"], "p50 ms": result["p50_ms"], "p99 ms": result["p99_ms"]}
-        busy = {"idle after s": self.servers.wait_until_idle()} if waits or not self.options.quick else {}
-        return {**figures, "CPU us/op": 1e6 * (self.servers.cpu_seconds() - cpu) / result["all_ops"], **busy}
+    def figures_of(self, result, before, window):
+        busy_seconds = self.servers.wait_until_idle(window)
+        costs = [1e6 * (new.cpu_seconds - old.cpu_seconds) / result["all_ops"] for old, new in zip(before, self.servers.usages())]
+        return {RATE: result["ops_per_s"], "p50 ms": result["p50_ms"], "p99 ms": result["p99_ms"], "CPU us/op": sum(costs),
+                BUSIEST: max(costs[:len(self.servers.ports)]), IDLE_AFTER: busy_seconds}
 
     def zkload_of_values(self, kind, load, *extent):
-        return self.zkload(kind, load.size, load.depth, load.name.replace(" ", "-"), "-s", load.value_bytes, "-k", load.keys,
+        return self.zkload(kind, load.size, load.depth, load.name, "-s", load.value_bytes, "-k", load.keys,
                            *extent, *(["-j"] if load.name.endswith(" json") else []))
 
-    def measure_values(self, load):
+    def measure_values(self, load, seconds):
         is_create = load.kind == "create"
-        extent = ("-n", max(1, CREATED_BYTES // load.value_bytes)) if is_create else ("-w", 0, "-t", self.options.seconds)
+        new_keys = 0 if is_create or load.name in self.roots else load.size * load.keys
+        extent = ("-n", max(1, CREATED_BYTES // load.value_bytes)) if is_create else ("-w", 0, "-t", seconds)
         command = self.zkload_of_values(load.kind, load, *extent)
         before = self.servers.usages()
-        result, cpu = self.run(command)
-        figures = self.figures_of(result, cpu, waits=True)
+        result, usages = self.run(command, seconds)
+        figures = self.figures_of(result, usages, IDLE_WINDOW_SECONDS)
         if load.kind == "get":
             return figures
         written = max(new.written_bytes - old.written_bytes for old, new in zip(before, self.servers.usages()))
-        values = result["all_ops"] + (0 if is_create or load in self.loads_with_keys else load.size * load.keys)
-        self.loads_with_keys.add(load)
-        return {**figures, "disk B/B": written / (values * load.value_bytes)}
+        return {**figures, "disk B/B": written / ((result["all_ops"] + new_keys) * load.value_bytes)}
 
     def measure_fanout(self, sessions):
         # zkload measures the CPU time, because closing the sessions can take more of it than the events.
         processes = ",".join(map(str, self.servers.process_ids()))
         result, _ = self.run(self.zkload("fanout", sessions, 1, f"fanout-{sessions}", "-p", processes))
-        if not self.options.quick:
-            self.servers.wait_until_idle()
+        self.servers.wait_until_idle(IDLE_WINDOW_SECONDS)
         return {"last event ms": result["mean_ms"], "CPU us/event": result["server_cpu_us_per_event"]}
 
     def measure_idle(self, seconds):
-        self.servers.wait_until_idle()
         began, before = time.monotonic(), self.servers.usages()
         time.sleep(seconds)
         percents = [100 * (new.cpu_seconds - old.cpu_seconds) / (time.monotonic() - began)
@@ -190,20 +222,21 @@ class Series:
     def measure_restart(self, load):
         expected = max(self.servers.znode_counts()) + load.znodes
         fill = self.zkload("create", 50, 16, "tree", "-n", load.znodes)
-        extra_seconds = load.znodes / MIN_CREATES_PER_SECOND
+        seconds = load.znodes / MIN_CREATES_PER_SECOND
         if load.kind == "restart":
-            yield f"create {load.znodes}", "", self.measure_operations(fill, extra_seconds, waits=True)
+            # The checkpoint of a large tree can wait for the disk for longer than the usual window.
+            yield f"create {load.znodes}", self.measure_operations(fill, seconds, window=1)
         else:
-            self.run(fill, extra_seconds)
-        yield load.name, "", self.kill_and_restart(expected)
+            self.run(fill, seconds)
+        yield load.name, self.kill_and_restart(expected)
 
-    def measure_kill(self, load):
+    def measure_kill(self, load, seconds):
         expected = max(self.servers.znode_counts()) + load.size * load.keys
-        command = self.zkload_of_values("set", load, "-w", 0, "-t", self.options.seconds + MAX_EXTRA_SECONDS)
+        command = self.zkload_of_values("set", load, "-w", 0, "-t", seconds + MAX_EXTRA_SECONDS)
         # It ends by itself when it loses its connections.
         writer = self.servers.machine.start(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         first_line = writer.stdout.readline()
-        time.sleep(self.options.seconds)
+        time.sleep(seconds)
         if writer.poll() is not None:
             raise Failure(f"the load ended before the kill: {first_line}{writer.stdout.read()}".strip())
         return self.kill_and_restart(expected)

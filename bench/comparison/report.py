@@ -1,26 +1,31 @@
-"""Prints the medians of the runs, and their ratios."""
+"""Prints the medians of the rounds, and their ratios."""
 import collections
 import itertools
 import statistics
 
 # figures is None if the measurement has failed.
-Result = collections.namedtuple("Result", "row servers run figures")
-# It includes a fixed wait.
-WITHOUT_RATIO = "idle after s"
+Result = collections.namedtuple("Result", "row servers figures")
 ZOOKEEPER = "ZooKeeper"
 WITHOUT_VALUE_FILES = " without value files"
 RATE = "per second"
+BUSIEST = "CPU us/op, busiest"
+IDLE_AFTER = "idle after s"
+OTHER_SIDES = "other sides, % of a core"
+# The first includes a fixed wait, and the second describes the machine.
+WITHOUT_RATIO = (IDLE_AFTER, OTHER_SIDES)
 
 
 def format_number(number):
     return f"{number:,.0f}" if number >= 100 else f"{number:.3g}" if number >= 0.001 else "0"
 
 
-def format_ratio(runs, baseline_runs, figure):
-    """The median of the ratios within each run, since the speed of a machine drifts between runs."""
-    if runs is baseline_runs or figure == WITHOUT_RATIO or not baseline_runs or not all(run[figure] for run in baseline_runs):
+def format_ratio(runs, baseline_runs, figure, with_range=False):
+    """The median of the ratios within each round, since the speed of a machine drifts between rounds."""
+    if runs is baseline_runs or figure in WITHOUT_RATIO or not baseline_runs or not all(run[figure] for run in baseline_runs):
         return ""
-    return f"{statistics.median(run[figure] / baseline[figure] for run, baseline in zip(runs, baseline_runs)):.2f}"
+    ratios = [run[figure] / baseline[figure] for run, baseline in zip(runs, baseline_runs, strict=True)]
+    extremes = f", {min(ratios):.2f} to {max(ratios):.2f}" if with_range and len(ratios) > 1 else ""
+    return f"{statistics.median(ratios):.2f}{extremes}"
 
 
 def find_baseline(series):
@@ -32,29 +37,30 @@ def find_baseline(series):
     return min(zookeepers, key=cost_of) if zookeepers else next(iter(series.values()))
 
 
-def lines_of_row(row, results, run_count):
-    """Returns the heading and the lines of a row."""
+def lines_of_row(row, results):
+    """Returns the heading and the lines of a row. The first figure has the range of its ratios."""
+    if not all(result.figures for result in results):
+        return ("load", "result"), [[row, "failed"]]
     series = {}
     for result in results:
         series.setdefault(result.servers, []).append(result.figures)
-    # A median of only the successful runs would hide a failure.
-    series = {servers: runs if len(runs) == run_count and all(runs) else None for servers, runs in series.items()}
     baseline = find_baseline(series)
-    figures = next((runs[0] for runs in series.values() if runs), {})
-    heading = ["load", "servers", *(cell for figure in figures for cell in (figure, "" if figure == WITHOUT_RATIO else "ratio"))]
+    figures = [*results[0].figures]
+    heading = ["load", "servers", *(cell for figure in figures for cell in (figure, "" if figure in WITHOUT_RATIO else "ratio"))]
     lines = []
     for servers, runs in series.items():
-        cells = [] if runs else ["failed"]
-        for figure in figures if runs else ():
-            cells += [format_number(statistics.median(run[figure] for run in runs)), format_ratio(runs, baseline, figure)]
+        cells = []
+        for figure in figures:
+            cells += [format_number(statistics.median(run[figure] for run in runs)),
+                      format_ratio(runs, baseline, figure, with_range=figure == figures[0])]
         lines.append(["" if lines else row, servers, *cells])
     return tuple(heading), lines
 
 
-def print_report(title, results, run_count):
+def print_report(title, results):
     tables = {}
     for row in dict.fromkeys(result.row for result in results):
-        heading, lines = lines_of_row(row, [result for result in results if result.row == row], run_count)
+        heading, lines = lines_of_row(row, [result for result in results if result.row == row])
         tables.setdefault(heading, [heading]).extend(lines)
     print(f"\n{title}")
     for table in tables.values():

@@ -13,7 +13,10 @@ import time
 from .machine import Failure, children_of, usage_of
 
 SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3, "observer": 4, "five": 5}
-OBSERVER_ID = 4
+# In the mode `observer`, all further servers are observers.
+VOTERS = 3
+# Further servers start one after the other, because a silo that gets too little CPU time loses its lease.
+MAX_CONCURRENT_STARTS = 5
 SILO = "src/Silo/bin/Release/net10.0/Coordination.Silo.dll"
 JARS = [pathlib.Path(f"/usr/share/java/{name}.jar") for name in """zookeeper zookeeper-jute slf4j-api slf4j-simple netty-handler
     netty-transport netty-common netty-buffer netty-codec netty-resolver snappy-java metrics-core commons-cli""".split()]
@@ -23,8 +26,8 @@ FORWARDING = ["env", f"COORDINATION_FORWARD_WRITES={FORWARDS}"]
 MAX_START_SECONDS = 600
 MAX_BUSY_SECONDS = 1800
 # A silo begins its checkpoint up to 1.25 s after the last write.
-CHECKPOINT_DELAY_SECONDS = 1.5
-# In one second, for each server. The bytes reveal a checkpoint that gets little CPU time because it waits for the disk.
+CHECKPOINT_DELAY_SECONDS = 1.25
+# Per second, for each server. The bytes reveal a checkpoint that gets little CPU time because it waits for the disk.
 MAX_IDLE_CPU_SECONDS = 0.15
 MAX_IDLE_WRITTEN_BYTES = 1 << 20
 
@@ -64,30 +67,36 @@ def status_of(port):
 
 
 class Servers:
-    def __init__(self, machine, mode):
+    # The longest time from the last write until the work that it causes has begun.
+    background_delay_seconds = 0.0
+
+    def __init__(self, machine, mode, size=None):
         self.machine = machine
-        self.ports = machine.take_ports(SERVER_COUNTS[mode])
-        self.observer_id = OBSERVER_ID if mode == "observer" else None
+        self.ports = machine.take_ports(size or SERVER_COUNTS[mode])
+        self.observer_ids = range(VOTERS + 1, len(self.ports) + 1) if mode == "observer" else ()
         self.commands = []
         self.processes = []
         self.databases = []
 
     def start(self):
-        self.processes = [self.machine.start_server(f"server{id}", command, is_observer=id == self.observer_id)
-                          for id, command in enumerate(self.commands, 1)]
+        self.processes = []
+        for id, command in enumerate(self.commands, 1):
+            if id > MAX_CONCURRENT_STARTS:
+                self.wait_until(lambda: all("Mode" in status_of(port) for port in self.ports[:len(self.processes)]))
+            self.processes.append(self.machine.start_server(f"server{id}", command, is_observer=id in self.observer_ids))
         self.wait_until(self.roles)
 
     def wait_for_log_grain(self):
         """Waits until the next write can begin a term, if the servers have a log grain."""
 
     def take_peer_ports(self):
-        """Returns a port for each server. If there is an observer, only its links are delayed."""
-        if not self.observer_id:
+        """Returns a port for each server. If there are observers, only their links are delayed."""
+        if not self.observer_ids:
             return self.machine.take_delayed_ports(len(self.ports))
-        return self.machine.take_delayed_ports(OBSERVER_ID - 1, for_observer=True) + self.machine.take_delayed_ports(1)
+        return self.machine.take_delayed_ports(VOTERS, for_observer=True) + self.machine.take_delayed_ports(len(self.observer_ids))
 
     def role_of(self, id):
-        return ":observer" if id == self.observer_id else ""
+        return ":observer" if id in self.observer_ids else ""
 
     def kill(self):
         for process in self.processes:
@@ -113,10 +122,10 @@ class Servers:
         roles = {port: status_of(port).get("Mode") for port in self.ports}
         return roles if all(roles.values()) and (len(roles) == 1 or [*roles.values()].count("leader") == 1) else None
 
-    def hosts(self, leader_only=False):
+    def hosts(self, leader_only=False, count=None):
         """An observer is first and the leader last, so that a single session has the same role in each run."""
         roles = self.wait_until(self.roles)
-        ports = sorted(self.ports, key=lambda port: (roles[port] == "leader", roles[port] != "observer"))
+        ports = sorted(self.ports[:count], key=lambda port: (roles[port] == "leader", roles[port] != "observer"))
         return ",".join(f"127.0.0.1:{port}" for port in (ports[-1:] if leader_only else ports))
 
     def znode_counts(self):
@@ -141,15 +150,16 @@ class Servers:
     def cpu_seconds(self):
         return sum(usage.cpu_seconds for usage in self.usages())
 
-    def wait_until_idle(self):
-        """Returns the time until the first idle second began."""
+    def wait_until_idle(self, window=1.0):
+        """Returns the time until the first idle window began. Its length is in seconds."""
         began = time.monotonic()
-        time.sleep(CHECKPOINT_DELAY_SECONDS)
+        time.sleep(self.background_delay_seconds)
         while (waited := time.monotonic() - began) < MAX_BUSY_SECONDS:
             before = self.usages()
-            time.sleep(1)
-            if all(new.cpu_seconds - old.cpu_seconds < MAX_IDLE_CPU_SECONDS
-                   and new.written_bytes - old.written_bytes < MAX_IDLE_WRITTEN_BYTES for old, new in zip(before, self.usages())):
+            time.sleep(window)
+            if all(new.cpu_seconds - old.cpu_seconds < window * MAX_IDLE_CPU_SECONDS
+                   and new.written_bytes - old.written_bytes < window * MAX_IDLE_WRITTEN_BYTES
+                   for old, new in zip(before, self.usages())):
                 return waited
         raise Failure(f"the servers are not idle after {MAX_BUSY_SECONDS} s")
 
@@ -176,8 +186,10 @@ class ZooKeepers(Servers):
 
 
 class Silos(Servers):
-    def __init__(self, machine, mode, assembly, value_files=True, http_port=0):
-        super().__init__(machine, mode)
+    background_delay_seconds = CHECKPOINT_DELAY_SECONDS
+
+    def __init__(self, machine, mode, assembly, value_files=True, http_port=0, size=None):
+        super().__init__(machine, mode, size)
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")

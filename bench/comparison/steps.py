@@ -1,109 +1,82 @@
-"""The steps of the published run. Each starts its own servers, and yields lines of the record."""
-import contextlib
+"""The steps of the published run. Each yields lines of the record."""
 import os
 import re
 import signal
 import statistics
 import subprocess
-from argparse import Namespace
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
-from .loads import Series, parse_loads
-from .machine import PROFILES, ROOT, Failure, Machine
-from .report import RATE, WITHOUT_VALUE_FILES, ZOOKEEPER
-from .servers import SILO, Servers, Silos, ZooKeepers
+from .contest import Contest, Method, Side, Turn
+from .loads import Load, parse_loads
+from .machine import ROOT, Failure
+from .report import BUSIEST, RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, format_ratio
 
 SMALL_SETS = "set 3x1, set 50x1, set 50x16"
+SMALL_LOADS = f"get 50x16, set 1x1, {SMALL_SETS}, locks 1x50, handoff 50x1, register 8x1, register 50x1, set 50x1 1kB"
 LARGE_SETS = "set 50x4 10kB, set 1x1 100kB, set 10x2 100kB, set 4x1 900kB"
-ALL_LOADS = f"get 50x16, set 1x1, {SMALL_SETS}, locks 1x50, handoff 50x1, register 8x1, register 50x1, set 50x1 1kB, {LARGE_SETS}"
-CREATES = "create 50x4 10kB"
 IDLE = "idle 10"
-PASSES = 3
-SMALL_SECONDS = 2
-LARGE_SECONDS = 3
+# Each further round makes the run six minutes longer.
+ROUNDS = 3
+ORLEANS_SILOS = (1, 3, 5)
+SCALING_SILOS = (3, 7, 13)
 ZNODES = 1_000_000
 FAILOVER_ROUNDS = {"ensemble": 5, "postgres": 3}
 NOISE = ("small-reads", "small-writes", "large-writes")
 MAX_PROGRAM_SECONDS = 1800
 
 Line = dict[str, Any]
-Step = Callable[[], Iterator[Line]]
+Step = Callable[[Contest], Iterator[Line]]
 
 
-class Setup(NamedTuple):
-    tools: Path
-    # The class path of each version, by its name in the record.
-    zookeepers: dict[str, list[Path]]
+def figures_of(turns: list[Turn], side: Side, transport: str = "") -> list[dict[str, float]]:
+    return [turn.figures for turn in turns if (turn.side, turn.transport) == (side, transport)]
 
 
-@contextlib.contextmanager
-def started(setup: Setup, mode: str, profile: str, name: str) -> Iterator[Servers]:
-    with Machine(setup.tools, PROFILES[profile]) as machine:
-        servers = (ZooKeepers(machine, mode, 0, setup.zookeepers[name]) if name in setup.zookeepers
-                   else Silos(machine, mode, ROOT / SILO, not name.endswith(WITHOUT_VALUE_FILES)))
-        servers.start()
-        servers.wait_for_log_grain()
-        yield servers
+def measure_load(sides: list[Side], load: Load, rounds: int, contest: Contest) -> Iterator[Line]:
+    for side, _, number, row, figures in contest.measure(sides, load, Method(rounds)):
+        for mode in ("ensemble", "postgres") if side.jars and side.mode == "ensemble" else (side.mode,):
+            yield {"mode": mode, "profile": side.profile, "row": row, "servers": side.name, "round": number, "figures": figures}
 
 
-def series_of(servers: Servers, seconds: int = SMALL_SECONDS, quick: bool = True) -> Series:
-    return Series(servers, Namespace(seconds=seconds, quick=quick))
+def measure_regions(side: Side, contest: Contest) -> Iterator[Line]:
+    """The simulated links determine these times, so one turn is enough."""
+    figures = {turn.row: turn.figures["p50 ms"] for load in parse_loads("get 1x1, set 1x1, set 1x1 leader")
+               for turn in contest.measure([side], load, Method(rounds=1, is_quick=True))}
+    yield {"table": "regions", "row": f"{side.mode}: {side.name}", "figures": figures}
 
 
-def measure_loads(setup: Setup, mode: str, profile: str, name: str, names: str) -> Iterator[Line]:
-    """A warm-up takes longer than all loads, so the passes share one. Creates run once and last, because they grow the tree."""
-    loads = parse_loads(names)
-    tables = ("ensemble", "postgres") if mode == "ensemble" and name in setup.zookeepers else (mode,)
-    with started(setup, mode, profile, name) as servers:
-        yield {"mode": mode, "profile": profile, "servers": name, "warm-up": series_of(servers, quick=False).warm_up(loads)}
-        small = series_of(servers)
-        large = series_of(servers, LARGE_SECONDS)
-        is_idle = True
-        for run in range(1, PASSES + 1):
-            for load in (load for load in loads if run == PASSES or load.name not in (CREATES, IDLE)):
-                # Otherwise the checkpoint of the small loads would count in the bytes of a large one.
-                if load.value_bytes and not is_idle:
-                    servers.wait_until_idle()
-                [(row, _, figures)] = (large if load.value_bytes else small).measure(load)
-                is_idle = bool(load.value_bytes)
-                for table in tables:
-                    yield {"mode": table, "profile": profile, "row": row, "servers": name, "run": run, "figures": figures}
+def measure_orleans(sides: list[Side], load: Load, contest: Contest) -> Iterator[Line]:
+    turns = contest.measure(sides, load, Method(ROUNDS, is_quick=True))
+    for side in sides:
+        rounds = {transport: figures_of(turns, side, transport) for transport in load.transports}
+        rates = {transport: statistics.median(figures[RATE] for figures in rounds[transport]) for transport in rounds}
+        yield {"table": "orleans", "row": f"{side.name}: {load.name.removeprefix('orleans-')}", "rounds": rounds,
+               "figures": {**rates, "ratio": format_ratio(rounds["Orleans"], rounds["TCP"], RATE, with_range=True)}}
 
 
-def measure_regions(setup: Setup, mode: str, name: str) -> Iterator[Line]:
-    loads = parse_loads("get 1x1, set 1x1, set 1x1 leader")
-    with started(setup, mode, "regions", name) as servers:
-        series = series_of(servers)
-        series.warm_up(loads)
-        figures = {row: figures["p50 ms"] for load in loads for row, _, figures in series.measure(load)}
-        yield {"table": "regions", "row": f"{mode}: {name}", "figures": figures}
+def measure_scaling(side: Side, contest: Contest) -> Iterator[Line]:
+    """The sizes run one after the other, because the idle silos of the other sizes would take a quarter of two cores."""
+    rounds = {load.name: figures_of(contest.measure([side], load, Method(ROUNDS, seconds=2)), side)
+              for load in parse_loads("set 50x16, set 50x1")}
+    yield {"table": "scaling", "row": side.name, "rounds": rounds,
+           "figures": {load: statistics.median(figures[BUSIEST] for figures in rounds[load]) for load in rounds}}
 
 
-def measure_orleans(setup: Setup, mode: str) -> Iterator[Line]:
-    with started(setup, mode, "local", "silos") as servers:
-        series = series_of(servers)
-        series.warm_up([])
-        for load in parse_loads("orleans-get 3x50, orleans-set 3x50"):
-            passes = [{transport: figures[RATE] for _, transport, figures in series.measure(load)} for _ in range(PASSES)]
-            rates = {transport: statistics.median(one[transport] for one in passes) for transport in passes[0]}
-            yield {"table": "orleans", "row": f"{mode}: {load.name.removeprefix('orleans-')}", "passes": passes,
-                   "figures": {**rates, "ratio": rates["Orleans"] / rates["TCP"]}}
-
-
-def measure_tree(setup: Setup, name: str) -> Iterator[Line]:
-    with started(setup, "standalone", "local", name) as servers:
-        servers.wait_until_idle()
-        figures = {"empty, MB": servers.peak_megabytes()}
-        rows = series_of(servers).measure(*parse_loads(f"restart {ZNODES}"))
-        _, _, creates = next(rows)
-        figures["filled, MB"] = servers.peak_megabytes()
-        _, _, restart = next(rows)
-        figures["idle after the last create, s"] = creates["idle after s"]
-        figures["restart, s"] = restart["serves after s"]
-        yield {"table": "tree", "row": name, "figures": figures}
+def measure_tree(side: Side, contest: Contest) -> Iterator[Line]:
+    contest.close()
+    series = contest.start(side)
+    series.servers.wait_until_idle()
+    figures = {"empty, MB": series.servers.peak_megabytes()}
+    rows = series.measure_restart(*parse_loads(f"restart {ZNODES}"))
+    _, creates = next(rows)
+    figures["filled, MB"] = series.servers.peak_megabytes()
+    _, restart = next(rows)
+    figures["idle after the last create, s"] = creates["idle after s"]
+    figures["restart, s"] = restart["serves after s"]
+    yield {"table": "tree", "row": side.name, "figures": figures}
 
 
 def read_program(command: str, pattern: str, count: int, may_fail: bool = False) -> list[tuple[str, ...]]:
@@ -152,36 +125,58 @@ def measure_tool(table: str, part: str, count: int) -> Iterator[Line]:
         yield {"table": table, "row": row, "figures": {"time, s": float(seconds), **memory}}
 
 
-def plan_steps(setup: Setup) -> dict[str, Step]:
+def measure_alone(measure: Callable[[], Iterator[Line]], contest: Contest) -> Iterator[Line]:
+    contest.close()
+    return measure()
+
+
+def plan_steps(jars: dict[str, list[Path]]) -> dict[str, Step]:
+    """Takes the class path of each ZooKeeper by its name in the record. Consecutive steps share the servers of equal sides."""
     steps: dict[str, Step] = {}
 
     def add(name: str, measure: Callable[..., Iterator[Line]], *arguments: object) -> None:
         steps[name.lower().replace(" ", "-")] = partial(measure, *arguments)
 
-    def add_loads(mode: str, profile: str, names: list[str], loads: str) -> None:
-        for name in names:
-            add(f"{profile} {mode} {name}", measure_loads, setup, mode, profile, name, loads)
+    def add_program(name: str, measure: Callable[..., Iterator[Line]], *arguments: object) -> None:
+        add(name, measure_alone, partial(measure, *arguments))
 
-    # The speed of a machine drifts, so the silos run between the ZooKeepers with which they are compared.
-    first, *others = setup.zookeepers
-    for mode, last in (("standalone", CREATES), ("ensemble", IDLE)):
-        add_loads(mode, "zones", [first, "silos"], f"{ALL_LOADS}, {last}")
-        add_loads(mode, "zones", ["silos" + WITHOUT_VALUE_FILES], f"{LARGE_SETS}, {CREATES}" if last == CREATES else LARGE_SETS)
-        add_loads(mode, "zones", others, f"{ALL_LOADS}, {last}")
-    add_loads("postgres", "zones", ["silos"], f"{ALL_LOADS}, {IDLE}")
-    add_loads("standalone", "local", [first, "silos", *others], SMALL_SETS)
+    def add_loads(group: str, sides: list[Side], names: str, rounds: int = ROUNDS) -> None:
+        for load in parse_loads(names):
+            add(f"{group} {load.name}", measure_load, sides, load, rounds)
+
+    def sides_of(mode: str, profile: str) -> list[Side]:
+        return [Side("silos", mode, profile), *(Side(name, mode, profile, tuple(jars[name])) for name in jars)]
+
+    def without_value_files(mode: str) -> Side:
+        return Side("silos" + WITHOUT_VALUE_FILES, mode, "zones", value_files=False)
+
+    one = sides_of("standalone", "zones")
+    add_loads("zones one", one, SMALL_LOADS)
+    # Creates are last, because they grow the tree.
+    add_loads("zones one", [*one, without_value_files("standalone")], f"{LARGE_SETS}, create 50x4 10kB")
+    three = [*sides_of("ensemble", "zones"), Side("silos", "postgres", "zones")]
+    add_loads("zones three", three, SMALL_LOADS)
+    add_loads("zones three", [*three, without_value_files("ensemble")], LARGE_SETS)
+    add_loads("zones three", three, IDLE, rounds=1)
+    add_loads("local", sides_of("standalone", "local"), SMALL_SETS)
     for mode in FAILOVER_ROUNDS:
-        add(f"failover {mode}", measure_failover, mode)
-    for mode in ("standalone", "ensemble"):
-        add(f"orleans {mode}", measure_orleans, setup, mode)
-    for mode, name in (("ensemble", "silos"), ("ensemble", ZOOKEEPER), ("observer", "silos")):
-        add(f"regions {mode} {name}", measure_regions, setup, mode, name)
+        add_program(f"failover {mode}", measure_failover, mode)
+    on_postgres = [Side(f"PostgreSQL, {size} silo{'s' * (size > 1)}", "postgres", "local", size=size) for size in ORLEANS_SILOS]
+    # 15 sessions can be spread evenly over each number of silos.
+    for sides, shape in (([Side("standalone", "standalone", "local")], "3x50"), ([Side("ensemble", "ensemble", "local")], "3x50"),
+                         (on_postgres, "15x10")):
+        for operation in ("get", "set"):
+            add(f"orleans {sides[0].mode} {operation}", measure_orleans, sides, *parse_loads(f"orleans-{operation} {shape}"))
+    for size in SCALING_SILOS:
+        add(f"scaling {size}", measure_scaling, Side(f"{size} silos", "observer", "local", size=size, loaded=3))
+    for side in (*sides_of("ensemble", "regions")[:2], Side("silos", "observer", "regions")):
+        add(f"regions {side.mode} {side.name}", measure_regions, side)
+    for side in sides_of("standalone", "local")[:2]:
+        add(f"tree {side.name}", measure_tree, side)
     for name in ("silos", ZOOKEEPER):
-        add(f"tree {name}", measure_tree, setup, name)
-    for name in ("silos", ZOOKEEPER):
-        add(f"neighbours {name}", measure_neighbours, name)
+        add_program(f"neighbours {name}", measure_neighbours, name)
     for name, waiting in (("silos", 10_000), ("silos", ZNODES), (ZOOKEEPER, 10_000)):
-        add(f"queue {name} {waiting}", measure_queue, name, waiting)
-    add("backup", measure_tool, "backup", "verify", 2)
-    add("migration", measure_tool, "migration", "migration", 5)
+        add_program(f"queue {name} {waiting}", measure_queue, name, waiting)
+    add_program("backup", measure_tool, "backup", "verify", 2)
+    add_program("migration", measure_tool, "migration", "migration", 5)
     return steps

@@ -1,4 +1,4 @@
-"""Decides when servers are warm. The rule is the same for all systems, and has no settings."""
+"""Decides when servers are warm. The rule is the same for all systems."""
 import contextlib
 import os
 import pathlib
@@ -9,6 +9,8 @@ from .machine import Failure
 from .servers import Servers
 
 ROUND_SECONDS = 2
+# A silo optimizes a method after 1,000 calls. Before that, its rate is steady and its compiler idle, although it is cold.
+MIN_OPERATIONS_PER_SERVER = 3000
 COMPARED_ROUNDS = 2
 MAX_GROWTH = 1.05
 # The noise of a shared machine can hide a rate that still grows. It does not hide a busy compiler.
@@ -35,14 +37,18 @@ def has_stopped_growing(rates: list[float]) -> bool:
     return len(earlier) == COMPARED_ROUNDS and statistics.mean(last) <= MAX_GROWTH * statistics.mean(earlier)
 
 
-def warm_until_steady(servers: Servers, run_round: Callable[[], float]) -> list[float]:
-    """Repeats a round of a load, which returns its rate. Returns the rates of all rounds."""
+def warm(servers: Servers, loaded: int, run_round: Callable[[], tuple[float, int]], is_quick: bool) -> list[float]:
+    """Repeats a round of a load on `loaded` servers, which returns its rate and its operations. Returns the rates of all rounds."""
     rates: list[float] = []
+    missing = MIN_OPERATIONS_PER_SERVER * loaded
     while len(rates) < MAX_ROUNDS:
         cpu_before = servers.cpu_seconds()
         before = read_compiler_seconds(servers)
-        rates.append(run_round())
+        rate, operations = run_round()
+        rates.append(rate)
+        missing -= operations
         compiling = sum(seconds - before.get(thread, 0) for thread, seconds in read_compiler_seconds(servers).items())
-        if has_stopped_growing(rates) and compiling <= MAX_COMPILER_SHARE * (servers.cpu_seconds() - cpu_before):
+        is_steady = has_stopped_growing(rates) and compiling <= MAX_COMPILER_SHARE * (servers.cpu_seconds() - cpu_before)
+        if missing <= 0 and (is_quick or is_steady):
             return rates
     raise Failure(f"the servers are not warm after {MAX_ROUNDS} rounds: {rates}")

@@ -24,7 +24,7 @@ typedef struct {
 } Load;
 
 static const char *root = "zkload";
-static int depth = 16, key_count = 100;
+static int depth = 16, key_count = 100, keys_exist, shared_lock_count = 1;
 static Worker *workers;
 // For each session, the number of operations that it has begun.
 static uint32_t *operation_counts;
@@ -66,6 +66,7 @@ static void create_for_each_session(const char *format, int number) {
 static void create_parents(void) { create_for_each_session("/%d", 0); }
 
 static void create_keys(void) {
+  if (keys_exist) return;
   create_parents();
   for (int key = 0; key < key_count; key++) {
     create_for_each_session("/%d/k%d", key);
@@ -161,13 +162,13 @@ static void begin_multi(Worker *worker) {
   end_frame(worker->session, put_multi_header(p, -1));
 }
 
-// locks and handoff: ZooKeeper's lock recipe, with a lock for each worker or one for all.
+// locks and handoff: ZooKeeper's lock recipe, with a lock for each worker or with shared locks.
 
 static int is_lock_shared;
 // For each lock, the lowest number that its next holder may have.
 static int *next_holders;
 
-static int lock_of(Worker *worker) { return is_lock_shared ? 0 : worker->id; }
+static int lock_of(Worker *worker) { return is_lock_shared ? worker->id % shared_lock_count : worker->id; }
 
 static void list_contenders(Worker *worker);
 
