@@ -88,6 +88,33 @@ public sealed class MarginTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Long_reader_of_the_log_loses_no_write_and_leaves_room(bool hasValueFiles)
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles);
+        Assert.Equal(Tree, await disks.GrowAsync(0, Tree));
+        int accepted;
+        string file = Path.Combine(disks.Silos[0].DataDirectory, LogFile.Name);
+        // Another program's transaction keeps all later pages of the log in its WAL, also those of trimmed rows.
+        using (var reader = SqliteDatabase.Open(file, SqliteAccess.Read, cacheKilobytes: 64))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM log");
+            accepted = await disks.TryRewriteAsync(znode: 0, MoreThanTheDisk);
+            Assert.InRange(accepted, Tree, hasValueFiles ? MoreThanTheDisk : SmallDisks.Megabytes);
+        }
+
+        await disks.AwaitGrowthAsync(name: Tree);
+        await disks.RewriteAsync(znodes: 1, megabytes: 50);
+        disks.AssertAllRun();
+        await disks.KillAllAsync();
+        await disks.StartAllAgainAsync();
+        await using var client = await disks.ConnectAsync();
+        Assert.Equal(accepted + 50, (await client.ExistsAsync("/0")).Value.Version);
+        Assert.Equal(Tree + 2, (await client.GetChildrenAsync("/")).Value.Count);
+    }
+
+    [Theory]
     [InlineData(0, 0)]
     [InlineData(1000, 0)]
     [InlineData((1L << 43) - 1, (1L << 43) - 1)]

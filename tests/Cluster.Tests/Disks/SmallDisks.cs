@@ -54,14 +54,7 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
     public async Task<int> GrowAsync(int first, int count, int silo = 0)
     {
         await using var client = await ConnectAsync(silo);
-        for (int created = 0; created < count; created++)
-        {
-            var error = (await client.CreateAsync($"/{first + created}", _value)).Error;
-            if (error == ErrorCode.SystemError)
-                return created;
-            Assert.Equal(ErrorCode.Ok, error);
-        }
-        return count;
+        return await CountAcceptedAsync(count, async created => (await client.CreateAsync($"/{first + created}", _value)).Error);
     }
 
     /// <summary>Sets the first znodes of <see cref="GrowAsync"/> in turn, as fast as possible. Each write must succeed.</summary>
@@ -70,6 +63,14 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
         await using var client = await ConnectAsync(silo);
         await Parallel.ForAsync(0, megabytes, new ParallelOptions { MaxDegreeOfParallelism = Writers }, async (i, _) =>
             Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync($"/{i % znodes}", _value)).Error));
+    }
+
+    /// <summary>Sets one znode again and again, until a write is rejected.</summary>
+    /// <returns>How many writes were accepted.</returns>
+    public async Task<int> TryRewriteAsync(int znode, int megabytes)
+    {
+        await using var client = await ConnectAsync();
+        return await CountAcceptedAsync(megabytes, async _ => (await client.SetDataAsync($"/{znode}", _value)).Error);
     }
 
     /// <summary>Like <see cref="RewriteAsync"/>, but a rejected write is repeated for up to a minute.</summary>
@@ -105,6 +106,18 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
             await RunAsync("umount", "--lazy", volume);
         await (_ensemble?.DisposeAsync() ?? _standalone?.DisposeAsync() ?? ValueTask.CompletedTask);
         _directory.Dispose();
+    }
+
+    private static async Task<int> CountAcceptedAsync(int count, Func<int, Task<ErrorCode>> write)
+    {
+        for (int accepted = 0; accepted < count; accepted++)
+        {
+            var error = await write(accepted);
+            if (error == ErrorCode.SystemError)
+                return accepted;
+            Assert.Equal(ErrorCode.Ok, error);
+        }
+        return count;
     }
 
     private static Task RunAsync(string program, params string[] arguments) =>
