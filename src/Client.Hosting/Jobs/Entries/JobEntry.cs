@@ -56,7 +56,7 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
         get
         {
             if (IsDocument)
-                yield return $"it is one JSON document, which is not read: give {Cron} and each other setting a key of its own";
+                yield return $"it is one JSON document, which is not read: replace it with a key for each setting, such as {Cron}";
             if (NamesZone && ZoneParameter is { Length: > 0 } zone && !HasZone(zone))
                 yield return $"{TimeZone} is only a parameter: the zone in {Cron} decides about the ticks";
             if (CronText is { } cron && EntryValues.HasIntervalOfCapitalM(cron))

@@ -10,8 +10,8 @@ internal static class OptionLookalikes
     private static readonly (string[] Keys, string Advice)[] s_foreign =
     [
         (["enabled", "enable", "isenabled", "disabled", "disable", "active", "paused", "suspend"],
-            "to stop the job, use `coordination job pause`"),
-        (["tz", "crontz", "timezone", "timezoneid"], $"begin {JobEntry.Cron} with CRON_TZ= and the zone"),
+            "delete it, and use `coordination job pause` to stop the job"),
+        (["tz", "crontz", "timezone", "timezoneid"], $"delete it, and begin {JobEntry.Cron} with CRON_TZ= and the zone"),
         (["retry", "maxretries", "retrycount", "maxattempts"], "the option is Retries"),
         (["timeout"], "the option is TimeLimit"),
         (["schedule", "cronexpression"], $"the option is {JobEntry.Cron}"),

@@ -1,5 +1,6 @@
 using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Sessions;
+using static Coordination.Client.Tests.Jobs.ShiftedClock;
 
 namespace Coordination.Client.Tests.Jobs.Configured;
 
@@ -113,6 +114,43 @@ public sealed class EntryProblemTests(Servers servers) : ConfiguredJobTest(serve
         await ErrorsAsync(client, "job", "cron has different values in two znodes, because keys ignore case: delete one");
         await client.DeleteAsync($"{Settings}/jobs/job/cron");
         await NextTickAsync(client, "job", "01:30");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Document_is_reported_until_keys_replace_it()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartHostAsync(client);
+        await SetAsync(client, "job", """{ "cron": "@hourly" }""");
+        await WarningAsync("replace it with a key for each setting");
+        await Wait.UntilAsync(HasProblemAsync);
+
+        await SetAsync(client, "job", "");
+        await AddAsync(client, "job", "01:00");
+
+        await Wait.UntilAsync(async () => !await HasProblemAsync());
+        await host.StopAsync();
+
+        async Task<bool> HasProblemAsync() => (await OptionalRead.ChildrenAsync(client, JobPath, default)).Any(EntryProblem.IsName);
+    }
+
+    [Fact]
+    public async Task Removed_job_runs_on_request_when_its_entry_is_added_again()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartHostAsync(client);
+        await AddAsync(client, "job", "01:00");
+        await RemoveAsync(client, "job");
+        var job = new DistributedJobController(client, JobPath);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => job.FillAsync(At("00:00"), At("00:00")));
+        Assert.Contains("add its entry again", failure.Message);
+
+        await AddAsync(client, "job", "01:00");
+        await job.FillAsync(At("00:00"), At("00:00"));
+
+        await FinishNextAsync();
+        await ExpectAsync(client, "00:00 Succeeded");
         await host.StopAsync();
     }
 

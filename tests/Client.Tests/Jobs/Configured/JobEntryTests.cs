@@ -136,12 +136,75 @@ public sealed class JobEntryTests
     [InlineData("timeLimit ", "5m")]
     [InlineData("timeout", "5m")]
     [InlineData("missedTick", "Skip")]
+    [InlineData("startDate", "2030-01-31")]
     [InlineData("endDate", "2030-01-31")]
+    [InlineData("dependencies", "extract")]
     public void Option_that_a_warning_names_takes_the_value(string key, string value)
     {
         string option = Assert.Single(EntryOf(Tokyo, $"{key}={value}").Warnings).Split(' ')[^1];
         Assert.Empty(EntryOf(Tokyo, $"{option}={value}").Warnings);
         Assert.NotEqual(Parse(Tokyo).Options, Parse(Tokyo, $"{option}={value}").Options);
+    }
+
+    // An entry has its settings between bars. In the corrected one, $1 is the text that the message advises.
+    [Theory]
+    [InlineData("cron=0 3 * * * Europe/Berlin", @"begin Cron with (\S+), instead", "cron=$1 0 3 * * *", "02:00")]
+    [InlineData("cron=\"0 3 * * * UTC\" # nightly", @"begin Cron with (\S+), instead", "cron=$1 0 3 * * *", "03:00")]
+    [InlineData("cron=@daily|timeZone=Asia/Tokyo", "begin Cron with (.+)", "cron=$1 @daily|timeZone=Asia/Tokyo", "15:00")]
+    [InlineData("cron=@daily|timeZone=Tokyo Standard Time", "with (.+)", "cron=$1 @daily|timeZone=Tokyo Standard Time", "15:00")]
+    [InlineData("cron=@daily|tz=Asia/Tokyo", @"delete it, and begin Cron with (\S+)", "cron=$1Asia/Tokyo @daily", "15:00")]
+    [InlineData("cron=@hourly|enabled=false", "delete it, and use `coordination job pause`", "cron=@hourly", "01:00")]
+    [InlineData("cron=@every 1M", @"write (\w),", "cron=@every 1$1", "00:01")]
+    [InlineData("cron=@every 1M", @"a schedule such as (\S+)", "cron=$1", "2026-02-01")]
+    [InlineData("cron=@every hour", @"such as (\S+)", "cron=@every $1", "00:01:30")]
+    [InlineData("cron=@every hour", @"such as \S+ or (\S+)", "cron=@every $1", "01:30")]
+    [InlineData("schedule=@hourly", @"the option is (\w+)", "$1=@hourly", "01:00")]
+    [InlineData("=@hourly", @"(\w+) is missing; it is a key below the entry", "$1=@hourly", "01:00")]
+    [InlineData("={ \"cron\": \"@hourly\" }", @"replace it with a key for each setting, such as (\w+)", "$1=@hourly", "01:00")]
+    [InlineData("cron=@hourly|retries:0=1", @"(\w+) takes one value", "cron=@hourly|$1=1", "01:00")]
+    [InlineData("cron=0 0 9 ? * 2", "before it: .*'(quartz:)'", "cron=$1 0 0 9 ? * 2", "2026-01-05 09:00")]
+    [InlineData("cron=0 0 9 ? * 2", "before it: .*'(spring:)'", "cron=$1 0 0 9 ? * 2", "2026-01-06 09:00")]
+    [InlineData("cron=15 10 1-7 * 0", "before it: '(crontab:)'", "cron=$1 15 10 1-7 * 0", "10:15")]
+    [InlineData("cron=0 9 * * ? *", @"put '(\S+)' before it", "cron=$1 0 9 * * ? *", "09:00")]
+    [InlineData("cron=0 9 */2 * 1", @"Put '(\S+)' before it", "cron=$1 0 9 */2 * 1", "2026-01-05 09:00")]
+    [InlineData("cron=0 9 */2 * 1", @"with a range, such as (\S+)", "cron=crontab: 0 9 $1 * 1", "09:00")]
+    [InlineData("cron=quartz: 0 0 9 1 FEB/6 ?", "List the months", "cron=quartz: 0 0 9 1 FEB,AUG ?", "2026-02-01 09:00")]
+    public void Entry_has_no_problem_after_the_advised_correction(string entry, string advice, string corrected, string firstTick)
+    {
+        string problems = string.Join('\n', ProblemsOf(entry.Split('|')));
+        Assert.Matches(advice, problems);
+
+        string[] settings = Regex.Match(problems, advice).Result(corrected).Split('|');
+
+        Assert.Empty(ProblemsOf(settings));
+        Assert.Equal(At(firstTick), Parse(settings).Schedule.GetNextTick(At("00:00")));
+    }
+
+    [Theory]
+    [InlineData("timeLimit=30", "(?:such as|,| or) ('.+'|[^ ,]+)", "timeLimit=$1", 5)]
+    [InlineData("timeLimit=1M", @" (\w) for ", "timeLimit=1$1", 2)]
+    [InlineData("startAt=today", "such as ([^ ,]+)", "startAt=$1", 2)]
+    [InlineData("overlap=1", @"(?:one of|,) (\w+)", "overlap=$1", 3)]
+    public void Each_value_that_an_error_offers_is_accepted(string setting, string advice, string corrected, int offers)
+    {
+        string error = Assert.Single(ProblemsOf(Tokyo, setting));
+        var accepted = Regex.Matches(error, advice).Select(offer => Parse(Tokyo, offer.Result(corrected)).Options);
+        Assert.Equal(offers, accepted.Distinct().Count());
+    }
+
+    private static List<string> ProblemsOf(params string[] pairs)
+    {
+        List<string> problems = [.. EntryOf(pairs).Warnings];
+        try
+        {
+            if (Parse(pairs).Schedule.Warning is { } warning)
+                problems.Add(warning);
+        }
+        catch (FormatException error)
+        {
+            problems.Add(error.Message);
+        }
+        return problems;
     }
 
     private static JobEntry EntryOf(params string[] pairs)
