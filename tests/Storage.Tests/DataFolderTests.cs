@@ -127,12 +127,19 @@ public sealed class DataFolderTests : IDisposable
     [Theory]
     [InlineData("log.db")]
     [InlineData("checkpoint.db")]
-    public async Task Missing_file_is_reported_and_not_created(string name)
+    public async Task Missing_file_is_reported_and_not_created_until_it_is_put_back(string name)
     {
         await using (var folder = Open())
             await folder.Log.AppendAsync(default, "one");
-        File.Delete(Path.Combine(Folder, name));
+        string file = Path.Combine(Folder, name);
+        byte[] content = await File.ReadAllBytesAsync(file);
+        File.Delete(file);
         ExpectRejectedUnchanged($"{name} is missing");
+        ExpectRejected("put it back");
+
+        await File.WriteAllBytesAsync(file, content);
+        await using var complete = Open();
+        Assert.Equal(1, (await complete.Log.ReadTailAsync(default)).Position);
     }
 
     [Fact]

@@ -42,6 +42,7 @@ public sealed class BackupChainTests : IDisposable
         Assert.Contains(": 6 znodes", (await RestoreAsync(0, "before", "--before", zxid)).Text);
         Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(1, "late", "--until", "0x900000000")).Error);
         Assert.Matches("ends before --until.*restore --log", (await RestoreAsync(0, "now", "--until", "now")).Error);
+        Assert.DoesNotContain("ends before", (await RestoreAsync(0, "advised", "--until", "now", "--log", silo.DataFolder)).Error);
 
         File.Delete(Copies("*.changes")[^2]);
         Assert.Contains("has a gap", (await RunAsync(1, "", "verify", Bucket)).Error);
@@ -117,6 +118,26 @@ public sealed class BackupChainTests : IDisposable
         await Wait.UntilAsync(async () => await ReadMetricAsync("backup_uncopied_age_seconds") == 0);
         Assert.Contains(": 8 znodes", (await RestoreAsync(0, "restored")).Text);
         Assert.Single(Copies("*.backup"));
+    }
+
+    [Fact]
+    public async Task Finding_of_uncopied_writes_ends_when_the_program_responds()
+    {
+        await using var silo = await StartAsync("--backup-changes", "1s");
+        await SaveAsync(silo.ConnectionString, "/shop");
+        await File.WriteAllTextAsync(_files.Combine("fault"), "while [ -e fault ]; do sleep 1; done");
+        await CreateAsync(silo.ConnectionString, "/shop/first");
+        // The finding appears only after a minute and two intervals.
+        await Task.Delay(TimeSpan.FromSeconds(62));
+        await Wait.UntilAsync(HasFindingAsync);
+
+        File.Delete(_files.Combine("fault"));
+
+        await Wait.UntilAsync(async () => !await HasFindingAsync());
+        Assert.Contains(": 7 znodes", (await RestoreAsync(0, "restored")).Text);
+
+        async Task<bool> HasFindingAsync() => (await ToolRun.RunAsync(silo.ConnectionString, "status")).Error
+            .Contains("Check whether --backup-dir and --backup-program respond");
     }
 
     [Theory]

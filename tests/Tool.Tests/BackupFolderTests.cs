@@ -69,6 +69,8 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         string stat = await BackupSilo.RunAsync(_silo.HostAndPort, "create", "/later", "--output", "json");
         string zxid = Zxid().Match(stat).Groups[1].Value;
         await DeleteAsync(_silo.HostAndPort, "/kept");
+        string later = _files.Combine("later");
+        await BackupSilo.RunAsync(_silo.HostAndPort, "backup", later);
         await _silo.KillAsync();
         Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string restored = _files.Combine("data");
@@ -78,9 +80,9 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
             Assert.Equal(["kept", "later", "zookeeper"], (await client.GetChildrenAsync("/")).Value.Order());
 
         var early = await ToolRun.RunAsync(
-            "", "restore", file, "--data-dir", _files.Combine("early"), "--log", _silo.DataDirectory, "--until", "0x1");
+            "", "restore", later, "--data-dir", _files.Combine("early"), "--log", _silo.DataDirectory, "--until", zxid);
         Expect(2, early);
-        Assert.Contains("contains later writes than --until", early.Error);
+        Assert.Matches("contains later writes than --until.*Use an earlier backup", early.Error);
 
         await using var other = await BackupSilo.StartInAsync(_files.Combine("new"));
         await CreateAsync(other.ConnectionString, "/a");

@@ -171,6 +171,16 @@ public sealed class CoordinatingCronTests(Servers servers) : IClassFixture<Serve
         Assert.Contains("job rerun /hints/failed 2024-01-01T00:00:00.000Z --dependents", run.Error, StringComparison.Ordinal);
         Assert.Contains(" overdue; last run succeeded", run.Text, StringComparison.Ordinal);
         Assert.Contains("skipped the ticks since 2024-01-02T00:00:00.000Z; last run succeeded", run.Text, StringComparison.Ordinal);
+
+        string advised = run.Error.Split("use: ")[1].Split('\n')[0];
+        await CoordinatingShell.RunAsync(servers[ServerKind.Silo], advised);
+        using var end = new CancellationTokenSource();
+        var repaired = new DistributedJob(client, "/hints/failed", daily, new() { EndAt = tick });
+        var repairing = repaired.RunAsync(static (_, _) => Task.CompletedTask, end.Token);
+        await Wait.UntilAsync(async () =>
+            (await repaired.GetResultsAsync()).Any(result => result.Tick == tick && result.Outcome == JobOutcome.Succeeded));
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => repairing);
     }
 
     [Fact]

@@ -4,10 +4,12 @@ using static Coordination.Tool.Tests.DataTesting;
 
 namespace Coordination.Tool.Tests;
 
-/// <summary>Ctrl-C during commands that take several transactions.</summary>
+/// <summary>Ctrl-C during commands that take several transactions, or that change an ensemble.</summary>
 [Trait("Length", "long")]
 public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Servers>
 {
+    private const OperationCode Ensemble = (OperationCode)7008;
+
     private string Server => servers[ServerKind.ZooKeeper];
 
     [Theory]
@@ -47,14 +49,48 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
         Assert.Equal("/twice-from twice-from\n/twice-from/a a\n", await ReadAsync(Server, "/twice-from"));
     }
 
+    [Fact]
+    public async Task Advised_status_shows_whether_a_change_of_the_ensemble_was_made()
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
+        string server = ensemble.Silos[0].HostAndPort;
+        string added = $"127.0.0.1:{FreePort.Take()}";
+        int requests = 0;
+        await using var relay = new RequestRelay(server, request =>
+            IsEnsemble(request) && Interlocked.Increment(ref requests) == 1 ? throw new IOException("lost") : Task.CompletedTask);
+        var lost = await ToolRun.RunAsync(relay.Address, "ensemble", "add", $"2{ensemble.LineOf(0)[1..]}");
+        Assert.DoesNotMatch("(?m)^ *2 ", await FollowAsync(lost));
+
+        await PastTesting.RunAsync(0, server, "ensemble", "add", $"2={added}:observer");
+        string[] commands = [$"add 2={added}:observer", $"resize {ensemble.LineOf(0)},2={added}:observer"];
+        foreach (string command in commands)
+        {
+            var interrupted = await InterruptAsync($"ensemble {command}", IsEnsemble, server: server);
+            Expect(130, interrupted);
+            Assert.Matches($"(?m)^ *2 .*{added}", await FollowAsync(interrupted));
+        }
+
+        static bool IsEnsemble(RequestRelay.Request request) => request.Operation == Ensemble;
+
+        async Task<string> FollowAsync(ToolRun run)
+        {
+            Assert.Contains("may have been made. See 'coordination ", run.Error);
+            string[] advised = run.Error.Split("See 'coordination ")[1].Split('\'')[0].Split(' ');
+            string status = (await ToolRun.RunAsync(server, advised)).Text;
+            Assert.Matches("(?m)^ *1 .*leader", status);
+            return status;
+        }
+    }
+
     private static bool IsCreate(RequestRelay.Request request) => request.Operation is OperationCode.Create or OperationCode.Create2;
 
     // Holds a request back until the tool has reacted to each signal with a message.
-    private async Task<ToolRun> InterruptAsync(string command, Func<RequestRelay.Request, bool> isHeld, int signals = 1)
+    private async Task<ToolRun> InterruptAsync(
+        string command, Func<RequestRelay.Request, bool> isHeld, int signals = 1, string? server = null)
     {
         using var folder = new TemporaryDirectory();
         string errors = folder.Combine("errors");
-        await using var relay = new RequestRelay(Server, async request =>
+        await using var relay = new RequestRelay(server ?? Server, async request =>
         {
             for (; signals > 0 && isHeld(request); signals--)
             {

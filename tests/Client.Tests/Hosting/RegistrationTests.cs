@@ -140,14 +140,28 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         await host.StopAsync();
     }
 
-    [Fact]
-    public async Task Configuration_never_uses_a_client_with_a_key()
+    [Theory]
+    [InlineData(false, "AddCoordinationClient")]
+    [InlineData(true, "AddCoordinationOrleansClient")]
+    public async Task Configuration_never_uses_a_client_with_a_key_but_the_advised_one(bool isOrleans, string advice)
     {
+        var incomplete = Host.CreateEmptyApplicationBuilder(null);
+        incomplete.Services.AddKeyedCoordination("billing", server.Silo.ConnectionString);
+        incomplete.Configuration.AddCoordination("/conf");
+        using (var failing = incomplete.Build())
+        {
+            var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => failing.StartAsync());
+            Assert.Matches($"at /conf: no host with a client.*{advice} .*before you add the configuration", failure.Message);
+        }
+
         _builder.Services.AddKeyedCoordination("billing", server.Silo.ConnectionString);
+        Configure(isOrleans, "silos");
+        Register(isOrleans, "silos");
         Settings.AddCoordination("/conf");
         using var host = _builder.Build();
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
-        Assert.Contains("at /conf: no host with a client", failure.Message);
+        await host.StartAsync();
+        await Wait.UntilAsync(() => Settings["timeout"] == "30");
+        await host.StopAsync();
     }
 
     // Letters: the registration is over Tcp or through Orleans, has the Default name, and its String exists.
@@ -231,6 +245,17 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         string message = Assert.Throws<FormatException>(ReadAcl).Message;
         Assert.Contains("Coordination:Client:DefaultAcl", message);
         Assert.DoesNotContain("secret", message);
+    }
+
+    [Fact]
+    public void Advised_key_and_entry_give_a_valid_default_ACL()
+    {
+        const string key = "Coordination:Client:DefaultAcl";
+        (Settings[key], Settings[$"{key}:1"]) = ("billing", "sasl:monitor:r");
+        string advisedKey = Assert.Throws<FormatException>(ReadAcl).Message.Split("set ")[1].Split(' ')[0];
+        (Settings[key], Settings[advisedKey]) = (null, "billing");
+        Settings[advisedKey] = Assert.Throws<FormatException>(ReadAcl).Message.Split("such as ")[1].Split(' ')[0];
+        Assert.Equal(["billing", "monitor"], ReadAcl()!.Select(static entry => entry.Identity.Id));
     }
 
     [Fact]

@@ -124,9 +124,11 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         Assert.Equal(before, await client.ExistsAsync(JobPath));
         for (int day = 1; day <= 100; day++)
             await job.FillAsync(At("00:00").AddDays(-day), At("00:00"));
-        await RejectsAsync("100 requests", () => job.RunNowAsync());
+        await RejectsAsync("100 requests that have not started; cancel them", () => job.RunNowAsync());
         await job.CancelAsync();
         Assert.Empty((await job.GetStatusAsync()).Requested);
+        await job.RunNowAsync();
+        Assert.Single((await job.GetStatusAsync()).Requested);
 
         static async Task RejectsAsync(string cause, Func<Task> command) =>
             Assert.Contains(cause, (await Assert.ThrowsAsync<InvalidOperationException>(command)).Message);

@@ -40,6 +40,33 @@ public sealed class OperatorCommandTests
         Assert.Equal((At(tick), At(lastMail)), (mail.First, mail.Last));
     }
 
+    [Fact]
+    public void Rerun_of_a_tick_without_a_result_needs_a_caller_that_reads_the_schedule()
+    {
+        OperatorCommands[] jobs = [Hourly("/extract", 4, At("05:00")), Hourly("/report", 4, At("05:00"))];
+        var dependents = jobs[1..].ToLookup(static _ => "/extract", static job => job.Path);
+        var rerun = new RunRequest(At("02:00"), At("02:00"), true);
+        var library = new DependentRuns(jobs, dependents, static _ => null);
+        Assert.Contains("use 'coordination job rerun", Assert.Throws<InvalidOperationException>(() => library.Plan(rerun)).Message);
+
+        var tool = new DependentRuns(jobs, dependents, static _ => JobSchedule.Every(TimeSpan.FromHours(1)));
+
+        Assert.Equal(At("02:00"), Assert.Single(tool.Plan(rerun)["/report"]).First);
+    }
+
+    [Fact]
+    public void Ticks_of_one_second_are_chosen_by_their_milliseconds()
+    {
+        JobResult[] results = [SuccessOf(At("01:00:00.100")), SuccessOf(At("01:00:00.200"))];
+        var state = new JobState("job", "hourly", results[1].Tick, At("02:00"), [], results[1]);
+        var commands = new OperatorCommands("/report", new JobSnapshot(state, default, null, []), results);
+
+        var failure = Assert.Throws<InvalidOperationException>(() => commands.RerunOf(At("01:00")));
+
+        Assert.Contains("give the milliseconds", failure.Message);
+        Assert.Equal(results[1].Tick, commands.RerunOf(At("01:00:00.200")).First);
+    }
+
     private static JobResult SuccessOf(DateTimeOffset tick) =>
         new() { Tick = tick, FirstTick = tick, Outcome = JobOutcome.Succeeded, Attempts = 1, Finished = tick };
 

@@ -23,6 +23,15 @@ public sealed class ResizeTests
         Assert.Equal([1, 2, 3], (await ensemble.HealthyRolesAsync(0)).Keys);
 
         await ensemble.Silos[2].KillAsync();
+        string moved = $"3{absent[1..]}";
+        string[] resize = ["resize", $"{first},{second},{moved}"];
+        string[] takeAddress = ["add", $"4{third[1..]}"];
+        Assert.Contains("Change that with 'coordination ensemble add'", await ensemble.OperateAsync(0, 4, resize));
+        Assert.Contains("If it has moved, add its new address first", await ensemble.OperateAsync(0, 4, takeAddress));
+        await ensemble.OperateAsync(0, 0, "add", moved);
+        await ensemble.OperateAsync(0, 0, takeAddress);
+        Assert.Contains("Removed server 4", await ensemble.OperateAsync(0, 0, resize));
+
         await ensemble.OperateAsync(0, 0, "resize", $"{first},{second}", "--healthy");
         Assert.Equal([1, 2], (await ensemble.HealthyRolesAsync(0)).Keys);
     }

@@ -82,6 +82,9 @@ public sealed class StoppedFolderTests
             Assert.Matches("log.db-wal is damaged.*--accept-loss", (await RunAsync(1, command)).Error);
             Assert.False(Path.Exists(target));
         }
+        string intact = $"{target}.backup";
+        await RunAsync(0, "backup", intact, "--data-dir", source, "--accept-loss");
+        await RunAsync(0, "verify", intact);
         Assert.Contains(Warning, (await RunAsync(0, [.. restore, "--accept-loss", "--allow-founding"])).Error);
         Assert.True(new Storage.FoundingFile(target).IsFolderOfEnsemble());
 

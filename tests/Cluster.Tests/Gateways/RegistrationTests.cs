@@ -84,7 +84,11 @@ public sealed class RegistrationTests
             ],
         });
         string connection = cluster.Gateways[0] + certificates.Settings;
-        await using var scheduler = await Scheduler.StartAsync(connection);
+        const string tls = "Coordination:Client:Tls:TargetHost=silo";
+        var unencrypted = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => Scheduler.StartAsync($"{cluster.Gateways[0]}", tls));
+        Assert.Contains("add Certificate to the connection string", unencrypted.Message);
+        await using var scheduler = await Scheduler.StartAsync(connection, tls);
         await scheduler.ExpectLeadingAsync();
         Assert.DoesNotContain("Authentication failed", cluster.Output);
         Assert.Contains(

@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
+using Coordination.Ensemble.Messages;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
 using static Coordination.Simulation.Tests.Ensembles.Simulating.CopySteps;
 using static Coordination.Simulation.Tests.Ensembles.Simulating.RepairRun;
@@ -245,6 +246,13 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         Expect(intact.Disk.Tail == tail, "history: the intact log has changed");
         Expect(intact.Member!.Conflict?.Contains("lacks writes") == true, "report: the server has not stopped");
         copy.AwaitWrites();
+
+        const string advice = "empty it, and run 'coordination ensemble replace 3'";
+        Expect(intact.Member.Conflict!.EndsWith(advice, StringComparison.Ordinal), "report: the server gives other advice");
+        intact.Crash(closesConnections: true);
+        copy.Place(new MemberId(3, 2), new SimulatedDisk(), _staging).Start();
+        copy.Execute(new Command(CommandKind.Replace) { ServerId = 3, Folder = 1 });
+        copy.AwaitHealth();
     }
 
     private static RepairRun LoseMajority(RepairRun run, string options)
