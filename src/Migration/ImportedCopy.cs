@@ -13,15 +13,25 @@ namespace Coordination.Migration;
 /// <param name="LastTime">The time of its last write, in milliseconds since 1970; 0 if there was none.</param>
 internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long LastTime)
 {
-    // Each import, takeover and restore takes its epoch from the clock, which is far above this.
+    // A restore takes its epoch from the seconds of the clock, which are far above this. So do imports and takeovers of versions up
+    // to 0.5.0, which may have no counter.
     private const int MinCopiedEpoch = 1 << 24;
 
     /// <summary>The counter that stores <see cref="ImportedZxid"/>. A counter reaches all silos and backups, in a format that all
     /// versions read. The name is too long for a client.</summary>
     public static string ZxidCounter { get; } = "imported zxid of ZooKeeper".PadRight(257, '.');
 
+    /// <summary>The counter that is 1 in the data of a follower, also after its takeover.</summary>
+    public static string FollowerCounter { get; } = "follower of ZooKeeper".PadRight(257, '.');
+
+    /// <summary>Whether the store has <see cref="FollowerCounter"/>.</summary>
+    public bool HasFollowed { get; init; }
+
     /// <summary>Whether the store began with an empty tree.</summary>
-    public bool BeganEmpty => Zxid.EpochOf(LastZxid) < MinCopiedEpoch;
+    public bool BeganEmpty => ImportedZxid is null && !HasFollowed && Zxid.EpochOf(LastZxid) < MinCopiedEpoch;
+
+    /// <summary>Whether a counter only marks the origin of the data.</summary>
+    public static bool IsMarker(string counter) => counter == ZxidCounter || counter == FollowerCounter;
 
     public static async Task<ImportedCopy> ReadAsync(IDataStore store, CancellationToken cancellationToken)
     {
@@ -35,7 +45,8 @@ internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long Last
         {
             // The znodes are not needed.
         }
-        return new ImportedCopy(counters.Found, tail.LastZxid, await ReadTimeAsync(store.Log, tail, cancellationToken));
+        long lastTime = await ReadTimeAsync(store.Log, tail, cancellationToken);
+        return new ImportedCopy(counters.ImportedZxid, tail.LastZxid, lastTime) { HasFollowed = counters.HasFollowed };
     }
 
     /// <summary>Returns the last zxid of a server that has transactions that the store lacks; otherwise null.</summary>
@@ -65,7 +76,9 @@ internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long Last
 
     private sealed class CounterReceiver : ICheckpointReceiver
     {
-        public long? Found { get; private set; }
+        public long? ImportedZxid { get; private set; }
+
+        public bool HasFollowed { get; private set; }
 
         public void Session(SessionRecord session)
         {
@@ -74,7 +87,9 @@ internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long Last
         public void Counter(string name, long next)
         {
             if (name == ZxidCounter)
-                Found = next;
+                ImportedZxid = next;
+            else if (name == FollowerCounter)
+                HasFollowed = true;
         }
 
         // All counters precede the first znode.

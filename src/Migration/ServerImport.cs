@@ -21,6 +21,7 @@ internal sealed class ServerImport
 
     private readonly ZooKeeperFolders? _folders;
     private readonly ServerState _server;
+    private readonly bool _isFollowed;
     private readonly ReplayedTree _tree;
     private readonly KeyValuePair<long, int>[] _sessions;
 
@@ -31,21 +32,22 @@ internal sealed class ServerImport
     /// <param name="server">The state of the latest server.</param>
     /// <param name="now">The current time.</param>
     public ServerImport(ZooKeeperFolders folders, ServerState server, DateTimeOffset now)
-        : this(folders, server, FirstZxid(folders, server, now), now)
+        : this(folders, server, FirstZxid(folders.Epoch, server, now), isFollowed: false, now)
     {
     }
 
     /// <summary>Imports the state of a running ensemble into the store of its follower, which is at a zxid.</summary>
     public ServerImport(ServerState server, long zxid, DateTimeOffset now)
-        : this(null, server, zxid, now)
+        : this(null, server, zxid, isFollowed: true, now)
     {
     }
 
-    private ServerImport(ZooKeeperFolders? folders, ServerState server, long zxid, DateTimeOffset now)
+    private ServerImport(ZooKeeperFolders? folders, ServerState server, long zxid, bool isFollowed, DateTimeOffset now)
     {
         _folders = folders;
         _server = server;
-        _tree = server.ReadTree(isFollowed: folders is null);
+        _isFollowed = isFollowed;
+        _tree = server.ReadTree(isFollowed);
         // Silos cannot have the others.
         _sessions = [.. server.Sessions.Where(static session => !EphemeralType.IsReserved(session.Key))];
         var (log, state) = NewLog.BeginAt(zxid, LogFormat.InitialLevel, now);
@@ -59,6 +61,13 @@ internal sealed class ServerImport
 
     /// <summary>The number of znodes that were read.</summary>
     public long ZnodeCount { get; private set; }
+
+    /// <summary>Imports the folder that a majority of the voters have chosen in a switch in place.</summary>
+    /// <param name="server">The state of that folder.</param>
+    /// <param name="highestEpoch">ZooKeeper's highest epoch on that majority. The store begins a later one.</param>
+    /// <param name="now">The current time.</param>
+    public static ServerImport OfSwitch(ServerState server, long highestEpoch, DateTimeOffset now) =>
+        new(null, server, FirstZxid(highestEpoch, server, now), isFollowed: false, now);
 
     /// <summary>Returns what the operator should know, after all changes were read.</summary>
     public IReadOnlyList<string> FindWarnings()
@@ -77,8 +86,8 @@ internal sealed class ServerImport
         return warnings;
     }
 
-    private static long FirstZxid(ZooKeeperFolders folders, ServerState server, DateTimeOffset now) =>
-        Zxid.FirstOf(NewLog.NextEpoch((int)Math.Max(folders.Epoch, Zxid.EpochOf(server.LastZxid)), now));
+    private static long FirstZxid(long highestEpoch, ServerState server, DateTimeOffset now) =>
+        Zxid.FirstOf(NewLog.EpochAfterZooKeeper(Math.Max(highestEpoch, Zxid.EpochOf(server.LastZxid)), now));
 
     private static bool IsOurs(ZnodeChange znode) => ServerZnodes.Contains(znode.Path.Span);
 
@@ -173,8 +182,10 @@ internal sealed class ServerImport
             bytes += znode.Data?.Length ?? 0;
             ZnodeCount += isPatch ? 0 : 1;
         }
-        // A follower receives later transactions, too.
-        Dictionary<string, long>? counters = _folders is null ? null : new() { [ImportedCopy.ZxidCounter] = _server.LastZxid };
+        // A follower receives later transactions, too, so its last zxid of ZooKeeper is not known yet.
+        Dictionary<string, long> counters = _isFollowed
+            ? new() { [ImportedCopy.FollowerCounter] = 1 }
+            : new() { [ImportedCopy.ZxidCounter] = _server.LastZxid };
         yield return Delta(state, batch, new Dictionary<long, SessionRecord?>(), counters);
     }
 }

@@ -20,7 +20,8 @@ internal sealed class ServerState : IDisposable
     {
     }
 
-    /// <summary>The zxid of the last transaction.</summary>
+    /// <summary>The zxid of the last transaction, or of the intact snapshot if that is later.</summary>
+    /// <remarks>The state has all transactions up to it, unless there are <see cref="Gaps"/>.</remarks>
     public long LastZxid { get; private set; }
 
     /// <summary>The timeouts of the open sessions in milliseconds, by id.</summary>
@@ -159,6 +160,7 @@ internal sealed class ServerState : IDisposable
                 logged = Math.Max(logged, zxid);
                 if (zxid <= LastZxid)
                     continue;
+                CheckSkipsNoSnapshot(folder, zxid);
                 if (isFirst)
                     CheckContinues(file, zxid);
                 isFirst = false;
@@ -179,6 +181,14 @@ internal sealed class ServerState : IDisposable
         // A single server logs each transaction before it applies it. The zxid that begins an epoch has none.
         else if (folder.Epoch < 0 && logged < LastZxid && (uint)LastZxid != 0)
             _gaps.Add($"the transaction logs of {folder.Path} end before its snapshot at zxid 0x{LastZxid:x}");
+    }
+
+    // A server that has received a snapshot from its leader has not logged the transactions before it. Its log continues after that
+    // snapshot, possibly in the same file or with a new epoch, where nothing else shows the gap.
+    private void CheckSkipsNoSnapshot(ServerFolder folder, long zxid)
+    {
+        if (_damagedSnapshot is not null && folder.Snapshots.Any(snapshot => snapshot.Zxid > LastZxid && snapshot.Zxid < zxid))
+            throw _damagedSnapshot;
     }
 
     // ZooKeeper does not notice missing files. Within a file, a number can be missing: that of a rejected request.

@@ -19,7 +19,7 @@ internal sealed class ExportCheck
     {
         foreach (var session in rows.Sessions.Where(static session => !session.HasZooKeeperPassword))
             Add($"session 0x{session.Id:x}", "ZooKeeper rejects the password, so the session expires: see --zookeeper-passwords");
-        foreach (string counter in rows.Counters.Keys.Where(static name => name != ImportedCopy.ZxidCounter))
+        foreach (string counter in rows.Counters.Keys.Where(static name => !ImportedCopy.IsMarker(name)))
             Add($"counter {counter}", "omitted, because ZooKeeper has no sequencer grains");
         foreach (var znode in rows.Znodes)
         {

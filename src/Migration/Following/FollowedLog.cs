@@ -60,7 +60,7 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
     public async Task EndAsync(DateTimeOffset now)
     {
         await FlushAsync();
-        var row = NewLog.SkipTo(replica.Tail, Zxid.FirstOf(NewLog.NextEpoch(Zxid.EpochOf(replica.LastZxid), now)), now);
+        var row = NewLog.SkipTo(replica.Tail, Zxid.FirstOf(NextEpoch(now)), now);
         await AppendAsync(row);
         pipeline.Applier.ApplyRow(row);
         long next = row.LastZxid + 1;
@@ -77,6 +77,14 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
     {
         _translator.Dispose();
         _batch.Dispose();
+    }
+
+    // If an earlier version has received the snapshot, only a large epoch shows that the data has not begun empty.
+    private int NextEpoch(DateTimeOffset now)
+    {
+        int last = Zxid.EpochOf(replica.LastZxid);
+        bool isMarked = replica.State.NextOfCounter(ImportedCopy.FollowerCounter) != 0;
+        return isMarked ? NewLog.EpochAfterZooKeeper(last, now) : NewLog.NextEpoch(last, now);
     }
 
     private async Task AppendAsync(LogRow row)

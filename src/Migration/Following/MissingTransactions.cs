@@ -16,13 +16,15 @@ internal sealed record MissingTransactions(byte[] Encoded, int Count)
     private const string UseImport = "Import the folders instead";
 
     /// <exception cref="IOException">The files are damaged, or do not continue the follower's data.</exception>
-    public static MissingTransactions Read(ServerFolder folder, FollowerStatus follower, CancellationToken cancellationToken)
+    public static MissingTransactions Read(ZooKeeperFolders folders, FollowerStatus follower, CancellationToken cancellationToken)
     {
+        var end = folders.FindLastTransaction(cancellationToken);
+        var folder = end.Folder;
         using var encoded = new JuteBuffer();
         int count = 0;
         long last = follower.Zxid;
         // The zxid that begins an epoch has no transaction.
-        bool isFound = (uint)last == 0 || folder.Snapshots.Any(snapshot => snapshot.Zxid == last);
+        bool isFound = (uint)last == 0 || (last <= end.Zxid && folder.Snapshots.Any(snapshot => snapshot.Zxid == last));
         foreach (var file in folder.LogsAfter(last - 1))
         {
             using var log = new TransactionLogReader(file);
@@ -45,7 +47,7 @@ internal sealed record MissingTransactions(byte[] Encoded, int Count)
                 count++;
             }
         }
-        if (HasSnapshotBetween(folder, last, long.MaxValue))
+        if (HasSnapshotBetween(folder, last, end.Zxid + 1))
             throw Gap(folder, last);
         return isFound
             ? new MissingTransactions(encoded.WrittenSpan.ToArray(), count)

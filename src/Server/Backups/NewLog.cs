@@ -16,6 +16,11 @@ internal static class NewLog
     // A service must be able to begin further epochs.
     private const int MaxEpoch = int.MaxValue - 1_000_000;
 
+    // A double holds the zxids of all earlier epochs exactly.
+    private const int FirstInexactEpoch = 1 << 21;
+
+    private const int SecondsPerHour = 3600;
+
     // The seconds since then exceed the minutes since 1970, which earlier versions chose as the epoch, and last until 2092.
     private static readonly DateTimeOffset _clockStart = new(2024, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -41,6 +46,21 @@ internal static class NewLog
         return next <= MaxEpoch
             ? (int)next
             : throw new IOException($"no epoch is left after epoch {last} at the time {now:u}. Check the clock of this machine");
+    }
+
+    /// <summary>Returns the first epoch after a stopped ZooKeeper. Its zxids are below 2^53 if ZooKeeper's are, because clients in
+    /// Node and PHP read them as doubles.</summary>
+    /// <remarks>ZooKeeper's files show its last epoch, so the clock only has to pass the epochs of an earlier import of the same
+    /// data. Counting hours leaves about two million epochs for later starts and elections. A ZooKeeper with larger zxids has
+    /// started from an export, whose silos may have begun further epochs: it is treated like a backup.</remarks>
+    /// <param name="last">The last epoch of ZooKeeper.</param>
+    /// <param name="now">The current time.</param>
+    /// <exception cref="IOException">No epoch is left.</exception>
+    internal static int EpochAfterZooKeeper(long last, DateTimeOffset now)
+    {
+        int known = (int)Math.Min(last, int.MaxValue);
+        long next = Math.Max(known, Clock(now) / SecondsPerHour) + SkippedEpochs;
+        return next < FirstInexactEpoch ? (int)next : NextEpoch(known, now);
     }
 
     /// <summary>Whether <see cref="NextEpoch"/> can follow a zxid.</summary>

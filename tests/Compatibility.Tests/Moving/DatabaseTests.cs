@@ -29,7 +29,7 @@ public sealed class DatabaseTests
 
         var database = await PostgresServer.StartAsync();
         var folders = new ZooKeeperFolders([ServerFolder.Open(files.Path, null)]);
-        using (var state = ServerState.Load(folders.Latest, default))
+        using (var state = folders.LoadLatest(default))
             await DatabaseRestore.RunAsync(database.ConnectionString, Cluster, new ServerImport(folders, state, DateTimeOffset.UtcNow).Content, default);
         await using var silos = await PostgresCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Silos = 1, Name = Cluster }, database);

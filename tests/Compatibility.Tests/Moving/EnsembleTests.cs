@@ -19,9 +19,9 @@ public sealed class EnsembleTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 1, 1)]
-    [InlineData(2, 1, 0)]
-    public async Task Latest_server_is_imported(int firstEpoch, int secondEpoch, int latest)
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    public async Task Highest_zxid_is_imported_whatever_the_epochs_are(int firstEpoch, int secondEpoch)
     {
         var server = new ModelServer();
         server.Create("/a");
@@ -29,7 +29,7 @@ public sealed class EnsembleTests : IDisposable
         server.Create("/b");
         Write(_second, server, secondEpoch);
         var imported = await ImportedData.ReadAsync(_first.Path, _second.Path);
-        Assert.Equal(latest == 1, imported.Znodes.ContainsKey("/b"));
+        imported.AssertEqual(server, "");
         Assert.Empty(imported.Warnings);
     }
 

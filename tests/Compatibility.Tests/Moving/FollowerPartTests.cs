@@ -106,6 +106,6 @@ public sealed class FollowerPartTests : IDisposable
     {
         var last = TransactionHeader.Of(_server.Transactions[followed]);
         var status = new FollowerStatus(HasTakenOver: false, last.Zxid) { Time = time ?? last.Time };
-        return MissingTransactions.Read(ServerFolder.Open(_files.Path, null), status, default);
+        return MissingTransactions.Read(new ZooKeeperFolders([ServerFolder.Open(_files.Path, null)]), status, default);
     }
 }

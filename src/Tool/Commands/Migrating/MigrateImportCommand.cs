@@ -27,7 +27,7 @@ internal sealed class MigrateImportCommand
         if (!target.IsGiven)
             throw new ToolException(ExitCode.Usage, "migrate import needs --data-dir or --database");
         var folders = new ZooKeeperFolders(_folders.Open(scope.Arguments));
-        using var server = ServerState.Load(folders.Latest, scope.CancellationToken);
+        using var server = folders.LoadLatest(scope.CancellationToken);
         _folders.AcceptData.Check(scope.Arguments, server.Gaps);
         var import = new ServerImport(folders, server, DateTimeOffset.UtcNow);
         await StoreFiles.CreateAsync(target, import.Content, "znodes imported", scope.CancellationToken);

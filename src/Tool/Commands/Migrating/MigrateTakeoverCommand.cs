@@ -83,6 +83,6 @@ internal sealed class MigrateTakeoverCommand
         var folders = new ZooKeeperFolders(servers);
         if (folders.GetMinorityWarning(status.Servers) is { } warning)
             result.Warn(warning);
-        return MissingTransactions.Read(folders.Latest, status, scope.CancellationToken);
+        return MissingTransactions.Read(folders, status, scope.CancellationToken);
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Inspection.Control;
-using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Server;
 using Coordination.Tool.Commands.Backups;
@@ -94,7 +93,7 @@ internal sealed class MigrateVerifyCommand
     private ZnodeSource ReadFiles(CommandScope scope)
     {
         var folders = new ZooKeeperFolders(_sources.Open(scope.Arguments));
-        using var server = ServerState.Load(folders.Latest, scope.CancellationToken);
+        using var server = folders.LoadLatest(scope.CancellationToken);
         _sources.AcceptData.Check(scope.Arguments, server.Gaps);
         return ComparedZnode.From(server.ReadTree().Load());
     }

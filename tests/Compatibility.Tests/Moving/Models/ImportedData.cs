@@ -22,7 +22,7 @@ internal sealed class ImportedData
     public static async Task<ImportedData> ReadAsync(params string[] folders)
     {
         var ensemble = new ZooKeeperFolders([.. folders.Select(static folder => ServerFolder.Open(folder, null))]);
-        using var server = ServerState.Load(ensemble.Latest, default);
+        using var server = ensemble.LoadLatest(default);
         var import = new ServerImport(ensemble, server, DateTimeOffset.UtcNow);
         var data = new ImportedData { LastZxid = server.LastZxid, FirstZxid = import.Content.State.Zxid };
         await foreach (var delta in import.Content.Changes)
