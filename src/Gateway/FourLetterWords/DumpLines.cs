@@ -7,15 +7,9 @@ internal sealed class DumpLines(ConnectionTable connections, ServerListings list
 {
     public IEnumerable<string> All()
     {
-        var expiries = listings.Expiries();
         yield return "SessionTracker dump:\n";
-        yield return $"Session Sets ({expiries.Count})/({expiries.Sum(static set => set.Value.Count)}):\n";
-        foreach (var (time, sessions) in expiries)
-        {
-            yield return $"{sessions.Count} expire at {DateOf(time)}:\n";
-            foreach (long session in sessions)
-                yield return $"\t0x{session:x}\n";
-        }
+        foreach (string line in listings.ListsExpiries ? Expiries() : Timeouts())
+            yield return line;
         yield return "ephemeral nodes dump:\n";
         var owners = listings.SessionsWithEphemerals();
         yield return $"Sessions with Ephemerals ({owners.Count}):\n";
@@ -25,8 +19,28 @@ internal sealed class DumpLines(ConnectionTable connections, ServerListings list
             foreach (string path in listings.EphemeralsOf(session))
                 yield return $"\t{path}\n";
         }
-        foreach (string line in Connections(expiries))
+        foreach (string line in Connections(listings.OwnExpiries()))
             yield return line;
+    }
+
+    private IEnumerable<string> Expiries()
+    {
+        var expiries = listings.Expiries();
+        yield return $"Session Sets ({expiries.Count})/({expiries.Sum(static set => set.Value.Count)}):\n";
+        foreach (var (time, sessions) in expiries)
+        {
+            yield return $"{sessions.Count} expire at {DateOf(time)}:\n";
+            foreach (long session in sessions)
+                yield return $"\t0x{session:x}\n";
+        }
+    }
+
+    private IEnumerable<string> Timeouts()
+    {
+        var sessions = listings.Sessions();
+        yield return $"Global Sessions({sessions.Count}):\n";
+        foreach (var session in sessions)
+            yield return $"0x{session.Id:x}\t{session.Timeout}ms\n";
     }
 
     // A connection without a session is not listed.

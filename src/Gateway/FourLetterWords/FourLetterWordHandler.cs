@@ -10,6 +10,8 @@ internal sealed class FourLetterWordHandler(
     GatewayOptions options, ServerMonitor monitor, ServerStatistics statistics, ConnectionTable connections,
     ServerListings listings, ServerVersion version, ServingState serving, IDiagnosisReport diagnosis)
 {
+    public const string NotServing = "This ZooKeeper instance is not currently serving requests";
+
     /// <summary>The supported words.</summary>
     public static IReadOnlyList<string> Words { get; } =
     [
@@ -28,11 +30,12 @@ internal sealed class FourLetterWordHandler(
     public static string Rejection(string word) => $"{word} is not executed because it is not in the whitelist.\n";
 
     /// <summary>The response of a server that serves no clients.</summary>
-    public static string AnswerWithoutService(string word) => word switch
+    public static string AnswerWithoutService(string word, ServerVersion version) => word switch
     {
         "ruok" => "imok",
         "isro" => "null",
-        _ => "This ZooKeeper instance is not currently serving requests\n",
+        "envi" => EnvironmentText(version),
+        _ => $"{NotServing}\n",
     };
 
     /// <summary>Returns the parts of the response to a word, which may be a rejection.</summary>
@@ -40,15 +43,15 @@ internal sealed class FourLetterWordHandler(
     {
         if (!options.AllFourLetterWords && !options.FourLetterWords.Contains(word))
             return [Rejection(word)];
-        if (serving.Mode == ServingMode.None && word is not ("envi" or "diag"))
-            return [AnswerWithoutService(word)];
+        if (serving.Mode == ServingMode.None && word is not "diag")
+            return [AnswerWithoutService(word, version)];
         return word switch
         {
             "ruok" => ["imok"],
             "isro" => [serving.Mode == ServingMode.ReadOnly ? "ro" : "rw"],
             "conf" => (await options.Configuration()).Select(static line => $"{line}\n"),
             "dirs" => await DirectoriesAsync(),
-            "envi" => ["Environment:\n", .. ServerEnvironment.List(version).Select(static item => $"{item.Key}={item.Value}\n")],
+            "envi" => [EnvironmentText(version)],
             "mntr" => monitor.AllValues().Select(static item => $"zk_{item.Key}\t{ServerMonitor.TextOf(item.Value)}\n"),
             "diag" => [diagnosis.ToJson(), "\n"],
             "srvr" => [.. Heading(), .. ServerLines()],
@@ -67,6 +70,9 @@ internal sealed class FourLetterWordHandler(
             _ => [Rejection(word)],
         };
     }
+
+    private static string EnvironmentText(ServerVersion version) =>
+        $"Environment:\n{string.Concat(ServerEnvironment.List(version).Select(static item => $"{item.Key}={item.Value}\n"))}";
 
     private IEnumerable<string> Heading()
     {

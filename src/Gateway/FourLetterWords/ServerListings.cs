@@ -2,7 +2,9 @@ using System.Text;
 using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 using Coordination.Gateway.Connections;
+using Coordination.Gateway.Serving;
 using Coordination.Server;
+using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 
 namespace Coordination.Gateway.FourLetterWords;
@@ -10,7 +12,8 @@ namespace Coordination.Gateway.FourLetterWords;
 /// <summary>Lists connections, session timeouts, ephemeral znodes and watches.</summary>
 /// <remarks>There may be a million watches, so they are enumerated lazily, a few hundred per turn of a lock. As in ZooKeeper, a
 /// listing is therefore not of one moment.</remarks>
-internal sealed class ServerListings(ConnectionTable connections, SessionTracker tracker, Replica replica)
+internal sealed class ServerListings(
+    ConnectionTable connections, SessionTracker tracker, Replica replica, ServingState serving, ClusterView cluster)
 {
     private const int SessionsPerLock = 64;
     private const int WatchesPerLock = 512;
@@ -18,40 +21,52 @@ internal sealed class ServerListings(ConnectionTable connections, SessionTracker
     public IEnumerable<ConnectionSnapshot> Connections() =>
         connections.Connections.Select(static connection => connection.Value.ToFigures(connection.Key));
 
-    /// <summary>The sessions by the time at which they expire, in milliseconds of the monotonic clock.</summary>
+    /// <summary>Whether ZooKeeper would know when sessions expire. Its followers, observers and read-only servers do not.</summary>
+    public bool ListsExpiries => serving.Mode == ServingMode.ReadWrite && cluster.IsLeader;
+
+    /// <summary>The sessions of all silos by the time at which they expire, in milliseconds of the monotonic clock.</summary>
+    /// <remarks>Only its own silo knows when a client was last active, so any other session is listed with its full timeout.
+    /// </remarks>
     public IReadOnlyList<KeyValuePair<long, List<long>>> Expiries()
     {
-        var expiries = new SortedDictionary<long, List<long>>();
-        foreach (var (session, time) in tracker.Expiries)
+        var own = tracker.Expiries.DistinctBy(static session => session.Key).ToDictionary();
+        long now = tracker.Now, tick = (long)tracker.TickTime.TotalMilliseconds;
+        return ByTime(Sessions().Select(session => KeyValuePair.Create(
+            session.Id, own.GetValueOrDefault(session.Id, (((now + session.Timeout) / tick) + 1) * tick))));
+    }
+
+    /// <summary>Like <see cref="Expiries"/>, for the sessions of this silo.</summary>
+    public IReadOnlyList<KeyValuePair<long, List<long>>> OwnExpiries() => ByTime(tracker.Expiries);
+
+    /// <summary>The sessions of all silos, in the order of their ids.</summary>
+    public IReadOnlyList<ListedSession> Sessions()
+    {
+        long[] ids;
+        using (replica.Lock.EnterRead())
+            ids = [.. replica.State.Sessions.Keys];
+        Array.Sort(ids);
+        var sessions = new List<ListedSession>(ids.Length);
+        foreach (long[] chunk in ids.Chunk(SessionsPerLock))
         {
-            if (!expiries.TryGetValue(time, out var sessions))
-                expiries.Add(time, sessions = []);
-            sessions.Add(session);
+            using (replica.Lock.EnterRead())
+            {
+                foreach (long id in chunk)
+                {
+                    if (replica.State.Sessions.TryGetValue(id, out var open))
+                        sessions.Add(new ListedSession(id, open.TimeoutMilliseconds, open.Ephemerals.Count > 0));
+                }
+            }
+            replica.Lock.YieldToWriter();
         }
-        return [.. expiries];
+        return sessions;
     }
 
     /// <summary>Converts a time of the monotonic clock.</summary>
     public DateTimeOffset DateOf(long milliseconds) =>
         DateTimeOffset.UtcNow + TimeSpan.FromMilliseconds(milliseconds - tracker.Now);
 
-    public IReadOnlyList<long> SessionsWithEphemerals()
-    {
-        var owners = new List<long>();
-        foreach (var sessions in tracker.Expiries.Chunk(SessionsPerLock))
-        {
-            using (replica.Lock.EnterRead())
-            {
-                foreach (var (session, _) in sessions)
-                {
-                    if (replica.State.Sessions.TryGetValue(session, out var open) && open.Ephemerals.Count > 0)
-                        owners.Add(session);
-                }
-            }
-            replica.Lock.YieldToWriter();
-        }
-        return owners;
-    }
+    public IReadOnlyList<long> SessionsWithEphemerals() =>
+        [.. Sessions().Where(static session => session.HasEphemerals).Select(static session => session.Id)];
 
     /// <summary>The paths of a session's ephemeral znodes.</summary>
     public IEnumerable<string> EphemeralsOf(long session)
@@ -92,6 +107,18 @@ internal sealed class ServerListings(ConnectionTable connections, SessionTracker
                 watching.Add(session);
         }
         return (watching.Count, paths, watches);
+    }
+
+    private static List<KeyValuePair<long, List<long>>> ByTime(IEnumerable<KeyValuePair<long, long>> timesBySession)
+    {
+        var expiries = new SortedDictionary<long, List<long>>();
+        foreach (var (session, time) in timesBySession)
+        {
+            if (!expiries.TryGetValue(time, out var sessions))
+                expiries.Add(time, sessions = []);
+            sessions.Add(session);
+        }
+        return [.. expiries];
     }
 
     // The list of sessions is reused for the next path.
@@ -150,3 +177,6 @@ internal sealed class ServerListings(ConnectionTable connections, SessionTracker
     private IEnumerable<ClientConnection> SessionConnections() =>
         connections.Connections.Select(static connection => connection.Value.Connection).OfType<ClientConnection>();
 }
+
+/// <summary>An open session, with its timeout in milliseconds.</summary>
+internal readonly record struct ListedSession(long Id, int Timeout, bool HasEphemerals);

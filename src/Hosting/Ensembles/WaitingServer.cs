@@ -5,18 +5,16 @@ using Coordination.Gateway;
 using Coordination.Gateway.FourLetterWords;
 using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http;
-using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server.Background;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Coordination.Hosting.Ensembles;
 
-/// <summary>Answers health checks and four-letter words while a server waits for its ensemble, as ZooKeeper does. A supervisor
-/// would otherwise restart the server, or never start the others.</summary>
+/// <summary>Answers health checks, four-letter words and <c>/commands</c> while a server waits for its ensemble, as ZooKeeper
+/// does. A supervisor would otherwise restart the server, or never start the others.</summary>
 internal static partial class WaitingServer
 {
     private const int MaxConnections = 100;
@@ -34,7 +32,7 @@ internal static partial class WaitingServer
             return await opening;
         bool hasTls = SecurePort.FindCertificate(options) is not null;
         bool hasSecurePort = hasTls && options.SecureClientEndPoint.Port != 0;
-        if (options is { HasClientPort: false, HttpPort: 0 } && !hasSecurePort)
+        if (options is { HasClientPort: false, HttpPort: 0, MetricsEndPoint: null } && !hasSecurePort)
             return await opening;
         using var endpoints = ListenEndpoints.Open(options with { SiloPort = 0, GatewayPort = 0 });
         await using var app = Build(report, health, endpoints, hasTls);
@@ -46,7 +44,9 @@ internal static partial class WaitingServer
     private static WebApplication Build(WaitingReport report, FolderHealth health, ListenEndpoints endpoints, bool hasTls)
     {
         var options = endpoints.Options;
+        var version = new ServerVersion();
         var builder = SiloServices.CreateBuilder();
+        builder.Services.AddSingleton(version).AddSingleton<IMetricSource>(new WaitingMetrics(health));
         builder.Services.AddSingleton<BackgroundTasks>().AddSingleton<GatewayLog>().AddSingleton<ServerStatistics>();
         if (hasTls)
         {
@@ -58,25 +58,21 @@ internal static partial class WaitingServer
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-            kestrel.ListenForClients(options, hasTls, listen => listen.Run(client => AnswerAsync(client, report, options)));
-            if (options.HttpPort != 0)
-            {
-                kestrel.Listen(options[KnownOptions.HttpAddress], options.HttpPort,
-                    listen => listen.UseHttpTls(options).Protocols = HttpProtocols.Http1);
-            }
+            kestrel.ListenForClients(
+                options, hasTls, listen => listen.Run(client => AnswerAsync(client, report, version, options)));
         });
+        builder.WebHost.ListenForMonitoring(endpoints);
         var app = builder.Build();
         app.MapLiveness();
-        app.MapGet(
-            "/metrics",
-            () => Results.Text(
-                Metric.Render([Metric.Gauge("serving_clients", false), .. RepairMonitor.ReadMetrics(health)]), Metric.ContentType));
+        app.MapGet("/metrics", SiloPages.Metrics);
+        app.MapAdminPages();
         app.MapFallback("{*path}", () => SiloPages.NotReady($"{report.Text}\n"));
         return app;
     }
 
     // A client that asks for a session is disconnected, and tries another server.
-    private static async Task AnswerAsync(ConnectionContext client, WaitingReport report, SiloOptions options)
+    private static async Task AnswerAsync(
+        ConnectionContext client, WaitingReport report, ServerVersion version, SiloOptions options)
     {
         using var timeout = new CancellationTokenSource(options[KnownOptions.ConnectTimeout]);
         try
@@ -88,7 +84,7 @@ internal static partial class WaitingServer
             bool isAllowed = options[KnownOptions.FourLetterWords].Overlaps(["*", word]);
             string response = !isAllowed ? FourLetterWordHandler.Rejection(word)
                 : word == "diag" ? $"{report.ToJson()}\n"
-                : FourLetterWordHandler.AnswerWithoutService(word);
+                : FourLetterWordHandler.AnswerWithoutService(word, version);
             await client.Transport.Output.WriteAsync(Encoding.UTF8.GetBytes(response), timeout.Token);
         }
         catch (Exception failure) when (failure is OperationCanceledException or IOException)
@@ -100,4 +96,9 @@ internal static partial class WaitingServer
     [LoggerMessage(
         Level = LogLevel.Information, Message = "Answering only health checks until this server has joined its ensemble")]
     private static partial void LogWaiting(ILogger logger);
+
+    private sealed class WaitingMetrics(FolderHealth health) : IMetricSource
+    {
+        public IEnumerable<Metric> ReadMetrics() => [Metric.Gauge("serving_clients", false), .. RepairMonitor.ReadMetrics(health)];
+    }
 }

@@ -9,48 +9,48 @@ using Coordination.Storage;
 namespace Coordination.Hosting.Http;
 
 /// <summary>The commands of the AdminServer, with ZooKeeper's field names.</summary>
-/// <remarks>ZooKeeper's commands that change or copy the tree are missing, since there is no authentication.</remarks>
 internal sealed class AdminCommands(
     SiloOptions options, StoreMonitor store, ServerMonitor monitor, ServerListings listings, ServerVersion version,
     AdminListings adminListings, ServerStatistics statistics, ConnectionTable connections, ICheckpoint checkpoint,
     ServingState serving, ClusterView cluster, ClusterCommands clusterCommands)
 {
-    public IReadOnlyList<AdminCommand> All =>
-    [
-        Fields("configuration", ["conf", "config"], WriteConfiguration),
-        Fields("connection_stat_reset", ["crst"], _ => connections.ResetTraffic()),
-        new(["connections", "cons"], response => adminListings.WriteConnectionsAsync(response, adminListings.WriteFull)),
-        new(["dirs"], WriteDirectoriesAsync),
-        new(["dump"], adminListings.WriteDumpAsync),
-        Fields("environment", ["env", "envi"], WriteEnvironment),
-        Fields("is_read_only", ["isro"], json => json.WriteBoolean("read_only", IsReadOnly)),
-        new(["last_snapshot", "lsnp"], WriteCheckpointAsync),
-        Fields("monitor", ["mntr"], WriteMonitor),
-        Fields("ruok", [], static _ => { }),
-        new(["server_stats", "srvr"], WriteServerAsync),
-        Fields("stat_reset", ["srst"], _ => statistics.Reset()),
-        new(["stats", "stat"], WriteStatsAsync),
-        Fields("watch_summary", ["wchs"], WriteWatchSummary),
-        new(["watches", "wchc"], adminListings.WriteWatchesAsync),
-        new(["watches_by_path", "wchp"], adminListings.WriteWatchesByPathAsync),
-        // There are no observer connections: observers read the log as other silos do.
-        Fields("observer_connection_stat_reset", ["orst"], static _ => { }),
-        Fields("leader", ["lead"], clusterCommands.WriteLeader) with
-        {
-            Error = cluster.ReportsMembers ? null : "server is not initialized",
-        },
-        Fields("observers", ["obsr"], clusterCommands.WriteObservers),
-        Fields("voting_view", [], clusterCommands.WriteVotingView),
-    ];
+    // The database may not respond, and other commands wait meanwhile.
+    private static readonly TimeSpan _checkpointTimeout = TimeSpan.FromSeconds(2);
+
+    public bool IsServing => serving.Mode != ServingMode.None;
 
     private bool IsReadOnly => serving.Mode == ServingMode.ReadOnly;
 
-    private static AdminCommand Fields(string name, string[] aliases, Action<Utf8JsonWriter> write) =>
-        new([name, .. aliases], response =>
-        {
-            write(response.Json);
-            return default;
-        });
+    /// <summary>Runs one of <see cref="AdminCommandNames.All"/>, except those that need no data.</summary>
+    public ValueTask WriteAsync(string command, AdminResponse response) => command switch
+    {
+        "configuration" => Write(response, WriteConfiguration),
+        "connection_stat_reset" => Write(response, _ => connections.ResetTraffic()),
+        "connections" => adminListings.WriteConnectionsAsync(response, adminListings.WriteFull),
+        "dirs" => WriteDirectoriesAsync(response),
+        "dump" => adminListings.WriteDumpAsync(response),
+        "is_read_only" => Write(response, json => json.WriteBoolean("read_only", IsReadOnly)),
+        "last_snapshot" => WriteCheckpointAsync(response),
+        "leader" => Write(response, _ => clusterCommands.WriteLeader(response)),
+        "monitor" => Write(response, WriteMonitor),
+        // There are no observer connections: observers read the log as other silos do.
+        "observer_connection_stat_reset" => default,
+        "observers" => Write(response, clusterCommands.WriteObservers),
+        "server_stats" => WriteServerAsync(response),
+        "stat_reset" => Write(response, _ => statistics.Reset()),
+        "stats" => WriteStatsAsync(response),
+        "voting_view" => Write(response, clusterCommands.WriteVotingView),
+        "watch_summary" => Write(response, WriteWatchSummary),
+        "watches" => adminListings.WriteWatchesAsync(response),
+        "watches_by_path" => adminListings.WriteWatchesByPathAsync(response),
+        _ => throw new ArgumentOutOfRangeException(nameof(command), command, "unknown command"),
+    };
+
+    private static ValueTask Write(AdminResponse response, Action<Utf8JsonWriter> write)
+    {
+        write(response.Json);
+        return default;
+    }
 
     private void WriteConfiguration(Utf8JsonWriter json)
     {
@@ -72,19 +72,27 @@ internal sealed class AdminCommands(
         response.Json.WriteNumber("logdir_size", figures.LogBytes);
     }
 
-    private void WriteEnvironment(Utf8JsonWriter json)
-    {
-        foreach (var (name, value) in ServerEnvironment.List(version))
-            json.WriteString(name, value);
-    }
-
     // The checkpoint corresponds to ZooKeeper's last snapshot.
     private async ValueTask WriteCheckpointAsync(AdminResponse response)
     {
-        var state = await checkpoint.ReadStateAsync(CancellationToken.None);
+        long zxid = await ReadCheckpointZxidAsync();
         var figures = await store.MeasureAsync();
-        response.Json.WriteString("zxid", $"{state.Zxid:x}");
+        response.Json.WriteString("zxid", $"{zxid:x}");
         response.Json.WriteNumber("timestamp", figures.CheckpointTime?.ToUnixTimeSeconds() ?? -1);
+    }
+
+    // Returns -1 without the database, as ZooKeeper does without a snapshot.
+    private async ValueTask<long> ReadCheckpointZxidAsync()
+    {
+        using var timeout = new CancellationTokenSource(_checkpointTimeout);
+        try
+        {
+            return (await checkpoint.ReadStateAsync(timeout.Token)).Zxid;
+        }
+        catch (Exception failure) when (failure is LogUnavailableException or OperationCanceledException)
+        {
+            return -1;
+        }
     }
 
     private void WriteMonitor(Utf8JsonWriter json)

@@ -60,7 +60,7 @@ internal sealed class AdminListings(ServerListings listings)
     public async ValueTask WriteDumpAsync(AdminResponse response)
     {
         response.Json.WriteStartObject("expiry_time_to_session_ids");
-        foreach (var (time, sessions) in listings.Expiries())
+        foreach (var (time, sessions) in listings.ListsExpiries ? listings.Expiries() : [])
             await WriteAsync(response, Text(time), sessions);
         response.Json.WriteEndObject();
         response.Json.WriteStartObject("session_id_to_ephemeral_paths");

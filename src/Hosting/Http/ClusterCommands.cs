@@ -1,14 +1,26 @@
 using System.Text.Json;
+using Coordination.Gateway.Serving;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 
 namespace Coordination.Hosting.Http;
 
 /// <summary>The commands of the AdminServer for an ensemble, with ZooKeeper's field names.</summary>
-internal sealed class ClusterCommands(ClusterView cluster)
+internal sealed class ClusterCommands(ClusterView cluster, ServingState serving)
 {
-    public void WriteLeader(Utf8JsonWriter json)
+    // In read-only mode, ZooKeeper answers like a standalone server. What a silo knows about the others is out of date then.
+    private bool IsInEnsemble => cluster.ReportsMembers && serving.Mode == ServingMode.ReadWrite;
+
+    private IReadOnlyList<ClusterMember> Members => IsInEnsemble ? cluster.Members : [];
+
+    public void WriteLeader(AdminResponse response)
     {
+        if (!IsInEnsemble)
+        {
+            response.Error = "server is not initialized";
+            return;
+        }
+        var json = response.Json;
         json.WriteBoolean("is_leader", cluster.IsLeader);
         json.WriteNumber("leader_id", cluster.Leader?.Number ?? -1);
         json.WriteString("leader_ip", cluster.Leader is { } leader ? ConfigText.HostOf(leader.Entry.ClientAddress) : "");
@@ -17,7 +29,7 @@ internal sealed class ClusterCommands(ClusterView cluster)
     public void WriteVotingView(Utf8JsonWriter json)
     {
         json.WriteStartObject("current_config");
-        foreach (var member in cluster.Members.Where(static member => member.Role == SiloRole.Participant))
+        foreach (var member in Members.Where(static member => member.Role == SiloRole.Participant))
         {
             json.WriteStartObject($"{member.Id}");
             Write(json, "server_addresses", member.PeerAddress);
@@ -33,7 +45,7 @@ internal sealed class ClusterCommands(ClusterView cluster)
     public void WriteObservers(Utf8JsonWriter json)
     {
         var observers = cluster.IsLeader
-            ? cluster.Members.Where(static member => member is { Role: SiloRole.Observer, IsSynced: true }).ToArray()
+            ? Members.Where(static member => member is { Role: SiloRole.Observer, IsSynced: true }).ToArray()
             : [];
         json.WriteNumber("synced_observers", observers.Length);
         json.WriteStartArray("observers");

@@ -39,6 +39,29 @@ internal static class Listeners
         }
     }
 
+    /// <summary>Listens on the metrics port and the HTTP port.</summary>
+    public static void ListenForMonitoring(this IWebHostBuilder host, ListenEndpoints endpoints)
+    {
+        var options = endpoints.Options;
+        if (endpoints.MetricsFailure is { } failure)
+        {
+            host.ConfigureKestrel(
+                kestrel => MetricsPort.LogClosed(kestrel.ApplicationServices.GetRequiredService<ILogger<MetricsPort>>(), failure));
+        }
+        else if (options.MetricsEndPoint is { } metricsEndPoint)
+        {
+            var metrics = new MetricsPort();
+            host.ConfigureServices(services => services.AddSingleton<IStartupFilter>(metrics));
+            host.ConfigureKestrel(kestrel => kestrel.Listen(metricsEndPoint, metrics.Use));
+        }
+        if (options.HttpPort != 0)
+        {
+            host.ConfigureKestrel(kestrel => kestrel.Listen(
+                options[KnownOptions.HttpAddress], options.HttpPort,
+                listen => listen.UseHttpTls(options).Protocols = HttpProtocols.Http1));
+        }
+    }
+
     public static void Listen(this IWebHostBuilder host, ListenEndpoints endpoints)
     {
         var options = endpoints.Options;
@@ -61,26 +84,8 @@ internal static class Listeners
                 provider.GetRequiredService<DescriptorLimit>())));
         if (options is { HasClientPort: false, SecureClientEndPoint.Port: 0, HttpPort: 0, MetricsEndPoint: null })
             host.ConfigureServices(static services => services.AddSingleton<IServer, NoListeners>());
-        if (endpoints.MetricsFailure is { } failure)
-        {
-            host.ConfigureKestrel(
-                kestrel => MetricsPort.LogClosed(kestrel.ApplicationServices.GetRequiredService<ILogger<MetricsPort>>(), failure));
-        }
-        else if (options.MetricsEndPoint is { } metricsEndPoint)
-        {
-            var metrics = new MetricsPort();
-            host.ConfigureServices(services => services.AddSingleton<IStartupFilter>(metrics));
-            host.ConfigureKestrel(kestrel => kestrel.Listen(metricsEndPoint, metrics.Use));
-        }
-        host.ConfigureKestrel(kestrel =>
-        {
-            kestrel.ListenForClients(
-                options, options.Tls is not null, static listen => listen.UseConnectionHandler<ZooKeeperConnectionHandler>());
-            if (options.HttpPort != 0)
-            {
-                kestrel.Listen(options[KnownOptions.HttpAddress], options.HttpPort,
-                    listen => listen.UseHttpTls(options).Protocols = HttpProtocols.Http1);
-            }
-        });
+        host.ConfigureKestrel(kestrel => kestrel.ListenForClients(
+            options, options.Tls is not null, static listen => listen.UseConnectionHandler<ZooKeeperConnectionHandler>()));
+        host.ListenForMonitoring(endpoints);
     }
 }

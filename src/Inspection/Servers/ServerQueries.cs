@@ -40,9 +40,7 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
                 "" => new ServerAnswer(server, null, $"{server} has closed the connection without an answer to '{word}'"),
                 _ when text.Contains("not in the whitelist", StringComparison.Ordinal) => new ServerAnswer(
                     server, null, $"{server} does not permit the four-letter word '{word}' (4lw.commands.whitelist, or --four-letter-words of our silos)"),
-                _ when text.Contains("not currently serving requests", StringComparison.Ordinal) =>
-                    new ServerAnswer(server, null, $"{server} does not serve clients at the moment") { IsWaiting = true },
-                _ => new ServerAnswer(server, text),
+                _ => AnswerOf(server, text),
             };
         }, cancellationToken);
 
@@ -53,8 +51,13 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
             // Servers are asked directly, as by all other connections of this program.
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false });
             var address = new UriBuilder(Uri.UriSchemeHttp, server.OwnHost, port, $"/commands/{command}").Uri;
-            return new ServerAnswer(server, await http.GetStringAsync(address, limit));
+            return AnswerOf(server, await http.GetStringAsync(address, limit));
         }, cancellationToken);
+
+    private static ServerAnswer AnswerOf(ServerAddress server, string text) =>
+        text.Contains("not currently serving requests", StringComparison.Ordinal)
+            ? new ServerAnswer(server, null, $"{server} does not serve clients at the moment") { IsWaiting = true }
+            : new ServerAnswer(server, text);
 
     private async Task<ServerAnswer> AskAsync(
         ServerAddress server, Func<CancellationToken, Task<ServerAnswer>> ask, CancellationToken cancellationToken)
