@@ -78,6 +78,21 @@ public sealed class DamageTests : IDisposable
     }
 
     [Fact]
+    public async Task Damaged_snapshot_of_a_leader_is_reported_although_the_log_begins_an_epoch()
+    {
+        _files.WriteSnapshot(_server);
+        _files.WriteLog(_server.Transactions);
+        _server.Create("/only-in-the-snapshot");
+        string received = _files.WriteSnapshot(_server);
+        File.WriteAllBytes(received, File.ReadAllBytes(received)[..^1]);
+        _server.BeginEpoch(2);
+        _server.Create("/later");
+        _files.WriteLog(_server.Transactions[^1..]);
+        var failure = await Assert.ThrowsAsync<DamagedFileException>(() => ImportedData.ReadAsync(_files.Path));
+        Assert.Contains(received, failure.Message);
+    }
+
+    [Fact]
     public async Task Log_ends_before_an_incomplete_transaction()
     {
         _files.WriteSnapshot(new ModelServer());

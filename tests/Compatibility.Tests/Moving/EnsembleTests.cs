@@ -1,6 +1,8 @@
 using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
+using Coordination.Inspection.Control;
 using Coordination.Migration.Files;
+using Coordination.Migration.Following;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -31,6 +33,96 @@ public sealed class EnsembleTests : IDisposable
         var imported = await ImportedData.ReadAsync(_first.Path, _second.Path);
         imported.AssertEqual(server, "");
         Assert.Empty(imported.Warnings);
+        Assert.Equal(server.Transactions[^1..], ReadMissing(followed: server.Zxid - 1));
+    }
+
+    [Fact]
+    public async Task Torn_snapshot_does_not_make_a_server_the_latest()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch: 1);
+        server.Create("/b");
+        Write(_second, server, epoch: 1);
+        File.WriteAllBytes(Path.Combine(_first.VersionFolder, $"snapshot.{server.Zxid + 5:x}"), "ZKSN"u8.ToArray());
+        (await ImportedData.ReadAsync(_first.Path, _second.Path)).AssertEqual(server, "");
+        Assert.Equal(server.Transactions[^1..], ReadMissing(followed: server.Zxid - 1));
+
+        // Nor does it hide the transactions of its own server.
+        Write(_first, server, epoch: 1);
+        Assert.Equal(server.Transactions[^1..], ReadMissing(followed: server.Zxid - 1));
+    }
+
+    [Fact]
+    public async Task Intact_snapshot_of_a_leader_makes_a_server_the_latest()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_second, server, epoch: 1);
+        server.Create("/b");
+        Write(_first, server, epoch: 1);
+        server.Create("/c");
+        _second.WriteSnapshot(server);
+        (await ImportedData.ReadAsync(_first.Path, _second.Path)).AssertEqual(server, "");
+        Assert.Contains("Import the folders instead", Assert.Throws<IOException>(() => ReadMissing(server.Zxid - 2)).Message);
+    }
+
+    [Fact]
+    public void Takeover_reads_the_log_although_another_server_has_begun_an_epoch()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        long followed = server.Zxid;
+        Write(_first, server, epoch: 2);
+        server.Create("/b");
+        Write(_second, server, epoch: 1);
+        server.BeginEpoch(2);
+        _first.WriteSnapshot(server);
+        Assert.Equal(server.Transactions[^1..], ReadMissing(followed));
+    }
+
+    [Fact]
+    public async Task Damaged_server_fails_the_import_unless_another_has_its_zxid()
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_second, server, epoch: 1);
+        server.Create("/b");
+        Write(_first, server, epoch: 1);
+        File.WriteAllBytes(Directory.GetFiles(_first.VersionFolder, "snapshot.*").Single(), []);
+        await Assert.ThrowsAsync<DamagedFileException>(() => ImportedData.ReadAsync(_first.Path, _second.Path));
+
+        Write(_second, server, epoch: 1);
+        (await ImportedData.ReadAsync(_first.Path, _second.Path)).AssertEqual(server, "");
+        (await ImportedData.ReadAsync(_second.Path, _first.Path)).AssertEqual(server, "");
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task Wiped_server_or_one_without_its_logs_does_not_count(int epoch, bool hasLog)
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch);
+        if (!hasLog)
+            File.Delete(Directory.GetFiles(_first.VersionFolder, "log.*").Single());
+        Write(_second, server, epoch: 1);
+        string warning = Assert.Single((await ImportedData.ReadAsync(_first.Path, _second.Path)).Warnings);
+        Assert.EndsWith($"because {_first.Path} is empty or has no transaction log. {Missing}", warning);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(2_000_000)]
+    public async Task Import_begins_above_every_epoch_and_below_the_limit_of_doubles(int epoch)
+    {
+        var server = new ModelServer();
+        server.Create("/a");
+        Write(_first, server, epoch);
+        server.Create("/b");
+        Write(_second, server, epoch: 1);
+        Assert.InRange((await ImportedData.ReadAsync(_first.Path, _second.Path)).FirstZxid, (epoch + 1L) << 32, (1L << 53) - 1);
     }
 
     [Fact]
@@ -99,6 +191,13 @@ public sealed class EnsembleTests : IDisposable
         File.WriteAllText(Path.Combine(_first.Path, "myid"), "2\n");
         File.WriteAllText(Path.Combine(_second.Path, "myid"), "2");
         Assert.EndsWith(Missing, Assert.Single((await ImportedData.ReadAsync(_first.Path, _second.Path)).Warnings));
+    }
+
+    private List<byte[]> ReadMissing(long followed)
+    {
+        var folders = new ZooKeeperFolders([ServerFolder.Open(_first.Path, null), ServerFolder.Open(_second.Path, null)]);
+        var status = new FollowerStatus(HasTakenOver: false, followed);
+        return MissingTransactions.Decode(MissingTransactions.Read(folders, status, default).Encoded);
     }
 
     private static void Write(ServerFiles files, ModelServer server, int epoch)

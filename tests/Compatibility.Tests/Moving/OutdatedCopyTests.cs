@@ -70,15 +70,45 @@ public sealed class OutdatedCopyTests : IDisposable
     }
 
     [Fact]
-    public async Task Copy_without_the_imported_zxid_is_compared_by_time()
+    public void Import_after_an_export_is_above_the_silos_that_continued()
     {
-        var folder = ServerFolder.Open(_files.Path, null);
-        var imported = DateTimeOffset.FromUnixTimeMilliseconds(folder.ReadLastTransaction().Time);
-        using (var state = ServerState.Load(folder, default))
+        var exported = DateTimeOffset.UtcNow;
+        int epoch = NewLog.NextEpoch(1, exported);
+        Assert.True(NewLog.EpochAfterZooKeeper(epoch, exported.AddHours(1)) > epoch + 3000);
+    }
+
+    [Fact]
+    public async Task Copy_of_a_follower_is_compared_by_time()
+    {
+        await CreateCopyAsync(
+            static (state, now) => new ServerImport(state, Zxid.FirstOf(NewLog.EpochAfterZooKeeper(1, now)), now).Content);
+        await CheckTrialAsync([]);
+    }
+
+    [Fact]
+    public async Task Copy_of_an_earlier_version_is_recognized_by_its_epoch()
+    {
+        await CreateCopyAsync(static (state, now) =>
         {
-            long zxid = Zxid.FirstOf(NewLog.NextEpoch(1, DateTimeOffset.UtcNow));
-            await FolderRestore.RunAsync(Data, new ServerImport(state, zxid, imported).Content, default);
-        }
+            var content = new ServerImport(state, Zxid.FirstOf(NewLog.NextEpoch(1, DateTimeOffset.UtcNow)), now).Content;
+            return content with { Changes = content.Changes.Select(WithoutCounters) };
+        });
+        await CheckTrialAsync([]);
+
+        static CheckpointDelta WithoutCounters(CheckpointDelta delta) =>
+            Restoration.Delta(delta.Target, delta.Znodes, new Dictionary<string, long>());
+    }
+
+    [Fact]
+    public async Task Copy_of_a_switch_begins_above_the_highest_epoch_and_is_recognized()
+    {
+        await CreateCopyAsync(static (state, now) =>
+        {
+            var import = ServerImport.OfSwitch(state, highestEpoch: 1_000_000, now);
+            Assert.InRange(import.Content.State.Zxid, Zxid.FirstOf(1_000_001), (1L << 53) - 1);
+            Assert.Empty(import.FindWarnings());
+            return import.Content;
+        });
         await CheckTrialAsync([]);
     }
 
@@ -119,6 +149,15 @@ public sealed class OutdatedCopyTests : IDisposable
         Assert.False(DataFolder.HasData(Data));
         await PrepareAsync(s_accept);
         Assert.True(DataFolder.HasData(Data));
+    }
+
+    // The copy has the time of ZooKeeper's last write.
+    private async Task CreateCopyAsync(Func<ServerState, DateTimeOffset, RestoredContent> import)
+    {
+        var folder = ServerFolder.Open(_files.Path, null);
+        using var state = ServerState.Load(folder, default);
+        await FolderRestore.RunAsync(
+            Data, import(state, DateTimeOffset.FromUnixTimeMilliseconds(folder.ReadLastTransaction().Time)), default);
     }
 
     private async Task CheckTrialAsync(string[] arguments)

@@ -48,6 +48,8 @@ public sealed class TakeoverTests : IAsyncLifetime
         await using var moved = await Migrate.MoveAsync(writer, silo);
         int acknowledged = await counting;
         Assert.InRange((await moved.ExistsAsync("/counter")).Value.Version, acknowledged, acknowledged + 1);
+        // Clients in Node and PHP read zxids as doubles.
+        Assert.InRange(moved.LastZxidSeen, writer.LastZxidSeen + (1L << 32), (1L << 53) - 1);
         await _holders.ExpectWorkAsync(moved);
         Assert.Equal(held, await Holders.ReadHeldAsync(silo));
         await _holders.EndAsync(moved);

@@ -115,12 +115,24 @@ public sealed class AdminTests(HttpSilo silo)
     [SiloTheory(Timeout = 120_000)]
     [InlineData("nonsense")]
     [InlineData("shed_connections")]
-    [InlineData("restore")]
     [InlineData("ruok%2F")]
     public async Task Unknown_command_returns_an_error(string command)
     {
         var answer = await AskAsync(command);
         Assert.StartsWith("Unknown command: ", answer.GetProperty("error").GetString());
+    }
+
+    [SiloTheory(Timeout = 120_000)]
+    [InlineData("GET", "snapshot?streaming=true", "coordination backup")]
+    [InlineData("GET", "snap", "coordination backup")]
+    [InlineData("POST", "restore", "coordination restore")]
+    [InlineData("GET", "zabstate", "Silos do not have this command")]
+    public async Task Command_that_only_ZooKeeper_has_fails_with_its_status(string method, string command, string remedy)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"/commands/{command}");
+        using var response = await silo.Http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.NotImplemented, response.StatusCode);
+        Assert.Contains(remedy, await response.Content.ReadAsStringAsync());
     }
 
     [SiloFact(Timeout = 120_000)]

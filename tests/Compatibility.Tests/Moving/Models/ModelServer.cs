@@ -32,6 +32,9 @@ internal sealed class ModelServer
 
     public static string ParentOf(string path) => path.LastIndexOf('/') is 0 ? "/" : path[..path.LastIndexOf('/')];
 
+    /// <summary>Continues as after an election.</summary>
+    public void BeginEpoch(int epoch) => Zxid = (long)epoch << 32;
+
     public void OpenSession(long id, int timeout) => Write(id, OperationCode.CreateSession, buffer =>
     {
         Sessions[id] = timeout;
