@@ -156,7 +156,8 @@ public sealed class EnsembleTests : IDisposable
         if (voters is not null)
         {
             var lines = Enumerable.Range(1, voters.Value).Select(static i => $"server.{i}=host{i}:2888:3888:participant;2181");
-            server.Create("/zookeeper/config", string.Join('\n', [.. lines, "server.9=host9:2888:3888:observer;2181", "version=0"]));
+            server.Create(
+                "/zookeeper/config", string.Join('\n', [.. lines, "server.9=host9:2888:3888:observer;2181", "version=0"]));
         }
         server.Create("/a");
         ServerFiles[] files = [_first, _second];
