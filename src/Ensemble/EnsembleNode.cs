@@ -63,7 +63,10 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
         _verifier = new FolderVerifier(_folder, health, stopping);
         _disk = new DiskThread(_folder, _gate, log);
         _reporter = new MemberReporter(_gate, path, log, logger);
-        var handshakes = new Handshakes(_folder.Id, options.Cluster, options.Tls, _gate);
+        var handshakes = new Handshakes(_folder.Id, options.Cluster, options.Tls, _gate)
+        {
+            ExpectsZooKeeper = options.AwaitsImport && stored.State.Ensemble is null,
+        };
         _network = new PeerNetwork(_folder.Id, handshakes, _gate, log, stopping);
         _sender = new CheckpointSender(_folder, _gate, handshakes, FindAddresses, log, stopping);
         ReportClient = new ReportClient(handshakes, FindAddresses, _network.VersionOf);
@@ -78,6 +81,8 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
             IsServing = () => _gate.IsSiloServing?.Invoke() ?? false,
             Seed = Random.Shared.NextInt64(),
             AwaitsImport = options.AwaitsImport,
+            Origin = options.Origin,
+            JoinsOnlyBecause = options.JoinsOnlyBecause,
             LastEpoch = options.LastEpoch,
         };
         var repair = new RepairOptions
@@ -121,6 +126,9 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     /// <inheritdoc cref="Member.IsRemoved"/>
     public bool IsRemoved => _gate.Read(static member => member.IsRemoved);
+
+    /// <inheritdoc cref="Member.HasFoundData"/>
+    public bool HasFoundData => _gate.Read(static member => member.HasFoundData);
 
     /// <inheritdoc cref="Member.Obstacle"/>
     public string? Obstacle => _gate.Read(static member => member.Obstacle)

@@ -1,4 +1,5 @@
 using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Switching;
 using Coordination.Ensemble.Transport;
 using Coordination.Storage.Values;
 
@@ -28,6 +29,12 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
 
     /// <inheritdoc cref="Members.MemberOptions.AwaitsImport"/>
     public bool AwaitsImport { get; init; }
+
+    /// <inheritdoc cref="Members.MemberOptions.Origin"/>
+    public SwitchOrigin? Origin { get; init; }
+
+    /// <inheritdoc cref="Members.MemberOptions.JoinsOnlyBecause"/>
+    public string? JoinsOnlyBecause { get; init; }
 
     /// <inheritdoc cref="Members.MemberOptions.LastEpoch"/>
     public int LastEpoch { get; init; }

@@ -3,6 +3,7 @@ using Coordination.Engine;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Switching;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
@@ -93,6 +94,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         bool hasData = Kind == FolderKind.Standalone;
         if (State is not null || !repair.Rules.IsFoundingAllowed(repair.NoFounding) || MayHaveFormerMembers)
             return null;
+        if (hasData && raft.Options.Origin is not null)
+            return TryBootstrapAfterSwitch();
         if (!hasData && (Kind != FolderKind.Empty || OtherParticipants.Any(server => server.Id < raft.Id.Server)))
             return null;
         if (raft.Options.Servers.First(server => server.Id == raft.Id.Server).Role != SiloRole.Participant
@@ -106,6 +109,24 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         return raft.Options.StoreRules.CanBootstrap(empty, OtherParticipants.Count())
             ? [.. raft.Options.Servers.Select(AsFounded).OrderBy(static server => server.Id)]
             : null;
+    }
+
+    // The promises have made this import the only one, so the other voters only need empty folders. The absent ones keep their
+    // votes, so a majority must respond. The others get a moment, because an ensemble that includes them has a spare voter.
+    private IReadOnlyList<EnsembleServer>? TryBootstrapAfterSwitch()
+    {
+        if (_responses.Values.Any(static response => response.Report is { Kind: >= FolderKind.Standalone, Switch: null }))
+            return null;
+        int voters = 1 + OtherParticipants.Count();
+        int present = 1 + OtherParticipants.Count(IsPresent);
+        if (!SwitchRules.IsMajority(present, voters) || (present < voters && raft.Now < raft.Options.ElectionTimeout))
+            return null;
+        var rules = new SwitchRules();
+        var servers = raft.Options.Servers.Select(server => IsPresent(server) ? AsFounded(server) : rules.ListAbsent(server));
+        return [.. servers.OrderBy(static server => server.Id)];
+
+        bool IsPresent(EnsembleServer server) =>
+            server.Id == raft.Id.Server || _responses.GetValueOrDefault(server.Id)?.Report.Participants == raft.Options.Participants;
     }
 
     private EnsembleServer AsFounded(EnsembleServer server)
@@ -159,6 +180,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         {
             null => $"server {id} is not a member. Add it with 'coordination ensemble add'",
             { } folder when folder == 0 || folder == raft.Id.Folder => NoMajority,
+            EnsembleServer.UnreplacedFolder => "the leader admits it in place of ZooKeeper when a majority of the silos is healthy",
             { } folder when repair.AutoReplace || repair.FormerFolders.Contains(folder) =>
                 $"server {id} had another data folder. The leader replaces it when a majority is healthy without it. A "
                 + $"leader of an earlier version needs 'coordination ensemble replace {id}'",
@@ -170,6 +192,12 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     {
         if (FormerMember is { } member)
             return $"server {member.From.Server} has called as the member of an ensemble, so this server founds none";
+        if (raft.Options.Origin is not null)
+            return "it has imported ZooKeeper's data, and needs an answer from a majority of the voters. Start their silos";
+        if (raft.Options.JoinsOnlyBecause is { } problem)
+            return $"it can only join an ensemble of other silos, because {problem}";
+        if (_responses.Values.FirstOrDefault(static response => response.Report.Switch is not null) is { } switching)
+            return $"server {switching.From.Server} replaces ZooKeeper in place, and this one does not. See {SwitchMember.Manual}";
         if (repair.NoFounding)
             return "this data folder belongs to no ensemble, no member of one answers, and --no-founding forbids a new one";
         if (OtherParticipants.Where(server => !_responses.ContainsKey(server.Id)).Select(static server => server.Id).ToList()

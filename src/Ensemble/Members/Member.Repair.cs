@@ -98,6 +98,7 @@ internal sealed partial class Member
             CommittedChecksum = committed?.Checksum,
             Witnessed = witnessed,
             Predecessors = state?.Predecessors,
+            Origin = state is null ? _raft.Options.Origin : state.Origin,
             Addresses = Addresses.Named,
             Damage = Damage,
             AutoReplace = _repair.AutoReplace,

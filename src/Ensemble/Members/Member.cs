@@ -59,6 +59,9 @@ internal sealed partial class Member
     /// <summary>Whether the silo must not serve: the ensemble has removed this folder, or there is a conflict.</summary>
     public bool IsRemoved => _discovery.IsRemoved || Conflict is not null;
 
+    /// <summary>Whether another silo has responded that has data, or can import some.</summary>
+    public bool HasFoundData => _reports.Latest.Any(static response => response.Report.Kind >= FolderKind.Standalone);
+
     /// <summary>How many ticks the clock may sleep through. With a leader, the timeouts of requests need no wake-up of their own,
     /// because they last several heartbeats.</summary>
     public int TicksUntilDue => Leader == MemberId.None || _leader is { HasTurn: true } ? 1 : Node.TicksUntilDue;
@@ -278,6 +281,7 @@ internal sealed partial class Member
         var state = new EnsembleState(id, start.LastZxid + 1, servers, Registrations: 0, Silos: [])
         {
             Predecessors = _repair.Predecessors,
+            Origin = options.Origin,
         };
         var members = RowEntry.ChangeState(start.AsTail(), state, changesMembers: true, now).Row;
         _founding = new StoredMember(Id, new StoredState(epoch, MemberId.None, members.Position, state), members.AsTail(), []);

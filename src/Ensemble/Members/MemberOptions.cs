@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Switching;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Members;
@@ -23,6 +24,13 @@ internal sealed record MemberOptions
 
     /// <summary>Whether the server has data of ZooKeeper, so that it must not be part of an empty new ensemble.</summary>
     public bool AwaitsImport { get; init; }
+
+    /// <summary>Set if the folder has the import that a switch in place has chosen. A majority then suffices to
+    /// bootstrap.</summary>
+    public SwitchOrigin? Origin { get; init; }
+
+    /// <summary>Why a server that should replace ZooKeeper cannot count for the switch; otherwise null.</summary>
+    public string? JoinsOnlyBecause { get; init; }
 
     /// <summary>A new ensemble begins after this epoch.</summary>
     public int LastEpoch { get; init; }

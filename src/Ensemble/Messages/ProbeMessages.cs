@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble.Switching;
 
 namespace Coordination.Ensemble.Messages;
 
@@ -53,6 +55,14 @@ internal sealed record FolderReport(
 
     /// <summary>The addresses that the server uses, as <c>ID=HOST:PORT</c>.</summary>
     public IReadOnlyList<string>? Addresses { get; init; }
+
+    /// <summary>The state of the server's ZooKeeper folder, while it takes part in a switch in place; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SwitchState? Switch { get; init; }
+
+    /// <summary>The origin of its ensemble, or of the ensemble that it is about to bootstrap.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SwitchOrigin? Origin { get; init; }
 }
 
 /// <summary>Asks a member for its checkpoint, because that of the sender is damaged.</summary>

@@ -49,7 +49,8 @@ internal sealed class Replacements(RaftDriver raft, Contacts contacts, PeerRepor
         bool isDue = response.From == server.Member
             ? report.Damage.HasFlag(Damage.Log) && isLeaderIntact
             : report.Kind is FolderKind.Empty or FolderKind.AwaitsImport or FolderKind.Joining
-                && (report.AutoReplace || report.FormerFolders?.Contains(server.Folder) == true)
+                && (report.AutoReplace || report.FormerFolders?.Contains(server.Folder) == true
+                    || server.Folder == EnsembleServer.UnreplacedFolder)
                 && rules.IsLost(contacts.IsActive(server.Member));
         if (!isDue || !CanSpare(server, position: 0))
             return;

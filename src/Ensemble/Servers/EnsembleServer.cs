@@ -16,6 +16,10 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
 {
     public const int MaxId = 4000;
 
+    /// <summary>The <see cref="Folder"/> of a server that was still ZooKeeper when silos took over. Real ids are odd, so it never
+    /// responds, and the leader treats it as lost as soon as a silo runs there.</summary>
+    public const long UnreplacedFolder = 2;
+
     /// <summary>The data folder that the leader has admitted; 0 while it waits for one.</summary>
     public long Folder { get; init; }
 

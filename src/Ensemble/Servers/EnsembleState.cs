@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Coordination.Consensus;
+using Coordination.Ensemble.Switching;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Servers;
@@ -19,6 +20,11 @@ internal sealed record EnsembleState(
     /// drops them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Guid>? Predecessors { get; init; }
+
+    /// <summary>The import with which the ensemble has replaced ZooKeeper in place; null if it has begun in another way. A leader
+    /// of an earlier version drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SwitchOrigin? Origin { get; init; }
 
     /// <summary>The predecessors of an ensemble that is recovered from this one.</summary>
     [JsonIgnore]

@@ -20,6 +20,9 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IP
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>Whether the other servers may still be ZooKeeper's, so that a failure need not be one of the secret.</summary>
+    public bool ExpectsZooKeeper { get; init; }
+
     /// <summary>Tries the addresses that are known for a server, one after the other.</summary>
     /// <exception cref="IOException">No address leads to that server. The message says why.</exception>
     public async Task<(FrameStream Frames, Hello Peer)> ConnectAsync(
@@ -55,7 +58,17 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IP
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(_timeout);
+        if (ExpectsZooKeeper && await IsZooKeeperAsync(socket, timeout.Token))
+            throw new IOException("it is a ZooKeeper server that looks for its leader");
         return await GreetAsync(socket, dialled: null, Purpose.Messages, timeout.Token);
+    }
+
+    // A learner of ZooKeeper begins with FOLLOWERINFO, OBSERVERINFO or its login. No frame of a silo is that short or that long.
+    private static async Task<bool> IsZooKeeperAsync(Socket socket, CancellationToken cancellationToken)
+    {
+        byte[] first = new byte[sizeof(int)];
+        await socket.ReceiveAsync(first, SocketFlags.Peek, cancellationToken);
+        return first is [0, 0, 0, 11 or 16] or [(byte)'Z', (byte)'K', (byte)'S', (byte)'A'];
     }
 
     // A socket for both families reports 127.0.0.2 as ::ffff:127.0.0.2, which .NET does not count as loopback.
@@ -95,10 +108,17 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IP
         catch (Exception failure) when (failure is AuthenticationException or IOException or MalformedRecordException)
         {
             await stream.DisposeAsync();
-            throw new IOException(
-                failure is WrongPeerException ? failure.Message : $"{failure.Message.TrimEnd('.')}. {Hint}", failure);
+            throw new IOException(Explain(failure), failure);
         }
     }
+
+    // A silo with another secret presents a certificate, while ZooKeeper closes the connection unless it has sslQuorum.
+    private string Explain(Exception failure) => failure switch
+    {
+        WrongPeerException => failure.Message,
+        not AuthenticationException when ExpectsZooKeeper => "it does not answer like a silo, and is probably still ZooKeeper",
+        _ => $"{failure.Message.TrimEnd('.')}. {Hint}{(ExpectsZooKeeper ? " Or is it still ZooKeeper, with sslQuorum?" : "")}",
+    };
 
     private async Task ScreenAsync(FrameStream frames, NewPeer peer, CancellationToken cancellationToken)
     {

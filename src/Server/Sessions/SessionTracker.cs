@@ -33,6 +33,10 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     /// before that time and its timeout have passed. Zero where no other silo shares the log.</summary>
     public TimeSpan MaxHandover { get; init; }
 
+    /// <summary>How long a ZooKeeper server may still serve a session that was imported from it, and that no silo has attached
+    /// since. The session does not expire before that time and its timeout have passed.</summary>
+    public TimeSpan ZooKeeperHandover { get; set; }
+
     /// <summary>Limits what interruptions add to a timeout. Each one starts the timeout again, so a flapping link or repeated
     /// elections would keep a dead client's session for ever. A live client has had its whole timeout to reach a silo that serves.
     /// Null where no other silo shares the log.</summary>
@@ -124,7 +128,12 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
 
     /// <summary>Takes over a session with its full timeout, after a restart or the death of the silo that owned it.</summary>
     /// <param name="handoverEnd">Until when that silo may still serve the client.</param>
-    public void Adopt(Session session, long handoverEnd = long.MinValue) => Track(session, handoverEnd);
+    public void Adopt(Session session, long handoverEnd = long.MinValue)
+    {
+        if (session.Silo == Guid.Empty && ZooKeeperHandover > TimeSpan.Zero)
+            handoverEnd = Math.Max(handoverEnd, Now + (long)ZooKeeperHandover.TotalMilliseconds);
+        Track(session, handoverEnd);
+    }
 
     /// <inheritdoc/>
     public void SessionOpened(Session session)

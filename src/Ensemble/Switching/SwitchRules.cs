@@ -1,0 +1,98 @@
+using Coordination.Engine;
+using Coordination.Ensemble.Servers;
+using Coordination.Storage;
+
+namespace Coordination.Ensemble.Switching;
+
+/// <summary>The decisions that let silos replace ZooKeeper's servers one at a time. Tests replace one rule at a time and verify
+/// that the simulation detects the error.</summary>
+/// <remarks>ZooKeeper acknowledges a write when a majority of its voters have flushed it. So if the folders of any majority are
+/// locked against ZooKeeper, the other voters can commit nothing, and the most recent of those folders has every acknowledged
+/// write. The silos only have to choose that folder, once.</remarks>
+internal class SwitchRules
+{
+    /// <summary>A silo locks its folder only when a majority of the voters are silos. ZooKeeper has stopped serving then. Before,
+    /// the rollback must need nothing but starting ZooKeeper again.</summary>
+    public virtual bool MayLock(int silos, int voters) => IsMajority(silos, voters);
+
+    /// <summary>An empty, missing or damaged folder does not count, because its server may have acknowledged writes that it no
+    /// longer has. ZooKeeper writes an empty snapshot onto a wiped volume, so only an epoch shows that a server of an ensemble has
+    /// ever followed a leader.</summary>
+    public virtual bool Counts(bool isIntact, long currentEpoch, int voters) => isIntact && (currentEpoch > 0 || voters == 1);
+
+    /// <summary>Majorities of different lists need not overlap, so each could miss the writes of the other. A silo takes no step
+    /// while it sees another list.</summary>
+    public virtual bool AgreesOnVoters(string own, string other) => own == other;
+
+    /// <summary>A folder counts for an import only by its stored promise. A folder that is merely reported could count for two
+    /// imports, or ZooKeeper could start on it again.</summary>
+    public virtual bool CountsFor(SwitchState folder, long lockId) => folder.Promise?.Lock == lockId;
+
+    /// <summary>A promise goes only to a more recent folder, so no import is below the zxid of a folder that counts for it. The
+    /// epoch does not decide: before 3.8.5, a follower stores a new epoch before it has logged what it has missed.</summary>
+    public virtual bool IsMoreRecent(SwitchState one, int oneServer, SwitchState other, int otherServer) =>
+        (one.Zxid, oneServer).CompareTo((other.Zxid, otherServer)) > 0;
+
+    /// <summary>A folder that has promised neither promises again nor imports. The promises that it has received count for the
+    /// receiver of its own. So each folder counts for one import only, and at most one import has a majority. And since they are
+    /// passed on, promises to different folders cannot block each other.</summary>
+    public virtual bool IsFree(SwitchStage stage) => stage == SwitchStage.Locked;
+
+    /// <summary>Only a majority of folders, the imported one included, is sure to contain each acknowledged write.</summary>
+    public virtual bool MayImport(int folders, int voters) => IsMajority(folders, voters);
+
+    /// <summary>A silo cannot prove that ZooKeeper has stopped, and an operator can delete a lock. So a silo checks the lock and
+    /// the logs again at its start, and before each step that relies on the reported zxid.</summary>
+    public virtual bool ChecksLock(SwitchStage stage) => stage is > SwitchStage.Waiting and < SwitchStage.Used;
+
+    /// <summary>A promise cannot be taken back, because its receiver may serve already. The same holds for a complete import.
+    /// Before that, unlocking is safe: the promises to this folder name its lock, and so never count again.</summary>
+    public virtual bool MayUnlock(SwitchStage stage) => stage is <= SwitchStage.Locked or SwitchStage.Importing;
+
+    /// <summary>ZooKeeper's folder lacks all writes since the switch. So it is never imported again, not even if its server has
+    /// lost the silo's data.</summary>
+    public virtual bool IsUsed(SwitchStage stage) => stage >= SwitchStage.Imported;
+
+    /// <summary>A silo that was killed after its import has data, but must continue the switch. Only a member is done.</summary>
+    public virtual bool IgnoresOption(SiloData data) => data == SiloData.Member;
+
+    /// <summary>Servers whose volumes are not mounted all look new, but must not begin an empty tree.</summary>
+    public virtual bool ForbidsEmptyEnsemble => true;
+
+    /// <summary>The new ensemble has ZooKeeper's voters, also those that are not silos yet. So it has the same majority: one silo
+    /// of three never serves alone, and no write is acknowledged before a majority has the imported data.</summary>
+    public virtual EnsembleServer ListAbsent(EnsembleServer server) =>
+        server with { Folder = EnsembleServer.UnreplacedFolder, IsVoter = server.Role == SiloRole.Participant };
+
+    /// <summary>A remaining leader of ZooKeeper answers pings for up to syncLimit + 1 ticks after it has lost its majority. Its
+    /// clients count their session timeout from then on. Without that extra time, the silos could expire a session whose client
+    /// still relies on its lock.</summary>
+    public virtual long ExtraSessionTime(int syncLimit, long tickTime) => (syncLimit + 1L) * tickTime;
+
+    /// <summary>The folder of a late server can be ahead of the import, with proposals that were never acknowledged. That is no
+    /// reason to reject the silo's data, if the folder is unchanged since it was locked for this very import.</summary>
+    public virtual bool SkipsCheckForLaterWrites(SwitchState folder, long? importedZxid) =>
+        folder.Origin is { } origin && origin.Zxid == importedZxid;
+
+    /// <summary>A transaction of a later epoch proves that ZooKeeper has had a majority which has none of the folders that counted,
+    /// so that it may have acknowledged writes. The zxid that begins an epoch is no transaction. A standalone server stores no
+    /// epoch, so the imported zxid counts, too.</summary>
+    public virtual bool HasOutlivedSwitch(SwitchState folder) => folder.Origin is { } origin && (uint)folder.Zxid != 0
+        && Zxid.EpochOf(folder.Zxid) > Math.Max(origin.Epoch, Zxid.EpochOf(origin.Zxid));
+
+    public static bool IsMajority(int count, int voters) => 2 * count > voters;
+
+    /// <param name="stage">That of ZooKeeper's folder.</param>
+    /// <param name="data">The content of the silo's folder.</param>
+    /// <param name="counts">Evaluates <see cref="Counts"/> for a folder that is not locked, which can take long.</param>
+    public SwitchStart ChooseStart(SwitchStage stage, SiloData data, Func<bool> counts)
+    {
+        if (IgnoresOption(data))
+            return SwitchStart.Join;
+        if (stage == SwitchStage.Imported && data == SiloData.Imported)
+            return SwitchStart.Bootstrap;
+        if (IsUsed(stage) || (stage == SwitchStage.Waiting && !counts()))
+            return SwitchStart.Join;
+        return data == SiloData.None || stage == SwitchStage.Importing ? SwitchStart.TakePart : SwitchStart.Reject;
+    }
+}

@@ -1,0 +1,114 @@
+using Coordination.Engine;
+using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Switching;
+
+namespace Coordination.Simulation.Tests.Switching;
+
+/// <summary>The switch in place, under faults. COORDINATION_SWITCH_SEED repeats one run.</summary>
+public sealed class SwitchTests(ITestOutputHelper output)
+{
+    private const string SeedVariable = "COORDINATION_SWITCH_SEED";
+    private const int MaxSeedOfMutation = 3000;
+
+    [Fact]
+    public void Switch_loses_no_write_and_leaves_one_service() => PlaySeeds(300, nameof(Switch_loses_no_write_and_leaves_one_service));
+
+    [Fact]
+    [Trait("Length", "long")]
+    public void Switch_is_safe_with_many_seeds() => PlaySeeds(4000, nameof(Switch_is_safe_with_many_seeds));
+
+    [Theory]
+    [InlineData(nameof(SwitchRules.MayLock), "rollback")]
+    [InlineData(nameof(SwitchRules.Counts), "lost write")]
+    [InlineData(nameof(SwitchRules.AgreesOnVoters), "rollback")]
+    [InlineData(nameof(SwitchRules.CountsFor), "lost write")]
+    [InlineData(nameof(SwitchRules.IsMoreRecent), "lost write")]
+    [InlineData(nameof(SwitchRules.IsFree), "two imports")]
+    [InlineData(nameof(SwitchRules.MayImport), "two imports")]
+    [InlineData(nameof(SwitchRules.ChecksLock), "lost write")]
+    [InlineData(nameof(SwitchRules.MayUnlock), "lost write")]
+    [InlineData(nameof(SwitchRules.IsUsed), "two imports")]
+    [InlineData(nameof(SwitchRules.IgnoresOption), "progress")]
+    [InlineData(nameof(SwitchRules.ForbidsEmptyEnsemble), "lost write")]
+    [InlineData(nameof(SwitchRules.ListAbsent), "minority")]
+    [InlineData(nameof(SwitchRules.ExtraSessionTime), "two holders")]
+    [InlineData(nameof(SwitchRules.SkipsCheckForLaterWrites), "rejected")]
+    [InlineData(nameof(SwitchRules.HasOutlivedSwitch), "false alarm")]
+    public void Simulation_detects_a_broken_rule(string rule, string finding) =>
+        output.WriteLine(Seeds.Find(finding, MaxSeedOfMutation, seed => SwitchRun.Play(seed, new BrokenRules(rule)).Failure));
+
+    [Theory]
+    [InlineData(3, 9, false)]
+    [InlineData(4, 0, false)]
+    [InlineData(4, 1, true)]
+    public void Late_folder_is_reported_for_a_transaction_of_a_later_epoch(int epoch, int counter, bool isReported)
+    {
+        var folder = new SwitchState(SwitchStage.Used, "1, 2, 3")
+        {
+            Zxid = Zxid.FirstOf(epoch) + counter,
+            Origin = new SwitchOrigin(Zxid.FirstOf(2) + 5, Epoch: 3, ExtraSessionMilliseconds: 0),
+        };
+        Assert.Equal(isReported, new SwitchRules().HasOutlivedSwitch(folder));
+    }
+
+    private static void PlaySeeds(int count, string test)
+    {
+        int[] seeds = Seeds.Number(SeedVariable) is { } only ? [only] : [.. Enumerable.Range(1, count)];
+        int served = 0;
+        foreach (int seed in seeds)
+        {
+            var (run, failure) = SwitchRun.Play(seed, new SwitchRules());
+            if (failure is not null)
+                Seeds.Fail(failure, run.Steps, Seeds.Command($"{SeedVariable}={seed}", typeof(SwitchTests), test));
+            served += run.HasServed ? 1 : 0;
+        }
+        Assert.True(served >= seeds.Length / 2, $"only {served} runs have reached the silos' service");
+    }
+
+    private sealed class BrokenRules(string rule) : SwitchRules
+    {
+        public override bool ForbidsEmptyEnsemble => rule != nameof(ForbidsEmptyEnsemble);
+
+        public override bool MayLock(int silos, int voters) => rule == nameof(MayLock) || base.MayLock(silos, voters);
+
+        public override bool Counts(bool isIntact, long currentEpoch, int voters) =>
+            rule == nameof(Counts) || base.Counts(isIntact, currentEpoch, voters);
+
+        public override bool AgreesOnVoters(string own, string other) => rule == nameof(AgreesOnVoters) || own == other;
+
+        public override bool CountsFor(SwitchState folder, long lockId) =>
+            rule == nameof(CountsFor) || base.CountsFor(folder, lockId);
+
+        public override bool IsMoreRecent(SwitchState one, int oneServer, SwitchState other, int otherServer) =>
+            rule == nameof(IsMoreRecent) && one.Epoch != other.Epoch
+                ? one.Epoch > other.Epoch
+                : base.IsMoreRecent(one, oneServer, other, otherServer);
+
+        public override bool IsFree(SwitchStage stage) => rule == nameof(IsFree) || base.IsFree(stage);
+
+        public override bool MayImport(int folders, int voters) =>
+            base.MayImport(rule == nameof(MayImport) ? folders + 1 : folders, voters);
+
+        public override bool ChecksLock(SwitchStage stage) => rule != nameof(ChecksLock) && base.ChecksLock(stage);
+
+        public override bool MayUnlock(SwitchStage stage) =>
+            base.MayUnlock(stage) || (rule == nameof(MayUnlock) && stage == SwitchStage.Promised);
+
+        public override bool IsUsed(SwitchStage stage) => rule != nameof(IsUsed) && base.IsUsed(stage);
+
+        public override bool IgnoresOption(SiloData data) =>
+            rule == nameof(IgnoresOption) ? data != SiloData.None : base.IgnoresOption(data);
+
+        public override EnsembleServer ListAbsent(EnsembleServer server) =>
+            rule == nameof(ListAbsent) ? server : base.ListAbsent(server);
+
+        public override long ExtraSessionTime(int syncLimit, long tickTime) =>
+            rule == nameof(ExtraSessionTime) ? 0 : base.ExtraSessionTime(syncLimit, tickTime);
+
+        public override bool SkipsCheckForLaterWrites(SwitchState folder, long? importedZxid) =>
+            rule != nameof(SkipsCheckForLaterWrites) && base.SkipsCheckForLaterWrites(folder, importedZxid);
+
+        public override bool HasOutlivedSwitch(SwitchState folder) =>
+            rule == nameof(HasOutlivedSwitch) ? folder.Zxid > folder.Origin?.Zxid : base.HasOutlivedSwitch(folder);
+    }
+}
