@@ -7,6 +7,7 @@ using Coordination.Hosting.Modes;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
+using Coordination.Hosting.Switching;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Memory;
@@ -63,6 +64,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
         ("watch the certificates", Do(() => Get<SiloTasks>().Run(Get<CertificateChecks>().RunAsync))),
+        ("watch the folder of a replaced ZooKeeper", Do(() => _app!.Services.GetService<LockMonitor>()?.Start(Get<SiloTasks>()))),
         ("log the tasks that hang", Do(() => Get<SiloTasks>().Run(Get<HangLog>().RunAsync))),
         ("watch the jobs and queues", Do(() => Get<SiloTasks>().Run(Get<TreeMonitor>().RunAsync))),
         // ZooKeeper clients need not wait for it: their requests use no grains, and sessions use none before this stage.

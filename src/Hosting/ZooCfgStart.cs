@@ -1,8 +1,11 @@
 using System.Net.NetworkInformation;
+using Coordination.Ensemble.Switching;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Switching;
 using Coordination.Migration;
 using Coordination.Migration.Files;
+using Coordination.Migration.Switching;
 using Coordination.Storage;
 
 namespace Coordination.Hosting;
@@ -12,6 +15,32 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
 {
     private static string Confirm => $"If the data is right as it is, set {KnownOptions.ZooCfgAcceptData} true";
 
+    /// <exception cref="OptionException">ZooKeeper's client port is in use.</exception>
+    public static void ExpectStopped(ZooCfgOptions zooCfg)
+    {
+        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        if (listeners.FirstOrDefault(listener => zooCfg.ClientPorts.Contains($"{listener.Port}")) is { } used)
+        {
+            throw new OptionException(
+                $"{zooCfg.File.DataDir} is not imported, because its server seems to listen on {used}. Stop it first");
+        }
+    }
+
+    public static void ReportImport(ServerImport import, string source, long lastZxid, Action<string> report)
+    {
+        foreach (string warning in import.FindWarnings())
+            report($"warning: {warning}");
+        report($"imported {source} up to zxid 0x{lastZxid:x} (znodes: {import.ZnodeCount}, sessions: {import.SessionCount})");
+    }
+
+    /// <exception cref="OptionException">The silo would write into ZooKeeper's folder.</exception>
+    public void ExpectOwnFolder()
+    {
+        var file = zooCfg.File;
+        if (target.Folder is { } own && file.DataDir is { } source && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
+            throw new OptionException($"{own} is ZooKeeper's folder in {file.Path}. Set --data-dir to another one");
+    }
+
     /// <summary>Imports the data of a single server, if the silo has none. Otherwise checks that its data is current.</summary>
     /// <returns>Whether the silo is a server of an ensemble that must not begin without the data of ZooKeeper.</returns>
     /// <exception cref="OptionException">The silo must not start.</exception>
@@ -20,26 +49,28 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         var file = zooCfg.File;
         if (file.DataDir is not { } source)
             return false;
-        if (target.Folder is { } own && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
-            throw new OptionException($"{own} is ZooKeeper's folder in {file.Path}. Set --data-dir to another one");
+        bool replaces = options[KnownOptions.ReplaceZooKeeper];
         bool hasSource = ServerFolder.HasData(source) || ServerFolder.HasData(file.DataLogDir ?? source);
         bool hasData = await target.HasDataAsync(cancellationToken);
         if (!hasSource)
         {
             // ZooKeeper itself creates a missing dataDir, so this is also the file of a new service.
-            if (!hasData)
+            if (!hasData && !replaces)
                 ReportEmpty(source);
             return false;
         }
         if (hasData && !options[KnownOptions.ZooCfgAcceptData])
             await CheckCopyAsync(source, file.DataLogDir ?? source, cancellationToken);
-        if (hasData || (target.ReceivesDataFromPeers && !options.FoundsAlone))
+        if (hasData || replaces)
             return target.ReceivesDataFromPeers;
+        if (target.ReceivesDataFromPeers && !options.FoundsAlone)
+        {
+            await ExpectNoRollingUpdateAsync(cancellationToken);
+            return true;
+        }
         if (file.ServerCount > 1)
             throw new OptionException($"{source} has the data of an ensemble. Run 'coordination migrate import' first");
-        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
-        if (listeners.FirstOrDefault(listener => zooCfg.ClientPorts.Contains($"{listener.Port}")) is { } used)
-            throw new OptionException($"{source} is not imported, because its server seems to listen on {used}. Stop it first");
+        ExpectStopped(zooCfg);
         var folder = ServerFolder.Open(source, file.DataLogDir ?? source);
         await Task.Run(() => ImportAsync(folder, cancellationToken), cancellationToken);
         return false;
@@ -50,6 +81,16 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     private void ReportEmpty(string source) => report(
         $"the dataDir {source} {(Directory.Exists(source) ? "has no data of ZooKeeper" : "does not exist")}"
         + (target.ReceivesDataFromPeers ? "; a new ensemble begins with an empty tree" : "; starting with an empty tree"));
+
+    // A waiting silo passes the probes, so the update would go on to the next server, and end the service.
+    private async Task ExpectNoRollingUpdateAsync(CancellationToken cancellationToken)
+    {
+        if (options[KnownOptions.ZooCfgAcceptData] || await RunningZooKeeper.FindAsync(zooCfg.File, cancellationToken) is not { } peer)
+            return;
+        throw new OptionException(
+            $"ZooKeeper still runs at {peer}, and a silo cannot join its ensemble. To replace the servers one at a time, set "
+            + $"{KnownOptions.ReplaceZooKeeper} true. Otherwise stop all of them, and import their data. {Confirm}");
+    }
 
     private async Task CheckCopyAsync(string source, string logs, CancellationToken cancellationToken)
     {
@@ -71,6 +112,12 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
             return;
         try
         {
+            var folderLock = new ZooKeeperLock(source, logs);
+            if (folderLock.Read() is { } state && new SwitchRules().SkipsCheckForLaterWrites(state, copy.ImportedZxid)
+                && folderLock.FindChange() is null)
+            {
+                return;
+            }
             var server = ServerFolder.Open(source, logs);
             later = copy.FindLaterWrite(server);
             if (later is null && server.MissingLog is { } missing)
@@ -99,10 +146,6 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         await target.RestoreAsync(import.Content, cancellationToken);
         if (options.FoundsAlone)
             new FoundingFile(options.DataDir).Create();
-        foreach (string warning in import.FindWarnings())
-            report($"warning: {warning}");
-        report(
-            $"imported {source.Path} up to zxid 0x{server.LastZxid:x} "
-            + $"(znodes: {import.ZnodeCount}, sessions: {import.SessionCount})");
+        ReportImport(import, source.Path, server.LastZxid, report);
     }
 }

@@ -17,14 +17,15 @@ public sealed class SiloProcess : IAsyncDisposable
     // Receives the output of each server that has ended. .ci/run keeps it if a test has failed.
     private static readonly string? s_outputFolder = Environment.GetEnvironmentVariable("COORDINATION_SERVER_OUTPUT");
 
-    private readonly SiloOptions _options;
+    private readonly SiloOptions _firstOptions;
     private readonly TemporaryDirectory? _ownDirectory;
+    private SiloOptions _options;
     private ServerProcess? _server;
     private bool _isPaused;
 
     private SiloProcess(SiloOptions options)
     {
-        _options = options;
+        _options = _firstOptions = options;
         Version = options.Version;
         _ownDirectory = options.DataDirectory is null ? new TemporaryDirectory() : null;
         DataDirectory = options.DataDirectory ?? _ownDirectory!.Path;
@@ -123,6 +124,28 @@ public sealed class SiloProcess : IAsyncDisposable
         using var earlier = _server?.Process;
         _isPaused = false;
         _server = CanShareProcess ? ServerProcess.StartReusable(CommandLine()) : ServerProcess.Start(StartInfo());
+    }
+
+    /// <summary>Starts a silo in the place of this stopped ZooKeeper, with its zoo.cfg, and does not wait for it.</summary>
+    public void LaunchSiloInPlace(params string[] arguments)
+    {
+        _options = new SiloOptions
+        {
+            NeedsNewProcess = true,
+            Arguments =
+            [
+                "--zoo-cfg", Path.Combine(DataDirectory, "zoo.cfg"), "--replace-zookeeper", "true",
+                "--silo-port", $"{FreePort.Take()}", "--gateway-port", "0", .. arguments,
+            ],
+        };
+        LaunchAgain();
+    }
+
+    /// <summary>Starts ZooKeeper again after <see cref="LaunchSiloInPlace"/>, and does not wait for it.</summary>
+    public void LaunchZooKeeperAgain()
+    {
+        _options = _firstOptions;
+        LaunchAgain();
     }
 
     /// <summary>Waits until a started silo serves sessions. On a busy machine, a silo can be declared dead or miss the database
@@ -282,7 +305,7 @@ public sealed class SiloProcess : IAsyncDisposable
             yield return ClientEndPoint.Address.ToString();
         }
 
-        if (!_options.Arguments.Contains("--database"))
+        if (!_options.Arguments.Contains("--database") && !_options.Arguments.Contains("--replace-zookeeper"))
         {
             yield return "--data-dir";
             yield return DataDirectory;

@@ -2,6 +2,8 @@ using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Switching;
+using Coordination.Migration.Switching;
 
 namespace Coordination.Hosting.Diagnosing;
 
@@ -23,6 +25,11 @@ internal static class DiagnosisServices
         services.AddChecks<JobMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<JobMonitor>());
         services.AddChecks<CounterMonitor>().AddSingleton<TreeMonitor>();
+        if (mode.Setup.ZooCfg?.File is { DataDir: { } folder } file
+            && new ZooKeeperLock(folder, file.DataLogDir) is { IsRecorded: true } replaced)
+        {
+            services.AddSingleton(replaced).AddChecks<LockMonitor>();
+        }
         return services.AddSingleton<IDiagnosisReport>(static provider => provider.GetRequiredService<SiloDiagnosis>());
     }
 

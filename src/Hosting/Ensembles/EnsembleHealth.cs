@@ -1,4 +1,5 @@
 using Coordination.Ensemble.Health;
+using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
 using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
@@ -79,7 +80,15 @@ internal sealed class EnsembleHealth(
                 $"Its disk lacks {Amounts.Count(status.LagRows)} committed rows.",
                 "Check its disk and its network. Until then, stop no other server.");
         }
-        foreach (int id in status.Leading?.MissingVoters ?? [])
+        var unreplaced = store.State.Servers.Where(static server => server.Folder == EnsembleServer.UnreplacedFolder).ToList();
+        foreach (var server in unreplaced)
+        {
+            yield return Finding.Warning(
+                Causes.UnreplacedServer, $"Server {server.Id} at {server.Host} has not been replaced by a silo yet.",
+                "Silos have taken over from ZooKeeper, and that server does not help them.",
+                "Stop ZooKeeper there, and start a silo with --replace-zookeeper true. Until then, stop no other server.");
+        }
+        foreach (int id in (status.Leading?.MissingVoters ?? []).Except(unreplaced.Select(static server => server.Id)))
         {
             yield return Finding.Critical(
                 Causes.MissingServer, $"Server {id} does not confirm the writes of the leader.",
@@ -87,7 +96,8 @@ internal sealed class EnsembleHealth(
                 "Run coordination ensemble status for the cause. Until then, stop no other server.");
         }
         // The server of an ensemble is still needed when its silo has left.
-        foreach (var member in FindAbsent().Where(member => vanished.All.All(silo => silo.Number != member.Id)))
+        foreach (var member in FindAbsent().Where(
+            member => vanished.All.All(silo => silo.Number != member.Id) && unreplaced.All(server => server.Id != member.Id)))
         {
             yield return Finding.Warning(
                 Causes.MissingServer, $"Server {member.Id} at {member.PeerAddress} does not serve clients.",

@@ -13,6 +13,7 @@ using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Reports;
+using Coordination.Hosting.Switching;
 using Coordination.Server;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
@@ -47,6 +48,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     // The servers in the log of the last member that was suspended while it ran.
     private IReadOnlyList<EnsembleServer> _lastServers = [];
     private Suspension? _suspension;
+    // Null without --replace-zookeeper.
+    private EnsembleSwitch? _switch;
     private int _repairsInARow;
     private long _lastDamage;
     private bool _hasServed;
@@ -57,7 +60,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override bool BeginsEpoch => false;
 
     public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? node.Obstacle
-        : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : null;
+        : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : _switch?.Obstacle;
 
     protected override ImportTarget ImportTarget =>
         ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
@@ -73,12 +76,11 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     {
         _health.Digests.Clear();
         await BeginRepairAsync();
-        if (_node is null)
-            _node = await WaitAsync(StartMemberAsync(cancellationToken), cancellationToken);
-        else
-            await Task.Delay(_poll, cancellationToken);
-        Setup.Waiting?.Invoke();
-        _store = await WaitAsync(_node.OpenStoreAsync(new CatchUpCheckpoint().AdvanceAsync, cancellationToken), cancellationToken);
+        var opening = StartMemberAndCatchUpAsync(cancellationToken);
+        // A silo that has nothing to contribute passes no probe. That stops a rolling update while ZooKeeper has its majority.
+        while (_switch?.Problem is not null && !opening.IsCompleted && _node is not { HasFoundData: true })
+            await Task.WhenAny(opening, Task.Delay(_poll, CancellationToken.None));
+        _store = await WaitAsync(opening, cancellationToken);
         new FoundingFile(Options.DataDir).Delete();
         await SiloStore.CheckFirstZxidAsync(_store, Options.FirstZxid, cancellationToken);
         return _store;
@@ -109,6 +111,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override async Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken)
     {
         RepairMonitor.RecordDigests(state.Replica, _health.Digests);
+        state.Tracker.ZooKeeperHandover = TimeSpan.FromMilliseconds(_store.State.Origin?.ExtraSessionMilliseconds ?? 0);
         // A leader of an earlier version publishes the address of each entry, so it must not be a guess.
         string address = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : $"{Options.ClientEndPoint}";
         var entered = await SharedLog.RegisterAsync(_store.Silos, state, Options, address, cancellationToken);
@@ -163,6 +166,19 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
             damage),
         var other => other,
     };
+
+    public override void Dispose()
+    {
+        _switch?.Dispose();
+        base.Dispose();
+    }
+
+    protected override Task ReplaceAsync(ReplacedServer server, ImportTarget target, CancellationToken cancellationToken)
+    {
+        _switch = new EnsembleSwitch(server, Options);
+        _switch.Check(EnsembleOptionsReader.Read(Options).Servers, cancellationToken);
+        return Task.CompletedTask;
+    }
 
     // A name can stand for an address that is translated, or that changes.
     private Socket Listen(EnsembleOptions ensemble)
@@ -240,10 +256,22 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         task, new WaitingReport(() => Obstacle, () => _node, Options), _health, Options,
         Logging.CreateLogger<EnsembleNode>(), cancellationToken);
 
+    private async Task<EnsembleStore> StartMemberAndCatchUpAsync(CancellationToken cancellationToken)
+    {
+        if (_node is null)
+            _node = await StartMemberAsync(cancellationToken);
+        else
+            await Task.Delay(_poll, cancellationToken);
+        Setup.Waiting?.Invoke();
+        return await _node.OpenStoreAsync(new CatchUpCheckpoint().AdvanceAsync, cancellationToken);
+    }
+
     // Waits, as long as it takes, until the folder can be read or is given up.
     private async Task<EnsembleNode> StartMemberAsync(CancellationToken cancellationToken)
     {
         var ensemble = ReadEnsembleOptions();
+        if (_switch is not null)
+            ensemble = await _switch.RunAsync(ensemble, Listen, Logging.CreateLogger<EnsembleNode>(), cancellationToken);
         while (true)
         {
             if (_suspendedBy is { } cause)

@@ -2,6 +2,7 @@ using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
+using Coordination.Hosting.Switching;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 using Orleans.Hosting;
@@ -67,9 +68,8 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     }
 
     /// <returns><see cref="AwaitsImport"/>.</returns>
-    public async Task<bool> ImportAsync(CancellationToken cancellationToken) => _awaitsImport ??=
-        setup.ZooCfg is { } zooCfg && ImportTarget is { } target
-        && await new ZooCfgStart(zooCfg, Options, target, setup.Report).PrepareAsync(cancellationToken);
+    public async Task<bool> ImportAsync(CancellationToken cancellationToken) =>
+        _awaitsImport ??= await PrepareZooKeeperDataAsync(cancellationToken);
 
     public abstract Task<IDataStore> OpenStoreAsync(CancellationToken cancellationToken);
 
@@ -110,9 +110,27 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Returns the exception for the operator after a failure.</summary>
     public virtual Exception Explain(Exception failure) => failure;
 
-    public void Dispose()
+    public virtual void Dispose()
     {
         if (_logging.IsValueCreated)
             Logging.Dispose();
+    }
+
+    /// <summary>Begins the switch in place, and disposes the server when that has ended.</summary>
+    protected virtual async Task ReplaceAsync(ReplacedServer server, ImportTarget target, CancellationToken cancellationToken)
+    {
+        using (server)
+            await SingleSwitch.RunAsync(server, await target.HasDataAsync(cancellationToken), cancellationToken);
+    }
+
+    private async Task<bool> PrepareZooKeeperDataAsync(CancellationToken cancellationToken)
+    {
+        if (setup.ZooCfg is not { } zooCfg || ImportTarget is not { } target)
+            return false;
+        var start = new ZooCfgStart(zooCfg, Options, target, setup.Report);
+        start.ExpectOwnFolder();
+        if (Options[KnownOptions.ReplaceZooKeeper])
+            await ReplaceAsync(new ReplacedServer(zooCfg, Options, setup.Report), target, cancellationToken);
+        return await start.PrepareAsync(cancellationToken);
     }
 }

@@ -32,6 +32,8 @@ internal static class Causes
     public const string DifferentTree = "different-tree";
     public const string OtherEnsemble = "other-ensemble";
     public const string MovedServer = "moved-server";
+    public const string UnreplacedServer = "unreplaced-server";
+    public const string ChangedZooKeeper = "changed-zookeeper";
     public const string SlowedClient = "slowed-client";
     public const string TakingTurns = "taking-turns";
     public const string Jobs = "jobs";
@@ -51,6 +53,7 @@ internal static class Causes
         SlowDisk, SlowLink, VanishedSilo, FrequentElections, CheckpointBehind, Memory, SessionExpiries, OverdueBackup,
         ExpiringCertificate, NotServing, LogUnavailable, LogNotWritable, Draining, FailingTask, StalledDisk, Behind, MissingServer,
         Damaged, DifferentTree, OtherEnsemble, MovedServer, LowDiskSpace, SlowedClient, TakingTurns, Jobs, UncopiedWrites,
+        UnreplacedServer, ChangedZooKeeper,
     ];
 
     /// <summary>The section of the manual that says what a finding means, what to check, and what to do.</summary>

@@ -8,6 +8,9 @@ internal sealed class ServerFolder
 {
     public const string VersionFolder = "version-2";
 
+    /// <summary>The file with which a silo locks the folder of a standalone server. It is no transaction log.</summary>
+    public const string LockLogName = "log.7fffffffffffffff";
+
     private readonly string _logPath;
     private readonly DateTime _lastWrite;
 
@@ -133,7 +136,7 @@ internal sealed class ServerFolder
             int end = rest.IndexOf('.') is var dot and >= 0 ? dot : rest.Length;
             if (extensions.Contains(rest[end..])
                 && long.TryParse(rest.AsSpan(0, end), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long zxid)
-                && zxid >= 0)
+                && zxid is >= 0 and < long.MaxValue)
             {
                 files.Add(new DataFile(path, zxid));
             }

@@ -122,4 +122,5 @@ internal sealed record FindingJson(string Subject, string Problem) : JsonRecord;
 internal abstract record MigrationJson([property: JsonPropertyOrder(1)] IEnumerable<string>? Warnings = null) : JsonRecord;
 internal sealed record MigratedJson(long Znodes, int Sessions, string Zxid, string FirstZxid) : MigrationJson;
 internal sealed record TakeoverJson(string Zxid, int Added) : MigrationJson;
+internal sealed record UnlockedJson(bool WasLocked) : MigrationJson;
 internal sealed record ComparisonJson(bool Equal, string Result) : MigrationJson;

@@ -36,7 +36,7 @@ public sealed class ApplicationTests(ITestOutputHelper output) : IAsyncLifetime
 
         await RunAsync("patroni_cluster.py", string.Join(',', addresses.Select(static proxy => proxy.EndPoint)), MoveAsync);
 
-        // The checklist of docs/migrate/moving.md.
+        // The import of docs/migrate/moving.md.
         async Task MoveAsync()
         {
             await zooKeeper.TerminateAsync(Wait.Timeout);
@@ -53,11 +53,45 @@ public sealed class ApplicationTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task Patroni_keeps_its_sessions_while_the_servers_are_replaced_one_at_a_time()
+    {
+        if (!File.Exists("/usr/bin/patroni"))
+            throw new MissingProgramException("patroni", "patroni");
+        string lines = string.Join(
+            '\n', Enumerable.Range(1, 3).Select(static id => $"server.{id}=127.0.0.1:{FreePort.Take()}:{FreePort.Take()}"));
+        await using SiloProcess first = Launch(1), second = Launch(2), third = Launch(3);
+        SiloProcess[] servers = [first, second, third];
+        await Task.WhenAll(servers.Select(static server => server.WaitUntilReadyAsync()));
+
+        await RunAsync(
+            "patroni_cluster.py", string.Join(',', servers.Select(static server => server.HostAndPort)), ReplaceAsync, KillAsync);
+
+        SiloProcess Launch(int id) => SiloProcess.Launch(
+            new SiloOptions { Command = ApacheZooKeeper.Command, Arguments = ["--server-id", $"{id}", "--ensemble", lines] });
+
+        async Task ReplaceAsync()
+        {
+            foreach (var server in servers)
+            {
+                await server.TerminateAsync(Wait.Timeout);
+                server.LaunchSiloInPlace();
+                await (server == first ? server.ExpectOutputAsync("the switch needs") : server.WaitUntilReadyAsync());
+            }
+        }
+
+        async Task KillAsync()
+        {
+            await first.KillAsync();
+            await first.StartAgainAsync();
+        }
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public Task DisposeAsync() => _ensemble.DisposeAsync().AsTask();
 
-    private async Task RunAsync(string script, string servers, Func<Task>? move)
+    private async Task RunAsync(string script, string servers, Func<Task>? move, Func<Task>? kill = null)
     {
         using var folder = new TemporaryDirectory();
         string path = Path.Combine(RepositoryRoot.Path, "tests", "ForeignClients.Tests", "Applications", script);
@@ -68,7 +102,7 @@ public sealed class ApplicationTests(ITestOutputHelper output) : IAsyncLifetime
         {
             if (line is not ("kill" or "move"))
                 return null;
-            await (line == "move" ? move!() : KillLeaderAsync());
+            await (line == "move" ? move!() : (kill ?? KillLeaderAsync)());
             return "done";
         });
 

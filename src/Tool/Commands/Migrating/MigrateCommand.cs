@@ -12,6 +12,7 @@ internal static class MigrateCommand
         MigrateFollowCommand.Create(),
         MigrateVerifyCommand.Create(),
         MigrateTakeoverCommand.Create(),
+        MigrateUnlockCommand.Create(),
         MigrateExportCommand.Create(),
     };
 }

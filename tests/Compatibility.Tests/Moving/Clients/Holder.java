@@ -16,6 +16,7 @@ import org.apache.zookeeper.ZooKeeper;
 /** The client "java" of Holders.cs: recipes of Curator, and a watch and an ephemeral znode of the plain client. */
 public class Holder {
     private static final AtomicBoolean inside = new AtomicBoolean();
+    private static final int TIMEOUT = 1000 * Integer.parseInt(System.getenv("SESSION_SECONDS"));
 
     public static void main(String[] arguments) throws Exception {
         CuratorFramework holder = connect(arguments[0]);
@@ -24,7 +25,7 @@ public class Holder {
         latch.start();
         latch.await();
         Semaphore changes = new Semaphore(0);
-        ZooKeeper plain = new ZooKeeper(arguments[0], 40_000, event -> {
+        ZooKeeper plain = new ZooKeeper(arguments[0], TIMEOUT, event -> {
             check(event.getState() != Watcher.Event.KeeperState.Expired, "the plain session was lost");
             if (event.getType() == Watcher.Event.EventType.NodeDataChanged) {
                 changes.release();
@@ -54,7 +55,7 @@ public class Holder {
     }
 
     private static CuratorFramework connect(String servers) {
-        CuratorFramework client = CuratorFrameworkFactory.builder().connectString(servers).sessionTimeoutMs(40_000)
+        CuratorFramework client = CuratorFrameworkFactory.builder().connectString(servers).sessionTimeoutMs(TIMEOUT)
             .retryPolicy(new RetryNTimes(600, 100)).connectionStateErrorPolicy(new SessionConnectionStateErrorPolicy()).build();
         client.getConnectionStateListenable().addListener((c, state) -> check(state != ConnectionState.LOST, "a session was lost"));
         client.start();

@@ -17,6 +17,8 @@ internal sealed class Holders : IAsyncDisposable
     private readonly CancellationTokenSource _ending = new(s_maxRun);
     private Task[] _clients = [];
 
+    public int SessionSeconds { get; init; } = 40;
+
     public static async Task<List<KeyValuePair<string, string>>> ReadHeldAsync(SiloProcess server)
     {
         List<KeyValuePair<string, string>> held = [.. (await ServerDump.ReadAsync(server.ClientEndPoint, "/held")).Skip(1)];
@@ -37,6 +39,7 @@ internal sealed class Holders : IAsyncDisposable
         string folder = Path.Combine(RepositoryRoot.Path, "tests", "Compatibility.Tests", "Moving", "Clients");
         var kazoo = new ProcessStartInfo("/usr/bin/python3", [Path.Combine(folder, "holder.py"), servers]);
         var java = JavaProgram.StartInfo(Path.Combine(folder, "Holder.java"), [servers]);
+        kazoo.Environment["SESSION_SECONDS"] = java.Environment["SESSION_SECONDS"] = $"{SessionSeconds}";
         if (kdc is not null)
         {
             await kdc.KinitAsync(Kdc.Alice, kdc.PathOf("holder.tickets"));
@@ -48,7 +51,7 @@ internal sealed class Holders : IAsyncDisposable
         var options = new CoordinationClientOptions
         {
             ConnectionString = servers,
-            SessionTimeout = TimeSpan.FromSeconds(40),
+            SessionTimeout = TimeSpan.FromSeconds(SessionSeconds),
             Kerberos = kdc?.CredentialOf(Kdc.Alice),
         };
         var dotnet = new Holder(options, _ending.Token);

@@ -20,7 +20,8 @@ def fail(reason):
 def connect():
     retry = KazooRetry(max_tries=600, max_delay=0.2)
     sasl = {"mechanism": sys.argv[2], "service": "zookeeper"} if sys.argv[2:] else None
-    client = KazooClient(sys.argv[1], timeout=40, connection_retry=retry, command_retry=retry, sasl_options=sasl)
+    timeout = int(os.environ["SESSION_SECONDS"])
+    client = KazooClient(sys.argv[1], timeout=timeout, connection_retry=retry, command_retry=retry, sasl_options=sasl)
     client.add_listener(lambda state: state == KazooState.LOST and fail("a session was lost"))
     client.start(timeout=60)
     return client

@@ -1,15 +1,15 @@
 namespace Coordination.Compatibility.Tests.Moving.Servers;
 
-/// <summary>Three Apache ZooKeeper servers.</summary>
+/// <summary>Apache ZooKeeper servers, three by default.</summary>
 internal sealed class ZooKeeperEnsemble : IAsyncDisposable
 {
-    public ZooKeeperEnsemble(SiloOptions options, string host = "127.0.0.1", string settings = "")
+    public ZooKeeperEnsemble(SiloOptions options, string host = "127.0.0.1", string settings = "", int count = 3)
     {
         string[] lines =
-            [.. Enumerable.Range(1, 3).Select(id => $"server.{id}={host}:{FreePort.Take()}:{FreePort.Take()}"), settings];
+            [.. Enumerable.Range(1, count).Select(id => $"server.{id}={host}:{FreePort.Take()}:{FreePort.Take()}"), settings];
         Servers =
         [
-            .. Enumerable.Range(1, 3).Select(id => SiloProcess.Launch(
+            .. Enumerable.Range(1, count).Select(id => SiloProcess.Launch(
                 options with { Arguments = [.. options.Arguments, "--server-id", $"{id}", "--ensemble", string.Join('\n', lines)] })),
         ];
     }

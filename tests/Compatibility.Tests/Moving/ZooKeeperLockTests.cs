@@ -1,0 +1,124 @@
+using Coordination.Compatibility.Tests.Moving.Models;
+using Coordination.Compatibility.Tests.Moving.Servers;
+using Coordination.Ensemble.Switching;
+using Coordination.Migration.Files;
+using Coordination.Migration.Switching;
+using Coordination.Storage;
+
+namespace Coordination.Compatibility.Tests.Moving;
+
+/// <summary>ZooKeeper's folder before and during a switch in place.</summary>
+public sealed class ZooKeeperLockTests : IDisposable
+{
+    private const string Voters = "1, 2, 3";
+
+    private readonly ServerFiles _files = new();
+    private readonly ModelServer _server = new();
+    private readonly ZooKeeperLock _lock;
+
+    public ZooKeeperLockTests()
+    {
+        _lock = new ZooKeeperLock(_files.Path, dataLogDir: null);
+        _files.WriteSnapshot(new ModelServer());
+        _server.Create("/a");
+        _files.WriteLog(_server.Transactions);
+        File.WriteAllText(PathOf("currentEpoch"), "1");
+        File.WriteAllText(PathOf("acceptedEpoch"), "2");
+    }
+
+    public void Dispose() => _files.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Unlock_restores_the_files_also_after_an_interrupted_locking(bool isSingle)
+    {
+        string[] before = Migrate.Fingerprint(_files.Path);
+        _lock.Lock(Voters, isSingle);
+        Lock(SwitchStage.Locked, isSingle);
+        Assert.Null(_lock.FindChange());
+        Assert.Contains("/a", (await ImportedData.ReadAsync(_files.Path)).Znodes.Keys);
+        using (FolderLock.Take(_files.VersionFolder))
+            Assert.Contains("Stop it first", (await Migrate.ExpectAsync(1, null, "unlock", _files.Path)).Error);
+
+        Assert.StartsWith("unlocked", (await Migrate.ExpectAsync(0, null, "unlock", _files.Path)).Text);
+
+        Assert.Equal(before, Migrate.Fingerprint(_files.Path));
+        Assert.False(_lock.Unlock());
+    }
+
+    [Theory]
+    [InlineData((int)SwitchStage.Promised)]
+    [InlineData((int)SwitchStage.Imported)]
+    [InlineData((int)SwitchStage.Used)]
+    public void Unlock_rejects_a_folder_that_may_count_for_a_service(int stage)
+    {
+        Lock((SwitchStage)stage);
+        Assert.Contains("stays locked", Assert.Throws<IOException>(() => _lock.Unlock()).Message);
+        Assert.Null(_lock.FindChange());
+    }
+
+    [Fact]
+    public void Deleted_lock_and_later_transaction_are_found()
+    {
+        Lock(SwitchStage.Locked);
+        File.WriteAllText(PathOf("acceptedEpoch"), "3");
+        Assert.Contains("was removed", _lock.FindChange());
+        _server.Create("/b");
+        _files.WriteLog(_server.Transactions);
+        Assert.Contains($"has written up to zxid 0x{_server.Zxid:x}", _lock.FindChange());
+
+        Assert.True(_lock.Unlock());
+        Assert.Equal("3", File.ReadAllText(PathOf("acceptedEpoch")));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("null")]
+    [InlineData("""{"state":{"stage":9,"voters":""},"acceptedEpoch":null,"isSingle":false}""")]
+    public void Damaged_record_is_not_taken_for_an_unlocked_folder(string text)
+    {
+        File.WriteAllText(PathOf("coordination-switch"), text);
+        Assert.Contains("is damaged", Assert.Throws<IOException>(() => _lock.Read()).Message);
+    }
+
+    [Fact]
+    public void Empty_damaged_and_incomplete_folders_do_not_count()
+    {
+        Assert.Equal((_server.Zxid, null), (Survey().Zxid, Survey().Problem));
+        Directory.CreateDirectory(Path.Combine(_files.Path, "logs", "version-2"));
+        Assert.Contains("Check that the dataLogDir is mounted", Survey($"dataLogDir={_files.Path}/logs").Problem);
+        File.WriteAllText(PathOf("currentEpoch"), "0");
+        Assert.Contains("has never followed a leader", Survey().Problem);
+        File.WriteAllText(PathOf("currentEpoch"), "1");
+        File.WriteAllText(Directory.GetFiles(_files.VersionFolder, "log.*").Single(), "not a log of ZooKeeper");
+        Assert.Contains("not a transaction log", Survey().Problem);
+    }
+
+    [Fact]
+    public void Folder_does_not_count_during_a_reconfig_or_with_other_voters()
+    {
+        string pending = Path.Combine(_files.Path, "zoo.cfg.dynamic.next");
+        File.WriteAllText(pending, "");
+        Assert.Contains("a reconfig of ZooKeeper is not complete", Survey().Problem);
+        File.Delete(pending);
+
+        _server.Create("/zookeeper/config", "server.1=a:1:2\nserver.2=b:1:2:participant;2181\nserver.3=c:1:2:observer\nversion=1");
+        _files.WriteLog(_server.Transactions);
+        Assert.Contains("has the voters 1, 2, but its configuration lists 1, 2, 3", Survey().Problem);
+        Assert.Null(Survey("server.3=c:2888:3888:observer;2181").Problem);
+    }
+
+    private string PathOf(string name) => Path.Combine(_files.VersionFolder, name);
+
+    private void Lock(SwitchStage stage, bool isSingle = false) =>
+        _lock.Store(new SwitchState(stage, Voters) { Lock = _lock.Lock(Voters, isSingle), Zxid = _server.Zxid });
+
+    private ZooKeeperSurvey Survey(string setting = "")
+    {
+        string path = Path.Combine(_files.Path, "zoo.cfg");
+        string lines = $"dataDir={_files.Path}\nserver.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n{setting}\n";
+        File.WriteAllText(path, lines.Replace('\\', '/'));
+        return ZooKeeperSurvey.Read(ZooCfg.Read(path), acceptsData: false, CancellationToken.None);
+    }
+}
