@@ -37,7 +37,14 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
 
         await machine.CopyAsync(Path.Combine(zooKeeper.DataDirectory, "zoo.cfg"), $"{BareMachine.Clone}/zoo.cfg");
         await machine.CopyAsync(zooKeeper.DataDirectory, $"{BareMachine.Clone}/zookeeper");
-        Assert.StartsWith("imported up to zxid", await shell.RunAsync(_page.NextCommands(2)));
+        await shell.RunAsync("sed -i \"s|^dataDir=.*|dataDir=$PWD/zookeeper|\" zoo.cfg");
+        string[] replacing = _page.NextCommands(2);
+        await shell.RunAsync(replacing[0]);
+        var replaced = shell.Duplicate();
+        replaced.Start(replacing[1]);
+        await replaced.ExpectAsync(Started, BareMachine.Timeout);
+        Assert.Equal("from ZooKeeper", (await shell.RunAsync($"coordination get /old --servers {zooKeeper.HostAndPort}")).Trim());
+        await replaced.InterruptAsync();
 
         Assert.Equal("running\n", await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2));
 
@@ -47,11 +54,11 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         await OperateAsync(shell);
         _page.AssertEnd();
 
-        // The options that the text names.
+        // The option that the text names.
         await server.InterruptAsync();
-        server.Start($"{main[0]} -- {_page.Inline("--client-address")} {_page.Inline("--data-dir")}");
+        server.Start($"{main[0]} -- {_page.Inline("--client-address")}");
         await server.ExpectAsync(Started, BareMachine.Timeout);
-        Assert.Equal("from ZooKeeper", (await shell.RunAsync("coordination get /old --servers 127.0.0.2:2181")).Trim());
+        Assert.Equal("host=db1", (await shell.RunAsync("coordination get /shop/db --servers 127.0.0.2:2181")).Trim());
     }
 
     // The reader's ZooKeeper has run elsewhere, so the machine gets no Java.
