@@ -20,23 +20,11 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
     private static readonly string[] s_applied =
     [
         "dataLogDir", "dynamicConfigFile", "admin.enableServer", "ssl.keyStore.password", "ssl.keyStore.type",
-        "ssl.trustStore.password", "ssl.trustStore.type", "ssl.protocol", "ssl.quorum.protocol",
+        "ssl.trustStore.password", "ssl.trustStore.type", "ssl.protocol", "ssl.quorum.protocol", "quorumListenOnAllIPs",
     ];
 
-    // Silos need nothing in their place.
-    private static readonly string[] s_unneeded =
-    [
-        "dataDirSize", "dataLog", "initLimit", "electionAlg", "leaderServes", "autopurge.", "snap", "preAllocSize",
-        "standaloneEnabled", "syncEnabled", "quorumListenOnAllIPs", "connectToLearnerMasterLimit", "quorum.cnxn.", "group.", "weight.",
-        "multiAddress.", "observerMasterPort", "observer.", "clientPortListenBacklog", "localSessionsUp", "jvm.pause.", "forceSync",
-        "fsync.", "commitLog", "commitProcessor.", "maxBatchSize", "flushDelay", "requestThrottle", "throttledOpWaitTime",
-        "serverCnxnFactory", "serializeLastProcessedZxid.", "digest.", "cnxTimeout", "quorumCnxnTimeoutMs", "learner.", "leader.", "nio.",
-        "netty.", "electionPortBindRetry", "tcpKeepAlive", "clientTcpKeepAlive", "watchManagerName", "db.", "datadir.", "serverId",
-        "electionPort", "quorumPort", "membership", "metricsProvider.", "admin.", "closeSessionTxn.", "enableEagerACLCheck",
-        "ssl.quorum.", "portUnification", "log.", "version", "server.", "ssl.hostnameVerification", "ssl.allowReverseDnsLookup",
-        "ssl.sslProvider", "client.certReload", "sslQuorumReloadCertFiles", "jaasLoginRenew", "kerberos.minReLoginTimeMs",
-        "requireKerberosConfig",
-    ];
+    /// <summary>Whether the SASL users are known without a JAAS file.</summary>
+    public bool HasSaslUsers { get; init; }
 
     /// <summary>Finds everything that the operator has to consider before a migration.</summary>
     public IEnumerable<Finding> Find()
@@ -98,8 +86,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
     private bool IsApplied(string name) => s_applied.Contains(name) || name.StartsWith("superUser.", StringComparison.Ordinal)
         || (name is "standaloneEnabled" && settings.Keys.Count(IsServer) == 1)
         || (name is "metricsProvider.className" && HasPlainMetricsPort(settings))
-        || (IsHttpsForced && (name is "admin.needClientAuth" || name.StartsWith("ssl.quorum.keyStore.", StringComparison.Ordinal)
-            || name.StartsWith("ssl.quorum.trustStore.", StringComparison.Ordinal)));
+        || (IsHttpsForced && (name is "admin.needClientAuth" || UnneededSettings.QuorumStores.Contains(name)));
 
     // The type of a store is that of the file's extension, unless it is set.
     private bool IsBcfks(string store, string file) =>
@@ -129,14 +116,31 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         "metricsProvider.className" => IsPrometheus(value)
             ? "--metrics-port has no TLS, so it stays closed. The metrics are also on --http-port, with --http-tls"
             : "silos have metrics for Prometheus only",
+        "quorum.auth.serverRequireSasl" or "quorum.auth.learnerRequireSasl" => null,
+        "multiAddress.enabled" => IsTrue(value) ? "silos use only the first address of each server" : null,
+        "observerMasterPort" => "silos do not open this port: observers connect to the leader",
+        "oraclePath" => "silos ask no oracle, so one of two servers does not serve alone",
+        "portUnification" => IsTrue(value) ? "the port between silos never accepts both TLS and plain connections" : null,
+        "leaderServes" => value == "no" ? "the leader of silos always serves clients" : null,
+        "forceSync" => value == "no" ? "silos flush each write before they acknowledge it, so writes can be slower" : null,
+        "db.autocreate" or "datadir.autocreate" => IsTrue(value)
+            ? null
+            : "silos create a missing data folder. To keep empty servers from founding an ensemble, set --no-founding true",
+        "admin.commandURL" => value == "/commands" ? null : "silos have the commands only at /commands",
+        "admin.snapshot.enabled" => IsTrue(value) ? "silos have no command snapshot. Use 'coordination backup'" : null,
+        "admin.restore.enabled" => IsTrue(value) ? "silos have no command restore. Use 'coordination restore'" : null,
+        "fips-mode" => IsTrue(value) ? "silos do not restrict their algorithms to those of FIPS" : null,
+        "java.security.krb5.conf" => "silos read the file that the variable KRB5_CONFIG names",
+        _ when name.StartsWith("group.", StringComparison.Ordinal) || name.StartsWith("weight.", StringComparison.Ordinal) =>
+            "silos have no groups or weights: each participant has one vote, and a write needs a majority of them",
         "ssl.authProvider" or "audit.impl.class" or "ssl.context.supplier.class" => $"the class {value} cannot be used",
         _ when IsCustomProvider(name, value) =>
             $"the authentication provider {value} cannot be used: its clients lose their identities",
-        _ when name.StartsWith(AuthProvider, StringComparison.Ordinal) => value == SaslProvider
-            ? "SASL needs the JAAS file of java.security.auth.login.config: pass it to --sasl-users-file"
-            : null,
-        _ when name.StartsWith("quorum.auth.", StringComparison.Ordinal) => null,
-        _ when hasOption(name) || s_unneeded.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)) => null,
+        _ when name.StartsWith(AuthProvider, StringComparison.Ordinal) =>
+            value == SaslProvider && !HasSaslUsers && !settings.ContainsKey("java.security.auth.login.config")
+                ? "SASL needs the JAAS file of java.security.auth.login.config: pass it to --sasl-users-file"
+                : null,
+        _ when hasOption(name) || IsServer(name) || UnneededSettings.All.Contains(name) => null,
         _ => "silos have no such option",
     };
 }

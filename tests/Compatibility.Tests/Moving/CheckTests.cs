@@ -34,6 +34,18 @@ public sealed class CheckTests
     [InlineData("server.1=a:1:2\nserver.2=b:1:2", "2 servers")]
     [InlineData("snapCount=10\ninitLimit=5\nsyncLimit=2\nmaxClientCnxns=3\ndataDir=/x\nautopurge.purgeInterval=1\nserver.1=a:1:2", null)]
     [InlineData("someSetting=1", "no such option")]
+    [InlineData("snapcount=1", "no such option")]
+    [InlineData("quorum.auth.enableSASL=true", "no such option")]
+    [InlineData("ssl.quorum.keystore.location=a.jks", "no such option")]
+    [InlineData("group.1=1:2:3", "no groups or weights")]
+    [InlineData("weight.1=3", "no groups or weights")]
+    [InlineData("multiAddress.enabled=true", "only the first address")]
+    [InlineData("observerMasterPort=2191", "do not open this port")]
+    [InlineData("leaderServes=no", "always serves clients")]
+    [InlineData("db.autocreate=false", "--no-founding")]
+    [InlineData("admin.commandURL=/zk", "only at /commands")]
+    [InlineData("admin.snapshot.enabled=true", "coordination backup")]
+    [InlineData("leaderServes=yes\nforceSync=yes\ndb.autocreate=true\nadmin.commandURL=/commands\nportUnification=false", null)]
     public void Unsupported_setting_is_found(string text, string? problem)
     {
         string[] options = ["dataDir", "enforceQuota", "maxClientCnxns", "syncLimit", "tickTime"];
