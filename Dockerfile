@@ -13,9 +13,10 @@ USER $APP_UID
 WORKDIR /data
 # The log and the checkpoint of a silo without a database; name a volume (-v NAME:/data) to keep them with another container.
 VOLUME /data
-# The HTTP port is set, so that it does not move away from the health check where it is in use.
+# With SILO_IMAGE_VOLUME, the silo takes the defaults of the image: this folder, all addresses for clients, and a fixed HTTP port.
+# They are no variables, because those would override a zoo.cfg. SILO_HEALTH_FILE tells the health check that file's HTTP port.
 # Kerberos logins need a replay cache. Its default folder, /var/tmp, is read-only in the pods of the chart.
-ENV COORDINATION_CLIENT_ADDRESS=0.0.0.0 COORDINATION_DATA_DIR=/data COORDINATION_HTTP_PORT=8080 KRB5RCACHEDIR=/tmp
+ENV SILO_IMAGE_VOLUME=/data SILO_HEALTH_FILE=/tmp/coordination-http KRB5RCACHEDIR=/tmp
 EXPOSE 2181
 HEALTHCHECK --interval=5s --timeout=3s --start-period=60s CMD ["sh", "/healthcheck.sh"]
 ENTRYPOINT ["sh", "/entrypoint.sh"]

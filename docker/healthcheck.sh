@@ -10,6 +10,9 @@ case $host in
   \[*) ;;
   *:*) host="[$host]" ;;
 esac
+address=$host:${COORDINATION_HTTP_PORT:-8080}
+# A silo with a zoo.cfg writes this file.
+[ ! -s "${SILO_HEALTH_FILE:-}" ] || address=$(cat "$SILO_HEALTH_FILE")
 
 # A settings file can enable TLS, too, so both are tried. The likely one is first, because the silo logs each failed handshake.
 schemes='http https'
@@ -19,7 +22,7 @@ case ${COORDINATION_HTTP_TLS:-} in
 esac
 
 # The certificate is for the silo's public name. The request contains no secret, and does not leave the container.
-get() { wget -q -Y off --no-check-certificate -O - "$scheme://$host:${COORDINATION_HTTP_PORT:-8080}$1"; }
+get() { wget -q -Y off --no-check-certificate -O - "$scheme://$address$1"; }
 
 for scheme in $schemes; do
   get /healthz/ready >/dev/null && exit 0

@@ -1,4 +1,5 @@
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Options.Images;
 using Coordination.Hosting.Ports;
 
 namespace Coordination.Hosting;
@@ -33,18 +34,19 @@ internal sealed record SiloSetup(SiloOptions Options)
     public Action<IServiceProvider>? Started { get; init; }
 
     /// <summary>Reads and checks the options. It changes no data.</summary>
-    /// <exception cref="OptionException">An option is invalid, or a port is in use.</exception>
+    /// <exception cref="OptionException">An option is invalid, a port is in use, or an empty service would take the place
+    /// of a ZooKeeper server.</exception>
     public static async Task<SiloSetup> ReadAsync(OptionSources sources, Action<string> report, CancellationToken cancellationToken)
     {
         var options = SiloOptionsReader.Read(sources.Configuration);
         foreach (string warning in sources.Warnings)
             report(warning);
         ListenEndpoints.ExpectFree(options);
-        return new SiloSetup(await EarlierData.FindAsync(options, sources, cancellationToken))
-        {
-            ZooCfg = sources.ZooCfg,
-            Report = report,
-        };
+        options = await EarlierData.FindAsync(options, sources, cancellationToken);
+        if (!sources.BeginsWithZooKeeper)
+            await new EmptyStartCheck(sources.Container, sources.ZooCfg?.File, options).RunAsync(report, cancellationToken);
+        ImageDefaults.PublishHttpPort(sources.Container, options, report);
+        return new SiloSetup(options) { ZooCfg = sources.ZooCfg, Report = report };
     }
 
     public void AddLogging(ILoggingBuilder logging)

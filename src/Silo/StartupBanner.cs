@@ -40,8 +40,8 @@ internal static class StartupBanner
     {
         var address = options[KnownOptions.ClientAddress];
         return options.PublishesClientAddress ? options.AdvertisedClientAddress
-            : address.Equals(IPAddress.Any) ? $"{IPAddress.Loopback}:{options[KnownOptions.ClientPort]}"
-            : address.Equals(IPAddress.IPv6Any) ? $"[{IPAddress.IPv6Loopback}]:{options[KnownOptions.ClientPort]}"
+            : address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)
+                ? $"{IPAddress.Loopback}:{options[KnownOptions.ClientPort]}"
             : options.AdvertisedClientAddress;
     }
 }

@@ -77,7 +77,7 @@ def check_exposure(inner_ports: list[int]) -> None:
         address = inner_address(container)
         # 127.0.0.11 is Docker's DNS.
         expect_equal(
-            {"0.0.0.0:2181", "0.0.0.0:30000", *(f"{address}:{port}" for port in inner_ports)},
+            {":::2181", "0.0.0.0:30000", *(f"{address}:{port}" for port in inner_ports)},
             {each for each in listening if not each.startswith("127.0.0.11:")})
     neighbours = run(f"docker ps --filter network={PROJECT}_clients --format '{{{{.Names}}}}'")
     expect(not re.search("database|console", neighbours), f"the clients' network has {neighbours}")

@@ -46,7 +46,6 @@ internal sealed partial class EnvironmentSettings
         options.AddRange(lists.GroupBy(static item => item.Key.Option, static item => item.Value).Select(static list =>
             new OptionSetting(list.Key, $"{Prefix}…__0", string.Join(',', list), IsKnownToFirstRelease: false)));
         Options = options;
-        Warnings.AddRange(ZooKeeperImageVariables.Warnings(variables));
     }
 
     public IReadOnlyList<OptionSetting> Options { get; }
@@ -54,7 +53,7 @@ internal sealed partial class EnvironmentSettings
     /// <summary>The logging configuration, such as <c>Logging__LogLevel__Default</c>.</summary>
     public Dictionary<string, string?> Logging { get; } = [];
 
-    /// <summary>Variables that are probably misspelt options, or meant for ZooKeeper.</summary>
+    /// <summary>Variables that are probably misspelt options.</summary>
     public List<string> Warnings { get; } = [];
 
     private static bool IsKnownToFirstRelease(string name, string option) =>

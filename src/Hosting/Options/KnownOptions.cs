@@ -29,6 +29,7 @@ internal static class KnownOptions
     public static readonly Option ZooCfg = new("zoo-cfg");
     public static readonly FlagOption ZooCfgAcceptData = new("zoo-cfg-accept-data", false);
     public static readonly FlagOption ReplaceZooKeeper = new("replace-zookeeper", false);
+    public static readonly FlagOption IgnoreZooKeeper = new("ignore-zookeeper", false);
     public static readonly Option FirstZxid = new("first-zxid");
     public static readonly FlagOption ZooKeeperPasswords = new("zookeeper-passwords", false);
 

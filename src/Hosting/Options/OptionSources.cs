@@ -1,4 +1,6 @@
 using System.Collections;
+using Coordination.Hosting.Options.Images;
+using Coordination.Migration.Files;
 
 namespace Coordination.Hosting.Options;
 
@@ -13,8 +15,9 @@ internal sealed class OptionSources
     private const string ProjectFolderArgument = "--project-folder=";
     private const string DefaultEnvironment = "Production";
 
-    private OptionSources(string[] arguments, IDictionary variables, IEnumerable<string> folders)
+    private OptionSources(string[] arguments, IDictionary variables, IEnumerable<string> folders, string root)
     {
+        Container = new Container(variables, root);
         var values = new OptionValues();
         var environment = new EnvironmentSettings(variables);
         var configuration = new ConfigurationBuilder();
@@ -31,34 +34,37 @@ internal sealed class OptionSources
             ProjectFolder = first[ProjectFolderArgument.Length..];
             arguments = arguments[1..];
         }
-        bool isFollower = arguments is [FollowerArgument, ..];
-        var commandLine = FromCommandLine(isFollower ? arguments[1..] : arguments);
+        IsFollower = arguments is [FollowerArgument, ..];
+        var commandLine = FromCommandLine(IsFollower ? arguments[1..] : arguments);
         values.Add("command line", commandLine, isOrdered: true);
         // Only an error on the command line: a container image can set the folder, and a user who sets a database need not unset
         // it.
         if (commandLine.Any(static setting => setting.Option == KnownOptions.DataDir.Name && setting.Value.Length > 0)
             && !string.IsNullOrEmpty(values.Current.GetValueOrDefault(KnownOptions.Database.Name)))
             throw new OptionException("--data-dir and --database cannot be used together");
-        if (values.Current.GetValueOrDefault(KnownOptions.ZooCfg.Name) is { } path)
+        List<string> warnings = [.. environment.Warnings];
+        var file = values.Current.GetValueOrDefault(KnownOptions.ZooCfg.Name) is { } path ? ZooCfgOptions.ReadFile(path) : null;
+        var (ownFolder, replaced) = FindReplaced(values, file);
+        file = replaced?.File ?? file;
+        BeginsWithZooKeeper = IsFollower || ownFolder is not null;
+        if (replaced is null && string.Join(", ", Container.ZooKeeperVariables) is { Length: > 0 } ignored)
         {
-            ZooCfg = ZooCfgOptions.Read(path);
-            configuration.AddInMemoryCollection(ZooCfg.Values);
+            warnings.Add(
+                $"ignoring {ignored} of the ZooKeeper image: such variables apply only with {KnownOptions.ReplaceZooKeeper} true. "
+                + $"See {ContainerConfiguration.Manual}");
         }
-        List<string> warnings = [.. environment.Warnings, .. ZooCfg?.Warnings ?? []];
-        Configuration = configuration.AddInMemoryCollection(values.Current).Build();
-        if (ZooCfg?.File is { } file)
+        if (file is not null)
         {
-            if (!values.Current.ContainsKey(KnownOptions.PeerType.Name))
-                ZooCfgEnsemble.IgnorePeerType(Configuration);
-            if (!values.Current.ContainsKey(KnownOptions.MetricsPort.Name))
-                Configuration[ZooCfgOptions.OptionalMetricsPort] = "true";
-            if (!values.Current.ContainsKey(KnownOptions.ClientPortUnification.Name))
-            {
-                foreach (var finding in PortUnificationCheck.DisableIfUnusable(file, Configuration))
-                    warnings.Add($"{file.Path}: {finding.Subject}: {finding.Problem}");
-            }
-            ProtectiveSettings.ExpectApplied(file, Configuration, isFollower);
+            ZooCfg = new ZooCfgOptions(file);
+            warnings.AddRange([.. ZooCfg.Warnings, .. ZooCfg.FindOverridden(values)]);
+            values.Current[KnownOptions.ZooCfg.Name] = file.Path;
         }
+        AddDefaults(values, ownFolder, [.. environment.Options, .. commandLine]);
+        Configuration = configuration.AddInMemoryCollection(ZooCfg?.Values).AddInMemoryCollection(values.Current).Build();
+        if (file is not null)
+            Reconcile(file, values, warnings);
+        if (replaced?.FindUnapplied(Configuration, values.Current.ContainsKey).ToList() is [_, ..] lost)
+            throw new OptionException(string.Join(". ", lost.Select(static finding => $"{finding.Subject} {finding.Problem}")));
         Warnings = warnings;
         Origins = values.Origins;
         FirstRelease = values.FirstRelease;
@@ -75,11 +81,18 @@ internal sealed class OptionSources
 
     public IReadOnlyList<string> Warnings { get; }
 
-    /// <summary>The file of <c>--zoo-cfg</c>, which all other sources override; null if there is none.</summary>
+    /// <summary>ZooKeeper's configuration, which all other sources override; null if there is none.</summary>
     public ZooCfgOptions? ZooCfg { get; }
+
+    public Container Container { get; }
+
+    /// <summary>Whether the silo follows or replaces a ZooKeeper server, or has replaced one.</summary>
+    public bool BeginsWithZooKeeper { get; }
 
     /// <summary>The project's folder if the silo was started by <c>dotnet run</c>; otherwise null.</summary>
     public string? ProjectFolder { get; }
+
+    private bool IsFollower { get; }
 
     /// <exception cref="OptionException">An option is unknown or has no value, a settings file is invalid, or a protective setting
     /// of a zoo.cfg would have no effect.</exception>
@@ -87,8 +100,70 @@ internal sealed class OptionSources
         Read(arguments, Environment.GetEnvironmentVariables(), [AppContext.BaseDirectory, Environment.CurrentDirectory]);
 
     /// <inheritdoc cref="Read(string[])"/>
-    public static OptionSources Read(string[] arguments, IDictionary variables, IEnumerable<string> folders) =>
-        new(arguments, variables, folders);
+    public static OptionSources Read(string[] arguments, IDictionary variables, IEnumerable<string> folders, string root = "/") =>
+        new(arguments, variables, folders, root);
+
+    // A silo that has replaced a server keeps its folder and its settings when the operator removes the option.
+    private (string? Folder, ContainerConfiguration? Server) FindReplaced(OptionValues values, ZooCfg? file)
+    {
+        var current = new ConfigurationBuilder().AddInMemoryCollection(values.Current).Build();
+        bool isRequested = KnownOptions.ReplaceZooKeeper.Read(current);
+        if (IsFollower || KnownOptions.Database.Text(current) is not null)
+        {
+            return isRequested
+                ? throw new OptionException(
+                    $"{KnownOptions.ReplaceZooKeeper} and {(IsFollower ? "migrate follow" : "--database")} cannot be used together")
+                : default;
+        }
+        string? named = KnownOptions.DataDir.Text(current);
+        string usual = Container.Volume ?? SiloOptions.DefaultDataDir;
+        if (isRequested)
+        {
+            var server = new ContainerConfiguration(Container, file);
+            return (ReplacedFolder.Choose(server.File.DataDir!, named, usual), server);
+        }
+        var images = Container.Images.Where(image => Container.IsOurImage || image.Variables.Count > 0).ToList();
+        var dataDirs = file is null ? images.Select(static image => image.Folders[0]) : file.DataDir is { } own ? [own] : [];
+        if (ReplacedFolder.FindEarlier(dataDirs, named, usual) is not { } folder)
+            return default;
+        bool hasSettings =
+            file is not null || Container.ZooKeeperVariables.Any() || images.Any(static image => image.HasConfigFile);
+        return (folder, hasSettings ? new ContainerConfiguration(Container, file) : null);
+    }
+
+    private void AddDefaults(OptionValues values, string? ownFolder, OptionSetting[] given)
+    {
+        var image = Container.IsOurImage ? new ImageDefaults(Container, given) : null;
+        if (ownFolder is null)
+            image?.AddVolume(values);
+        else if (!values.Current.ContainsKey(KnownOptions.DataDir.Name))
+            values.Add("ZooKeeper", [new(KnownOptions.DataDir.Name, "dataDir", ownFolder, IsKnownToFirstRelease: true)]);
+        if (ZooCfg is null)
+            image?.AddPorts(values);
+        else
+            image?.AddPorts(ZooCfg, values);
+    }
+
+    // The effect of these lines depends on the other sources.
+    private void Reconcile(ZooCfg file, OptionValues values, List<string> warnings)
+    {
+        if (!values.Current.ContainsKey(KnownOptions.PeerType.Name))
+            ZooCfgEnsemble.IgnorePeerType(Configuration);
+        if (!values.Current.ContainsKey(KnownOptions.MetricsPort.Name))
+            Configuration[ZooCfgOptions.OptionalMetricsPort] = "true";
+        if (!values.Current.ContainsKey(KnownOptions.ClientPortUnification.Name))
+        {
+            foreach (var finding in PortUnificationCheck.DisableIfUnusable(file, Configuration))
+                warnings.Add($"{file.Path}: {finding.Subject}: {finding.Problem}");
+        }
+        // Servers that do not authenticate each other are all on this machine, and no other one must reach their port.
+        if (file.IsTrue("quorumListenOnAllIPs")
+            && (KnownOptions.EnsembleSecretFile.Text(Configuration) is not null || KnownOptions.SiloTls.Read(Configuration)))
+        {
+            Configuration[KnownOptions.EnsembleAddress.Name] ??= ZooCfgOptions.AllAddresses;
+        }
+        ProtectiveSettings.ExpectApplied(file, Configuration, IsFollower);
+    }
 
     private static void Add(OptionValues values, ConfigurationBuilder configuration, string path, bool isKnownToFirstRelease)
     {

@@ -45,7 +45,7 @@ internal sealed class OptionValues
     }
 
     // Docker passes the values of an environment file unchanged, including quotes and the carriage returns of Windows.
-    private static string Clean(string value)
+    public static string Clean(string value)
     {
         value = value.Trim();
         bool isQuoted = value.Length > 1 && value[0] is '"' or '\'' && value.IndexOf(value[0], 1) == value.Length - 1;

@@ -20,7 +20,11 @@ internal sealed record SaslOptions(IReadOnlyDictionary<string, string> Passwords
     {
         var (keytab, principal) = (KnownOptions.KerberosKeytab.Text(values), KnownOptions.KerberosPrincipal.Text(values));
         if (KnownOptions.SaslUsersFile.Text(values) is not { } path)
-            return new SaslOptions(new Dictionary<string, string>(), ReadKerberos(values, keytab, principal), null);
+        {
+            var users = (values[ZooCfgOptions.SaslUsers] ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static line => line.Split(':', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
+            return new SaslOptions(users, ReadKerberos(values, keytab, principal), null);
+        }
         try
         {
             var (passwords, jaas) = SaslUsersFile.ParseWithJaas(TextFile.Read(path));

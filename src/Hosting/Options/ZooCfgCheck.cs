@@ -1,4 +1,5 @@
 using Coordination.Gateway.Tls;
+using Coordination.Hosting.Options.Images;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 
@@ -9,10 +10,48 @@ namespace Coordination.Hosting.Options;
 internal static class ZooCfgCheck
 {
     /// <summary>Checks a zoo.cfg, and the files that it names.</summary>
-    public static IEnumerable<Finding> Find(ZooCfg file)
+    public static IEnumerable<Finding> Find(ZooCfg file) => file.Settings.Count == 0
+        ? [new Finding(file.Path, "has no settings, so it is not the configuration of a ZooKeeper server")]
+        : [.. FindInFile(file, static _ => []), .. ContainerConfiguration.FindInScripts(file, file.Path, static _ => false)];
+
+    /// <summary>Checks a container's variables, and that its volumes are there.</summary>
+    public static IEnumerable<Finding> Find(ContainerConfiguration container)
+    {
+        var file = container.File;
+        var findings = FindInFile(file, values => container.FindUnapplied(values, static _ => false));
+        return ServerFolder.HasData(file.DataDir!)
+            ? findings
+            : findings.Append(new Finding("dataDir", $"{file.DataDir} has no data of ZooKeeper. Mount its volume there"));
+    }
+
+    /// <summary>Checks the settings that a running server reports. They are not its lines, and its files are elsewhere.</summary>
+    public static IEnumerable<Finding> FindInReported(ZooCfg settings) =>
+        Find(new ZooCfgOptions(settings), reportsLines: false, static _ => [], static _ => { });
+
+    // Compose detaches an anonymous volume that the new image does not declare.
+    private static bool LacksLogs(ZooCfg file)
+    {
+        try
+        {
+            return file is { DataDir: { } snapshots, DataLogDir: { } logs }
+                && ServerFolder.HasData(snapshots) && !ServerFolder.HasData(logs);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // The settings can be checked by another user than ZooKeeper's.
+            return false;
+        }
+    }
+
+    private static IEnumerable<Finding> FindInFile(ZooCfg file, Func<IConfiguration, IEnumerable<Finding>> findErrors)
     {
         var zooCfg = new ZooCfgOptions(file);
-        return Find(zooCfg, reportsLines: true, values =>
+        if (LacksLogs(file))
+        {
+            zooCfg.Findings.Add(new Finding(
+                "dataLogDir", $"{file.DataLogDir} has no transaction logs, although there are snapshots. Mount its volume there"));
+        }
+        return Find(zooCfg, reportsLines: true, findErrors, values =>
         {
             var options = ZooCfgEnsemble.Apply(file, SiloOptionsReader.Read(values), zooCfg.Findings.Add);
             foreach (var tls in ((TlsOptions?[])[options.Tls, options.Console.Tls, options.SiloTls]).OfType<TlsOptions>())
@@ -22,11 +61,9 @@ internal static class ZooCfgCheck
         });
     }
 
-    /// <summary>Checks the settings that a running server reports. They are not its lines, and its files are elsewhere.</summary>
-    public static IEnumerable<Finding> FindInReported(ZooCfg settings) =>
-        Find(new ZooCfgOptions(settings), reportsLines: false, static _ => { });
-
-    private static IEnumerable<Finding> Find(ZooCfgOptions zooCfg, bool reportsLines, Action<IConfiguration> validate)
+    private static IEnumerable<Finding> Find(
+        ZooCfgOptions zooCfg, bool reportsLines, Func<IConfiguration, IEnumerable<Finding>> findErrors,
+        Action<IConfiguration> validate)
     {
         var values = new ConfigurationBuilder().AddInMemoryCollection(zooCfg.Values).Build();
         values[KnownOptions.ZooCfg.Name] = zooCfg.File.Path;
@@ -37,6 +74,7 @@ internal static class ZooCfgCheck
         {
             zooCfg.Findings.AddRange(PortUnificationCheck.DisableIfUnusable(zooCfg.File, values));
             errors.AddRange(new ProtectiveSettings(zooCfg.File, values).Find());
+            errors.AddRange(findErrors(values));
             // The rules apply only with the JAAS file, which is no setting.
             SaslOptions.ReadRules(values);
             validate(values);

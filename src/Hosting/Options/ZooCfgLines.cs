@@ -42,28 +42,30 @@ internal sealed class ZooCfgLines
 
     public ZooCfgLines(ZooCfg file)
     {
+        bool IsRead(string name) => _names.Contains(name) || file.JvmProperties.Contains(name);
+
         // The lines that ZooKeeper reads come first, and no other spelling overrides them.
-        foreach (var (name, value) in file.Settings.OrderByDescending(static setting => _names.Contains(setting.Key)))
+        foreach (var (name, value) in file.Settings.OrderByDescending(setting => IsRead(setting.Key)))
         {
             string? found = OptionNames.Find(name);
             var option = KnownOptions.All.FirstOrDefault(known => known.Name == found);
             if (option is null || value.Length == 0 || option == KnownOptions.DataDir || option == KnownOptions.ServerId)
                 continue;
-            bool isIgnored = !_names.Contains(name);
+            bool isIgnored = !IsRead(name);
             if (isIgnored && (_grantingOptions.Contains(option) || Values.ContainsKey(option)))
             {
                 Report(name, $"ZooKeeper ignores this line, and so do silos. To apply it, set {option}");
                 continue;
             }
-            if (Convert(option, name, value) is not { } converted)
+            if (Convert(option, name, value, isRead: !isIgnored) is not { } converted)
                 continue;
-            Values[option] = converted;
+            Values[option] = (name, converted);
             if (isIgnored)
                 Report(name, $"ZooKeeper ignores this line, but silos apply it. Remove it, or set {option} instead");
         }
     }
 
-    public Dictionary<Option, string> Values { get; } = [];
+    public Dictionary<Option, (string Line, string Value)> Values { get; } = [];
 
     public List<Finding> Findings { get; } = [];
 
@@ -90,13 +92,13 @@ internal sealed class ZooCfgLines
     }
 
     // Null if the line has no effect.
-    private string? Convert(Option option, string name, string value) => option switch
+    private string? Convert(Option option, string name, string value, bool isRead) => option switch
     {
         NumberOption number => ConvertNumber(number, name, value),
         // Another id would match other ACLs.
         FlagOption when option == KnownOptions.KerberosRemoveHost || option == KnownOptions.KerberosRemoveRealm =>
             ConvertExactFlag(name, value),
-        FlagOption when option != KnownOptions.SkipAcl && _names.Contains(name) => ConvertFlag(name, value),
+        FlagOption when option != KnownOptions.SkipAcl && isRead => ConvertFlag(name, value),
         _ => value,
     };
 

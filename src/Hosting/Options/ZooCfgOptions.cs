@@ -21,20 +21,27 @@ internal sealed class ZooCfgOptions
     /// <summary>Has a value if only the zoo.cfg asks for the metrics port. The silo then also starts without it.</summary>
     public const string OptionalMetricsPort = "metricsProvider.isOptional";
 
-    // Java's wildcard address includes IPv4 and IPv6.
-    private static readonly string _allAddresses = Socket.OSSupportsIPv6 ? "::" : "0.0.0.0";
+    /// <summary>Has <see cref="ZooCfg.SaslUsers"/>.</summary>
+    public const string SaslUsers = "sasl.users";
+
+    /// <summary>Java's wildcard address, which includes IPv4 and IPv6.</summary>
+    public static readonly string AllAddresses = Socket.OSSupportsIPv6 ? "::" : "0.0.0.0";
+
+    // The line that sets each option.
+    private readonly Dictionary<Option, string> _lineNames = [];
 
     public ZooCfgOptions(ZooCfg file)
     {
         File = file;
         SetClientAddress();
         var lines = new ZooCfgLines(file);
-        foreach (var (option, value) in lines.Values)
-            this[option] = value;
+        foreach (var (option, (name, value)) in lines.Values)
+            Set(option, value, name);
         Findings = lines.Findings;
         foreach (string name in (string[])[KeyStorePassword, TrustStorePassword, QuorumKeyStorePassword, QuorumTrustStorePassword])
             Values[name] = file[name];
         Values[QuorumSasl] = file.IsTrue(QuorumSasl) ? "true" : null;
+        Values[SaslUsers] = file.SaslUsers;
         ConvertMetrics();
         ConvertValues();
         ConvertSecurity();
@@ -46,9 +53,9 @@ internal sealed class ZooCfgOptions
     public Dictionary<string, string?> Values { get; } = new()
     {
         [KnownOptions.TickTime.Name] = "3000",
-        [KnownOptions.ClientAddress.Name] = _allAddresses,
-        [KnownOptions.SecureClientAddress.Name] = _allAddresses,
-        [KnownOptions.HttpAddress.Name] = _allAddresses,
+        [KnownOptions.ClientAddress.Name] = AllAddresses,
+        [KnownOptions.SecureClientAddress.Name] = AllAddresses,
+        [KnownOptions.HttpAddress.Name] = AllAddresses,
         [KnownOptions.MaxClientConnections.Name] = "60",
         [KnownOptions.GlobalOutstandingLimit.Name] = "1000",
         [KnownOptions.TlsOutstandingHandshakes.Name] = "0",
@@ -62,7 +69,8 @@ internal sealed class ZooCfgOptions
     public List<Finding> Findings { get; }
 
     /// <summary>Examines the settings that have no option.</summary>
-    public SettingsCheck Check => new(File.Settings, static name => OptionNames.Find(name) is not null);
+    public SettingsCheck Check =>
+        new(File.Settings, static name => OptionNames.Find(name) is not null) { HasSaslUsers = File.SaslUsers is not null };
 
     /// <summary>A line for each setting that does not apply as in ZooKeeper.</summary>
     public IEnumerable<string> Warnings
@@ -79,18 +87,21 @@ internal sealed class ZooCfgOptions
     /// <summary>The ports on which the ZooKeeper server listens for clients.</summary>
     public string?[] ClientPorts => [this[KnownOptions.ClientPort], this[KnownOptions.SecureClientPort]];
 
-    private string? this[Option option]
+    public string? this[Option option]
     {
         get => Values.GetValueOrDefault(option.Name);
         set => Values[option.Name] = value;
     }
 
     /// <exception cref="OptionException">The file cannot be read.</exception>
-    public static ZooCfgOptions Read(string path)
+    public static ZooCfgOptions Read(string path) => new(ReadFile(path));
+
+    /// <inheritdoc cref="Read"/>
+    public static ZooCfg ReadFile(string path)
     {
         try
         {
-            return new ZooCfgOptions(ZooCfg.Read(path));
+            return ZooCfg.Read(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -98,15 +109,40 @@ internal sealed class ZooCfgOptions
         }
     }
 
+    /// <summary>A line for each setting that another source changes. It omits the values, which can be secrets.</summary>
+    public IEnumerable<string> FindOverridden(OptionValues values) =>
+        from line in _lineNames
+        where values.Current.TryGetValue(line.Key.Name, out string? value) && value != this[line.Key]
+        select $"{File.Path}: {line.Value}: overridden by {values.Origins[line.Key.Name]}";
+
+    private void Set(Option option, string value, string line)
+    {
+        this[option] = value;
+        _lineNames[option] = line;
+    }
+
+    private string? FindClientAddress()
+    {
+        try
+        {
+            return File.FindClientAddress();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            string remedy = e is UnauthorizedAccessException ? " To read it, run the silo as the user who owns it" : "";
+            throw new OptionException($"{File.Path}: cannot read myid: {e.Message}{remedy}");
+        }
+    }
+
     private void SetClientAddress()
     {
-        if (File.FindClientAddress() is not { } address)
+        if (FindClientAddress() is not { } address)
             return;
         int colon = address.LastIndexOf(':');
         string port = address[(colon + 1)..];
-        this[KnownOptions.ClientPort] = int.TryParse(port, out int number) ? $"{number}" : port;
+        Set(KnownOptions.ClientPort, int.TryParse(port, out int number) ? $"{number}" : port, "the client port of server.N");
         if (colon > 0)
-            this[KnownOptions.ClientAddress] = address[..colon].Trim('[', ']');
+            Set(KnownOptions.ClientAddress, address[..colon].Trim('[', ']'), "the client address of server.N");
     }
 
     private void ConvertValues()
@@ -118,7 +154,7 @@ internal sealed class ZooCfgOptions
             this[KnownOptions.ClientAddress] = null;
         if ("false".Equals(File["admin.enableServer"], StringComparison.OrdinalIgnoreCase))
         {
-            this[KnownOptions.HttpPort] = "0";
+            Set(KnownOptions.HttpPort, "0", "admin.enableServer");
             if (File["admin.enableServer"] != "false")
                 Findings.Add(new Finding("admin.enableServer", "ZooKeeper ignores this spelling of false, but silos apply it"));
         }
@@ -142,7 +178,7 @@ internal sealed class ZooCfgOptions
             return;
         }
         this[KnownOptions.MetricsPort] ??= "7000";
-        this[KnownOptions.MetricsAddress] ??= _allAddresses;
+        this[KnownOptions.MetricsAddress] ??= AllAddresses;
     }
 
     private void ConvertSecurity()
@@ -173,7 +209,8 @@ internal sealed class ZooCfgOptions
         if (words[false].Any())
             Findings.Add(new Finding("4lw.commands.whitelist", $"silos do not answer {string.Join(", ", words[false])}"));
         // ZooKeeper adds these words to any list.
-        string[] implied = "true".Equals(this[KnownOptions.ReadOnlyMode], StringComparison.OrdinalIgnoreCase) ? ["srvr", "isro"] : ["srvr"];
+        string[] implied =
+            "true".Equals(this[KnownOptions.ReadOnlyMode], StringComparison.OrdinalIgnoreCase) ? ["srvr", "isro"] : ["srvr"];
         this[KnownOptions.FourLetterWords] = string.Join(',', words[true].Union(implied));
     }
 

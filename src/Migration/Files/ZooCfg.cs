@@ -22,10 +22,20 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     public IEnumerable<string> ServerLines => Servers.Select(static server =>
         $"{server.Key}={string.Join(';', server.Value.Split(';').Select(static part => part.Split('|')[0].Trim()))}");
 
-    /// <summary>The first line of the file <c>myid</c>, without leading zeros; null if there is no such file.</summary>
-    public string? MyId => System.IO.Path.Join(DataDir, "myid") is var path && File.Exists(path)
-        ? Normalize(File.ReadAllText(path).Trim().Split('\r', '\n')[0].Trim())
-        : null;
+    /// <summary>The server's id, without leading zeros: usually the first line of the file <c>myid</c>. Null if it has none.</summary>
+    public string? MyId => (ForcedId ?? ReadMyId() ?? DefaultId) is { } id ? Normalize(id) : null;
+
+    /// <summary>The id that a container writes to <c>myid</c> at each start.</summary>
+    public string? ForcedId { get; init; }
+
+    /// <summary>The id that a container writes to a missing <c>myid</c>.</summary>
+    public string? DefaultId { get; init; }
+
+    /// <summary>The settings that ZooKeeper ignores in a file, but that are flags of its JVM here.</summary>
+    public IReadOnlyList<string> JvmProperties { get; init; } = [];
+
+    /// <summary>The users for which a container writes a JAAS file, as lines <c>user:password</c>; null if it writes none.</summary>
+    public string? SaslUsers { get; init; }
 
     private IEnumerable<KeyValuePair<string, string>> Servers =>
         Settings.Where(static setting => setting.Key.StartsWith("server.", StringComparison.Ordinal));
@@ -37,9 +47,12 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     public bool IsTrue(string name) => "true".Equals(this[name], StringComparison.OrdinalIgnoreCase);
 
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static ZooCfg Read(string path)
+    public static ZooCfg Read(string path) => Of(path, PropertiesFile.Read(path));
+
+    /// <summary>Completes the lines of a file with those of its dynamic configuration.</summary>
+    /// <exception cref="IOException">That file cannot be read.</exception>
+    public static ZooCfg Of(string path, Dictionary<string, string> settings)
     {
-        var settings = PropertiesFile.Read(path);
         if (settings.TryGetValue("dynamicConfigFile", out string? dynamic) && dynamic.Length > 0)
         {
             // Both files may have been copied from another machine.
@@ -47,8 +60,11 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
             foreach (var (name, value) in PropertiesFile.Read(!File.Exists(dynamic) && File.Exists(beside) ? beside : dynamic))
                 settings.TryAdd(name, value);
         }
-        return new ZooCfg(path, settings.Select(WithoutStrayPassword).DistinctBy(static setting => setting.Key).ToDictionary());
+        return new ZooCfg(path, WithoutStrayPasswords(settings));
     }
+
+    public static Dictionary<string, string> WithoutStrayPasswords(Dictionary<string, string> settings) =>
+        settings.Select(WithoutStrayPassword).DistinctBy(static setting => setting.Key).ToDictionary();
 
     /// <summary>Finds the <c>[ADDRESS:]PORT</c> for clients at the end of this server's <c>server.N</c> line.</summary>
     public string? FindClientAddress()
@@ -70,4 +86,8 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     private static partial Regex PasswordInValue();
 
     private static string Normalize(string id) => long.TryParse(id, out long number) ? $"{number}" : id;
+
+    private string? ReadMyId() => System.IO.Path.Join(DataDir, "myid") is var path && File.Exists(path)
+        ? File.ReadAllText(path).Trim().Split('\r', '\n')[0].Trim()
+        : null;
 }

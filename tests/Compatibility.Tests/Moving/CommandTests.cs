@@ -40,6 +40,22 @@ public sealed partial class CommandTests : IDisposable
             static text => FirstZxid().Replace(text, "0x").TrimEnd());
     }
 
+    [LinuxFact]
+    public async Task Variables_of_a_container_are_printed_without_secrets_and_checked()
+    {
+        var run = await ToolRun.RunShellAsync("", $"""
+            cd '{_folder.Path}'
+            export ZOO_DATA_DIR='{_files.Path}' ZOO_DATA_LOG_DIR="$PWD/logs" ZOO_CFG_EXTRA='ssl.keyStore.password=MARK maxCnxns=7'
+            coordination migrate config | tee zoo.cfg
+            coordination migrate config --output json | grep -c maxCnxns
+            coordination migrate check; echo "container $?"
+            coordination migrate check zoo.cfg; echo "file $?"
+            """);
+        Assert.DoesNotContain("MARK", run.Text + run.Error);
+        Assert.Matches(@"(?s)\nsyncLimit=2\n.*\nmaxCnxns=7\n1\ndataLogDir: .*\ncontainer 4\ndataLogDir: .*\nfile 4\n$", run.Text);
+        Assert.Contains($"The snapshots are in {_files.Path}, and the transaction logs are in {_folder.Combine("logs")}.", run.Error);
+    }
+
     [Fact]
     public async Task Import_into_a_folder_with_data_is_rejected()
     {

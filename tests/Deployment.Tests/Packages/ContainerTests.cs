@@ -16,6 +16,9 @@ public sealed class ContainerTests
         {
             await CheckHealthAsync(port, ("http_proxy", $"http://127.0.0.1:{FreePort.Take()}"));
             await CheckHealthAsync(port, ("COORDINATION_HTTP_ADDRESS", "::"));
+            using var folder = new TemporaryDirectory();
+            File.WriteAllText(folder.Combine("http"), $"127.0.0.1:{port}\n");
+            await CheckHealthAsync(FreePort.Take(), ("SILO_HEALTH_FILE", folder.Combine("http")));
         }
         await Assert.ThrowsAsync<InvalidOperationException>(() => CheckHealthAsync(port));
     }

@@ -119,7 +119,7 @@ public sealed class ZooCfgSettingsTests : IDisposable
     [InlineData(Prometheus, "metrics-port", "7000", null)]
     [InlineData(Prometheus + "metricsProvider.httpPort=7001", "metrics-port", "7001", null)]
     [InlineData("metricsProvider.httpPort=7001", "metrics-port", null, null)]
-    [InlineData("# not\fskipACL=yes\n# nor\u0085skipACL=yes", "skip-acl", "false", null)]
+    [InlineData("clientPort=1\n# not\fskipACL=yes\n# nor\u0085skipACL=yes", "skip-acl", "false", null)]
     public void Line_is_read_as_by_ZooKeeper_or_reported(string text, string option, string? value, string? report)
     {
         var sources = Read(text);
@@ -150,6 +150,25 @@ public sealed class ZooCfgSettingsTests : IDisposable
         var failure = Assert.Throws<OptionException>(() => Read(Unified + "ssl.crl=true", "--client-port-unification", "true"));
         Assert.Contains(" ssl.crl: ", failure.Message);
     }
+
+    [Fact]
+    public void Empty_file_fails_the_check() => Assert.Contains("has no settings", Assert.Single(Check("# nothing\n")).Problem);
+
+    [Theory]
+    [InlineData(true, "--ensemble-secret-file", "secret")]
+    [InlineData(false, "--ensemble-secret-file", "secret", "--ensemble-address", "127.0.0.2")]
+    [InlineData(false)]
+    public void Listening_on_all_addresses_needs_a_secret(bool applies, params string[] arguments) => Assert.Equal(
+        applies, Read(Servers + "quorumListenOnAllIPs=true", arguments).Configuration["ensemble-address"] is "::" or "0.0.0.0");
+
+    [Fact]
+    public void Overridden_line_is_reported() => Assert.Equal(
+        [
+            $"{Path}: tickTime: overridden by command line: --tick-time",
+            $"{Path}: admin.enableServer: overridden by command line: --http-port",
+        ],
+        Read("clientPort=1\ntickTime=500\nadmin.enableServer=false", "--client-port=1", "--tick-time=700", "--http-port=9")
+            .Warnings);
 
     [Fact]
     public void Numbered_superusers_are_added()

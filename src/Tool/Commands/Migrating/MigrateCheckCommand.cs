@@ -4,6 +4,7 @@ using Coordination.Inspection;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Options.Images;
 using Coordination.Tool.Commands.Backups;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -13,9 +14,11 @@ namespace Coordination.Tool.Commands.Migrating;
 /// <summary><c>migrate check</c>: lists what will not work after a migration from Apache ZooKeeper.</summary>
 internal sealed class MigrateCheckCommand
 {
-    private readonly Argument<string> _source = new("SOURCE")
+    private readonly Argument<string?> _source = new("SOURCE")
     {
-        Description = "a zoo.cfg, the dataDir of a ZooKeeper server, or the HOST:PORT of a running one",
+        Description = "a zoo.cfg, the dataDir of a ZooKeeper server, or the HOST:PORT of a running one; "
+            + "without it, the variables and volumes of this container",
+        Arity = ArgumentArity.ZeroOrOne,
     };
 
     private readonly Option<string?> _logFolder = new("--data-log-dir")
@@ -40,12 +43,14 @@ internal sealed class MigrateCheckCommand
 
     private async Task<int> RunAsync(CommandScope scope)
     {
-        string source = scope.Arguments.GetValue(_source)!;
+        string? source = scope.Arguments.GetValue(_source);
         List<Finding> findings;
-        if (File.Exists(source))
-            findings = [.. ZooCfgCheck.Find(ZooCfg.Read(source))];
+        if (source is null)
+            findings = CheckContainer(MigrateConfigCommand.ReadContainer());
+        else if (File.Exists(source))
+            findings = CheckFile(ZooCfg.Read(source));
         else if (Directory.Exists(source))
-            findings = [.. DataCheck.Find(ServerFolder.Open(source, scope.Arguments.GetValue(_logFolder)), scope.CancellationToken)];
+            findings = CheckFolder(source, scope.Arguments.GetValue(_logFolder), scope.CancellationToken);
         else if (ServerArgument.Parse(source) is { } server && source.Contains(':', StringComparison.Ordinal))
             findings = await CheckServerAsync(scope, server);
         else
@@ -54,13 +59,44 @@ internal sealed class MigrateCheckCommand
         return findings.Count == 0 ? ExitCode.Success : ExitCode.ConditionFailed;
     }
 
+    private static List<Finding> CheckContainer(ContainerConfiguration container)
+    {
+        ShowFolders(container.File.DataDir, container.File.DataLogDir);
+        return [.. ZooCfgCheck.Find(container)];
+    }
+
+    private static List<Finding> CheckFile(ZooCfg file)
+    {
+        ShowFolders(file.DataDir, file.DataLogDir);
+        return [.. ZooCfgCheck.Find(file)];
+    }
+
+    private static List<Finding> CheckFolder(string dataDir, string? dataLogDir, CancellationToken cancellationToken)
+    {
+        var folder = ServerFolder.Open(dataDir, dataLogDir);
+        if (folder.MissingLog is null)
+            ShowFolders(dataDir, dataLogDir);
+        return [.. DataCheck.Find(folder, cancellationToken)];
+    }
+
+    // The operator must keep both, and the logs are often in a volume without a name.
+    private static void ShowFolders(string? dataDir, string? dataLogDir)
+    {
+        if (dataDir is not null)
+            Messages.Hint($"The snapshots are in {dataDir}, and the transaction logs are in {dataLogDir ?? dataDir}.");
+    }
+
     private async Task<List<Finding>> CheckServerAsync(CommandScope scope, ServerAddress server)
     {
         var running = new RunningServer(scope, server);
         var findings = new List<Finding>();
         int? adminPort = scope.Arguments.GetValue(_adminPort);
         if (await running.ReadSettingsAsync(adminPort) is { } settings)
-            findings.AddRange(ZooCfgCheck.FindInReported(new ZooCfg($"{server}", settings)));
+        {
+            var reported = new ZooCfg($"{server}", settings);
+            ShowFolders(reported.DataDir, reported.DataLogDir);
+            findings.AddRange(ZooCfgCheck.FindInReported(reported));
+        }
         findings.AddRange(await running.CheckAclsAsync());
         return findings;
     }
