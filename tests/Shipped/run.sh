@@ -5,7 +5,7 @@
 set -uo pipefail
 folder=$(realpath -m "${1:?usage: run.sh FOLDER [STAGE]...}")
 shift
-(($#)) || set -- images image scale ensemble upgrade upgrade-ensemble unit
+(($#)) || set -- images image scale ensemble upgrade upgrade-ensemble switch unit
 cd "$(dirname "$0")/../.." || exit
 
 machine() { tests/Shipped/machine.sh "$1" "$folder" "${@:2}"; }
@@ -20,7 +20,7 @@ copy_checkout() {
 
 run_stage() {
   case $1 in
-    images) tests/Shipped/images.sh "$folder" prebuilt aspnet postgres ;;
+    images) tests/Shipped/images.sh "$folder" prebuilt aspnet postgres zookeeper ;;
     compile) tests/Shipped/images.sh "$folder" sdk && in_clone 'docker build . && docker build -f samples/Scheduler/Dockerfile .' ;;
     unit) tests/Shipped/unit.py "$folder" ;;
     *) in_clone "tests/Shipped/scenario.py ${1@Q}" ;;

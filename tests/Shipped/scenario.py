@@ -14,6 +14,7 @@ from unittest.mock import patch
 import schedulers
 from cluster import (PROJECT, SILOS, check_console, check_exposure, containers, follow, inner_address, manual, read_variable,
                      request, tool, wait_for_silos)
+from replacing import switch
 from steps import attempt, command_of, expect, expect_equal, expect_failure, log, run, succeeds, wait_until
 
 RELEASE = "d4f0b3ed"
@@ -203,7 +204,7 @@ def image() -> None:
     expect_equal("0", run(f"docker wait {PROJECT}"))
 
 
-STAGES = {stage.__name__.replace("_", "-"): stage for stage in (image, scale, ensemble, upgrade, upgrade_ensemble)}
+STAGES = {stage.__name__.replace("_", "-"): stage for stage in (image, scale, ensemble, upgrade, upgrade_ensemble, switch)}
 
 
 def remove_all() -> None:
