@@ -5,7 +5,7 @@ using Coordination.Ensemble.Messages;
 namespace Coordination.Ensemble.Transport;
 
 /// <summary>Carries messages to and from another member. No sender waits: a connection that falls behind is closed.</summary>
-internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId peer, TimeProvider time)
+internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId peer, CommitDelay delay, TimeProvider time)
 {
     private const long MaxQueuedBytes = 256 << 20;
     private const int MaxSilentChecks = 20;
@@ -16,7 +16,6 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     private const int NarrowChecks = 10;
 
     private readonly Lock _lock = new();
-    private readonly CommitDelay _delay = new(time);
     private readonly SendQueue _queue = new();
     // Whether a queued message cannot wait.
     private bool _isDue;
@@ -44,11 +43,11 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     {
         lock (_lock)
         {
-            if (_queue.Bytes > MaxQueuedBytes || MessageCodec.VersionOf(message) > Version || !_delay.IsNeeded(message))
+            if (_queue.Bytes > MaxQueuedBytes || MessageCodec.VersionOf(message) > Version || !delay.IsNeeded(message))
                 return;
             _checksSinceSend = 0;
             _queue.Add(message);
-            if (!_delay.CanWait(message))
+            if (!delay.CanWait(message))
                 _isDue = true;
             else if (_timer is null)
                 _timer = time.CreateTimer(_ => SendDelayed(), null, CommitDelay.Max, Timeout.InfiniteTimeSpan);
@@ -106,11 +105,8 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
                 reader.Take(messages);
                 if (messages.Count == 0)
                     continue;
-                lock (_lock)
-                {
-                    foreach (var message in messages)
-                        _delay.Received(message);
-                }
+                foreach (var message in messages)
+                    delay.Received(message);
                 deliver(messages);
                 messages.Clear();
             }

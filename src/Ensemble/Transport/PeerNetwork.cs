@@ -8,6 +8,8 @@ using Coordination.Ensemble.Servers;
 namespace Coordination.Ensemble.Transport;
 
 /// <summary>Keeps a connection to each other server. Either side opens it, so that one known address is enough.</summary>
+/// <remarks>Servers that dial each other at the same time keep both connections. Each sends on its newest, and they can disagree
+/// on which that is. So what a member's messages show about the member must not be kept in the connection.</remarks>
 internal sealed class PeerNetwork(
     MemberId self, Handshakes handshakes, IPeerListener member, MemberLogger log, CancellationToken stopping)
 {
@@ -17,13 +19,17 @@ internal sealed class PeerNetwork(
     private const int ChecksBetweenAttempts = 5;
 
     private readonly ConcurrentDictionary<int, string> _failures = [];
+    private readonly ConcurrentDictionary<int, CommitDelay> _delays = [];
     private readonly Dictionary<int, (Task Attempt, long Check)> _attempts = [];
     // The newest first.
     private ImmutableArray<PeerConnection> _connections = [];
-    private volatile PeerConnection? _lastSender;
+    // The connection on which this server sends to the member whose message has arrived last.
+    private volatile PeerConnection? _toLastSender;
     private int _handshakes;
     private long _checks;
     private long _lastRejection = long.MinValue / 2;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Queues a message. It is lost if there is no connection.</summary>
     public void Send(Message message)
@@ -39,12 +45,12 @@ internal sealed class PeerNetwork(
     }
 
     /// <summary>The version of the protocol that a member has announced; null if it is not connected.</summary>
-    public int? VersionOf(MemberId peer) => _connections.FirstOrDefault(connection => connection.Peer == peer)?.Version;
+    public int? VersionOf(MemberId peer) => FindNewest(peer)?.Version;
 
     public void Flush()
     {
         // The member that has proposed a row waits for its own disk, so it receives the row first.
-        _lastSender?.Flush();
+        _toLastSender?.Flush();
         foreach (var connection in _connections)
             connection.Flush();
     }
@@ -99,6 +105,16 @@ internal sealed class PeerNetwork(
             connection.Close("this server stops");
     }
 
+    private PeerConnection? FindNewest(MemberId peer)
+    {
+        foreach (var connection in _connections)
+        {
+            if (connection.Peer == peer)
+                return connection;
+        }
+        return null;
+    }
+
     private async Task ConnectAsync(IGrouping<int, EnsembleServer> addresses)
     {
         try
@@ -149,7 +165,8 @@ internal sealed class PeerNetwork(
     private async Task ServeAsync(FrameStream frames, Hello hello)
     {
         var peer = hello.From;
-        var connection = new PeerConnection(frames, self, peer, TimeProvider.System) { Version = hello.Version };
+        var delay = _delays.GetOrAdd(peer.Server, _ => new CommitDelay(Time));
+        var connection = new PeerConnection(frames, self, peer, delay, Time) { Version = hello.Version };
         ImmutableInterlocked.Update(ref _connections, all => all.Insert(0, connection));
         foreach (var surplus in _connections.Where(other => other.Peer.Server == peer.Server).Skip(MaxConnectionsPerServer))
             surplus.Close("it has opened newer connections");
@@ -159,12 +176,12 @@ internal sealed class PeerNetwork(
         string reason = await connection.ReceiveAsync(
             messages =>
             {
-                _lastSender = connection;
+                _toLastSender = FindNewest(peer);
                 member.Deliver(messages);
             },
             stopping);
         ImmutableInterlocked.Update(ref _connections, all => all.Remove(connection));
-        if (stopping.IsCancellationRequested || _connections.Any(other => other.Peer == peer))
+        if (stopping.IsCancellationRequested || FindNewest(peer) is not null)
             return;
         member.Disconnected(peer);
         log.Disconnected(peer.Server, _failures[peer.Server] = reason);

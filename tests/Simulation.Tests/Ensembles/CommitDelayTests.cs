@@ -48,7 +48,7 @@ public sealed class CommitDelayTests
         using var leader = await listener.AcceptTcpClientAsync();
         leader.NoDelay = true;
         using var received = new FrameStream(member.GetStream());
-        var connection = new PeerConnection(new FrameStream(leader.GetStream()), _header.From, _header.To, _time);
+        var connection = new PeerConnection(new(leader.GetStream()), _header.From, _header.To, new CommitDelay(_time), _time);
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         for (int row = 0; row < 20; row++)
         {

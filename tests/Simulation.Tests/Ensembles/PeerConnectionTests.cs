@@ -126,7 +126,10 @@ public sealed class PeerConnectionTests
 
     private void Send(int version, Message[] messages)
     {
-        var connection = new PeerConnection(new(_pipe.Writer.AsStream()), _header.From, _header.To, _time) { Version = version };
+        var connection = new PeerConnection(new(_pipe.Writer.AsStream()), _header.From, _header.To, new CommitDelay(_time), _time)
+        {
+            Version = version,
+        };
         foreach (var message in messages)
         {
             connection.Enqueue(message);
