@@ -20,6 +20,12 @@ internal sealed partial class SessionGrain(
     SessionCallRoom room, ActivationMemory activations, TimeProvider time, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
+    // The requests of SessionKeeper. They are sent as the names of reminders, because the grain can be on a silo of an earlier
+    // version. That silo would reject a new method and log an error, but it treats any name as a harmless tick. Its own grains
+    // register their reminders by their timers. Clients may not call IRemindable.
+    public const string ActivateRequest = "activate";
+    public const string RegisterRequest = "register";
+
     private const string Backstop = "backstop";
 
     private static readonly TimeSpan _admissionTimeout = TimeSpan.FromSeconds(10);
@@ -30,9 +36,10 @@ internal sealed partial class SessionGrain(
     // The id of an Orleans client is random, and known to silos only.
     private (GrainId? Client, long AttachZxid) _owner;
     private IGrainTimer? _backstopTimer;
-    // False from the opening of the session by this activation until its first attempt to register the reminder. Asking the table
-    // costs more than the rest of a close. A reminder of a duplicate activation is missed, and removes itself when it is due.
+    // False from the moment at which this activation knows the session to be new, until its first attempt to register the reminder.
+    // Asking the table costs more than the rest of a close. A reminder of a duplicate activation is missed, and removes itself.
     private bool _mayHaveReminder = true;
+    private bool _hasRegistered;
 
     private long Id => this.GetPrimaryKeyLong();
 
@@ -65,9 +72,8 @@ internal sealed partial class SessionGrain(
         var ticket = await (ClientCallFilter.IsClient(_caller.Value)
             ? admission.OpenAsync(principal, () => writer.OpenAsync(Id, opening), _admissionTimeout, CancellationToken.None)
             : writer.OpenAsync(Id, opening));
-        _mayHaveReminder = _backstopTimer is not null;
         _owner = (_caller.Value, ticket.AttachZxid);
-        RegisterBackstopLater();
+        BeginNewSession();
         return ticket;
     }
 
@@ -109,9 +115,28 @@ internal sealed partial class SessionGrain(
         return true;
     }
 
-    /// <summary>Takes over the session if no silo owns it.</summary>
-    public Task ReceiveReminder(string reminderName, TickStatus status) =>
-        LeaveIfUnusedAfterAsync(_queue.RunAsync(AdoptOrEndAsync));
+    /// <summary>Takes over the session if no silo owns it, or carries out a request of <see cref="SessionKeeper"/>.</summary>
+    public Task ReceiveReminder(string reminderName, TickStatus status) => LeaveIfUnusedAfterAsync(_queue.RunAsync(
+        reminderName switch
+        {
+            ActivateRequest => ActivateAsync,
+            RegisterRequest => () => RegisterBackstopAsync(CancellationToken.None),
+            _ => AdoptOrEndAsync,
+        }));
+
+    // Without a touch of the session: this is no sign of life of its client.
+    private Task ActivateAsync()
+    {
+        if (backstop.IsOpen(Id))
+            BeginNewSession();
+        return Task.CompletedTask;
+    }
+
+    private void BeginNewSession()
+    {
+        _mayHaveReminder = _backstopTimer is not null || _hasRegistered;
+        RegisterBackstopLater();
+    }
 
     private async Task AdoptOrEndAsync()
     {
@@ -160,8 +185,16 @@ internal sealed partial class SessionGrain(
         // The tick may have waited for the close of its session.
         if (timerDisposed.IsCancellationRequested)
             return;
+        // The session was closed without its grain.
+        if (!backstop.IsOpen(Id))
+        {
+            await EndAsync();
+            return;
+        }
         _mayHaveReminder = true;
-        await this.RegisterOrUpdateReminder(Backstop, options.SessionReminderPeriod, options.SessionReminderPeriod);
+        if (!_hasRegistered)
+            await this.RegisterOrUpdateReminder(Backstop, options.SessionReminderPeriod, options.SessionReminderPeriod);
+        _hasRegistered = true;
         _backstopTimer?.Dispose();
     }
 
@@ -181,6 +214,7 @@ internal sealed partial class SessionGrain(
         // A waiting call can open the session again, and must find the state of a new activation.
         _backstopTimer = null;
         _owner = default;
+        _hasRegistered = false;
         _mayHaveReminder = true;
     }
 

@@ -151,7 +151,7 @@ internal sealed class ConnectRequestHandler(
             await Task.Delay(TimeSpan.FromMilliseconds(500), capacity.Time, stopping);
         // The end of the input does not cancel: a client may close its side after its last request, and still read the responses.
         return await capacity.NewSessions.OpenAsync(
-            principal, () => sessions.OpenAsync(sessionIds.Next, opening), options.ConnectTimeout, stopping);
+            principal, () => sessions.OpenAsync(sessionIds.Next(), opening), options.ConnectTimeout, stopping);
     }
 
     private bool IsOpen(long sessionId)

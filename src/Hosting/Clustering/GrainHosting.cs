@@ -85,7 +85,7 @@ internal static class GrainHosting
             if (options.Console.HasOrleansDashboard)
                 OrleansDashboard.Install(silo);
         });
-        builder.Services.AddGrains().AddSingleton<ICallRestrictions, CallRestrictions>();
+        builder.Services.AddGrains().AddSingleton<ICallRestrictions, CallRestrictions>().AddHostedService<SessionKeeper>();
         SiloAdmission.Install(builder.Services);
         GatewayPort.Install(builder.Services, usesTls: options.SiloTls is not null);
         mode.Setup.ConfigureOrleans?.Invoke(builder.Services);

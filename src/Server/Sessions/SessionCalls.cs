@@ -8,7 +8,8 @@ using Orleans.Runtime;
 
 namespace Coordination.Server.Sessions;
 
-/// <summary>Opens, attaches and closes sessions through their grains, or directly if a grain fails or does not respond.</summary>
+/// <summary>Opens sessions directly, because a grain costs more than a short session does. Attaches and closes them through their
+/// grains, or directly if a session has none yet, or if its grain fails or does not respond.</summary>
 /// <remarks>A grain may be on a silo that has died, but that Orleans still considers alive. Any silo can write the entries of a
 /// session, so clients need not wait until the grain is placed elsewhere. If both the grain and its caller have written an
 /// attachment, that of the caller is valid, because the grain's fails if it comes later.</remarks>
@@ -17,8 +18,8 @@ internal sealed partial class SessionCalls(
     ILogger<SessionCalls>? logger = null, SessionTracker? tracker = null)
 {
     private const int BypassSlots = 1024;
-    // A grain, its directory entry and its reminder cost several times as much as the entry of a session. So a crowd of clients,
-    // as after the failure of a server, is served directly.
+    // A grain, its directory entry and its reminder cost several times as much as the entry of a session. So a crowd of clients
+    // that returns after the failure of a server, or that leaves at once, is served directly.
     private const int MaxGrainCalls = 32;
     // How often the grain's timeout may pass while the log is slow or unavailable.
     private const int MaxWaits = 25;
@@ -30,8 +31,6 @@ internal sealed partial class SessionCalls(
     // Until when the grain of a session is not called, because it did not respond. Clients that give up earlier than _grainTimeout
     // could otherwise attach the session nowhere. Session ids share slots by their remainder.
     private readonly long[] _bypassedUntil = new long[BypassSlots];
-    // The same for all new sessions. Their grains are on this silo, so one that fails shows a failure of Orleans itself.
-    private long _opensBypassedUntil;
     private long _quietUntil;
     private long _crowdedUntil;
     private int _grainCalls;
@@ -40,17 +39,12 @@ internal sealed partial class SessionCalls(
 
     private long EndOfBypass => time.GetTimestamp() + (long)(_bypassTime.TotalSeconds * time.TimestampFrequency);
 
-    /// <param name="nextId">Creates a session id that is not in use.</param>
-    /// <param name="opening">Timeout and credentials.</param>
-    /// <exception cref="ZnodeException">The write failed.</exception>
-    /// <exception cref="TimeoutException">The log did not respond.</exception>
-    public async Task<SessionTicket> OpenAsync(Func<long> nextId, SessionOpening opening)
+    /// <summary>Opens a session without a grain. It gets one if it lasts.</summary>
+    /// <exception cref="ZnodeException">The session exists already, or the write failed.</exception>
+    public async Task<SessionTicket> OpenAsync(long id, SessionOpening opening)
     {
-        long id = nextId();
-        var ticket = readiness.Grains is null || IsCrowded || time.GetTimestamp() < Volatile.Read(ref _opensBypassedUntil)
-            ? await OpenWithoutGrainAsync(id, opening)
-            : await CallAsync(id, grain => grain.OpenAsync(opening), () => OpenInsteadOfGrainAsync(id, nextId, opening));
-        await CatchUpAsync(ticket);
+        var ticket = await writer.OpenAsync(id, opening);
+        tracker?.Find(id)?.DirectOpenZxid = ticket.AttachZxid;
         return ticket;
     }
 
@@ -74,7 +68,7 @@ internal sealed partial class SessionCalls(
     /// <exception cref="TimeoutException">The log did not respond.</exception>
     public async Task CloseAsync(long id, long attachZxid)
     {
-        bool isClosed = HasNoGrain(id, attachZxid)
+        bool isClosed = HasNoGrain(id, attachZxid) || IsCrowded
             ? await writer.CloseAsync(id, attachZxid)
             : await CallAsync(id, CloseByGrainAsync, () => writer.CloseAsync(id, attachZxid));
         if (!isClosed)
@@ -106,13 +100,6 @@ internal sealed partial class SessionCalls(
 
     private bool HasNoGrain(long id, long attachZxid) => tracker?.Find(id)?.DirectOpenZxid == attachZxid;
 
-    private async Task<SessionTicket> OpenWithoutGrainAsync(long id, SessionOpening opening)
-    {
-        var ticket = await writer.OpenAsync(id, opening);
-        tracker?.Find(id)?.DirectOpenZxid = ticket.AttachZxid;
-        return ticket;
-    }
-
     // The grain cannot verify that a silo calls it, because clients can forge the sender. But only silos and the client know the
     // password.
     private void SendProof(long id)
@@ -122,27 +109,6 @@ internal sealed partial class SessionCalls(
             if (replica.State.Sessions.TryGetValue(id, out var session))
                 SessionProof.Send(session.Password.ToArray());
         }
-    }
-
-    // The grain may still open the session. With a log of its own, this silo sees that at once, and only one of the two writes
-    // succeeds. Otherwise the direct write uses another id, and the grain's session expires.
-    private async Task<SessionTicket> OpenInsteadOfGrainAsync(long id, Func<long> nextId, SessionOpening opening)
-    {
-        Volatile.Write(ref _opensBypassedUntil, EndOfBypass);
-        try
-        {
-            return await OpenWithoutGrainAsync(log.IsShared ? nextId() : id, opening);
-        }
-        catch (ZnodeException) when (!log.IsShared && IsOpen(id))
-        {
-            return await OpenWithoutGrainAsync(nextId(), opening);
-        }
-    }
-
-    private bool IsOpen(long id)
-    {
-        using (replica.Lock.EnterRead())
-            return replica.State.Sessions.ContainsKey(id);
     }
 
     private async Task<SessionTicket?> AttachByGrainAsync(

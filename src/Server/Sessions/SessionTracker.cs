@@ -48,6 +48,9 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
 
     public int Count => _sessions.Count;
 
+    /// <summary>Enumerates the sessions without a lock or a copy. Those that begin meanwhile may be left out.</summary>
+    public IEnumerable<TrackedSession> Sessions => _sessions.Select(static session => session.Value);
+
     /// <inheritdoc cref="ServingPermission.IsRevoked"/>
     public bool IsRevoked => permission.IsRevoked;
 

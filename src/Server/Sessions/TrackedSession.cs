@@ -42,8 +42,14 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
     /// <summary>Until when the silo that owned the session before may have received requests of its client.</summary>
     internal long HandoverEnd { get; init; } = long.MinValue;
 
-    /// <summary>The zxid at which this silo opened the session without its grain; otherwise 0. Until the session is attached
-    /// again, it has no grain to deactivate and no reminder to remove.</summary>
+    /// <summary>When this silo began to own the session.</summary>
+    internal long OwnedSince { get; } = now;
+
+    /// <summary>Whether the session's grain has confirmed to this silo that the session has its reminder.</summary>
+    internal bool HasReminder { get; set; }
+
+    /// <summary>The zxid at which this silo opened the session, until it first calls the grain; otherwise 0. While it equals
+    /// <see cref="AttachZxid"/>, the session has no grain to deactivate and no reminder to remove.</summary>
     internal long DirectOpenZxid { get; set; }
 
     internal ISessionConnection? Connection { get; set; }

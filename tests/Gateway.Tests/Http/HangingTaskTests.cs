@@ -24,7 +24,7 @@ public sealed class HangingTaskTests : IDisposable
         "reading of the certificates of the secure client port", "removal of containers and expired znodes",
         "sampling of the figures", "search for hanging tasks", "search for jobs, queues and counters", "session expiry",
         "update of the restrictions", "backup", "backup of changes", "backup program", "backup program for changes",
-        "checkpoint",
+        "checkpoint", "activation of the grains of sessions",
     ];
 
     private static readonly string[] s_ofClusters =

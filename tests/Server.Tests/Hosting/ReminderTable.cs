@@ -11,9 +11,15 @@ internal sealed class ReminderTable : IReminderTable
 
     private readonly ConcurrentDictionary<(GrainId Grain, string Name), ReminderEntry> _rows = new();
     private int _lookups;
+    private int _registrations;
 
     /// <summary>How often a single reminder was asked for.</summary>
     public int Lookups => Volatile.Read(ref _lookups);
+
+    public int Registrations => Volatile.Read(ref _registrations);
+
+    /// <summary>Runs before a registration is stored, and can delay it or make it fail.</summary>
+    public Func<Task> BeforeRegistration { get; set; } = static () => Task.CompletedTask;
 
     /// <summary>Whether a registration fails after it was stored.</summary>
     public bool LosesResponses { get; set; }
@@ -35,8 +41,10 @@ internal sealed class ReminderTable : IReminderTable
         return Task.FromResult(_rows.GetValueOrDefault((grainId, reminderName)));
     }
 
-    public Task<string?> UpsertRow(ReminderEntry entry)
+    public async Task<string?> UpsertRow(ReminderEntry entry)
     {
+        Interlocked.Increment(ref _registrations);
+        await BeforeRegistration();
         string version = Guid.NewGuid().ToString();
         _rows[(entry.GrainId, entry.ReminderName)] = new ReminderEntry
         {
@@ -46,7 +54,7 @@ internal sealed class ReminderTable : IReminderTable
             Period = entry.Period,
             ETag = version,
         };
-        return LosesResponses ? throw new IOException("the connection broke") : Task.FromResult<string?>(version);
+        return LosesResponses ? throw new IOException("the connection broke") : version;
     }
 
     public Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag) => Task.FromResult(

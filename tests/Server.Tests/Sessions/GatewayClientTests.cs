@@ -53,7 +53,7 @@ public sealed class GatewayClientTests : IAsyncLifetime
     [Fact]
     public async Task Session_of_a_zookeeper_client_is_closed_by_the_silos_alone()
     {
-        var ticket = await _silo.Sessions.OpenAsync(() => 1, new SessionOpening(10_000, _silo.Replica.Identity));
+        var ticket = await _silo.Sessions.OpenAsync(1, new SessionOpening(10_000, _silo.Replica.Identity));
         Assert.False(await _client.Session(1).PingAsync(ticket.AttachZxid));
         await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => _client.Session(1).CloseAsync(ticket.AttachZxid));
         await _silo.Sessions.CloseAsync(1, ticket.AttachZxid);

@@ -4,22 +4,26 @@ using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
+using Coordination.Server.Tests.Logs;
 using Coordination.Server.Tests.Replicas.Sessions;
 
 namespace Coordination.Server.Tests.Sessions;
 
 /// <summary>The reminder of a session makes sure that a silo owns it.</summary>
-public sealed class SessionBackstopTests : IAsyncLifetime
+public sealed partial class SessionBackstopTests : IAsyncLifetime
 {
     private static readonly TimeSpan _period = TimeSpan.FromSeconds(30);
 
     private readonly TempFolder _folder = new();
     private readonly ManualTimeProvider _time = new();
     private SiloInProcess _silo = null!;
+    private FaultyLog _log = null!;
 
     public enum Stage
     {
         OpenedWithoutGrain,
+        Activated,
+        RegisteredByItsSilo,
         Opened,
         RegisteringReminder,
         WithReminder,
@@ -173,19 +177,16 @@ public sealed class SessionBackstopTests : IAsyncLifetime
         Assert.Equal(1, _silo.CountReminders());
     }
 
-    // As in a crowd, or before Orleans has started.
-    private async Task<SessionTicket> OpenWithoutGrainAsync(long id)
-    {
-        _silo.Readiness.Grains = null;
-        var ticket = await _silo.Sessions.OpenAsync(() => id, new SessionOpening(10_000));
-        _silo.Readiness.Grains = _silo.Grains;
-        return ticket;
-    }
+    private Task<SessionTicket> OpenWithoutGrainAsync(long id) => _silo.Sessions.OpenAsync(id, new SessionOpening(10_000));
 
     private async Task<SessionTicket> LiveUntilAsync(Stage stage)
     {
-        var ticket = await (stage == Stage.OpenedWithoutGrain ? OpenWithoutGrainAsync(1) : _silo.OpenSessionAsync(1));
+        var ticket = await (stage < Stage.Opened ? OpenWithoutGrainAsync(1) : _silo.OpenSessionAsync(1));
         await _silo.Znode("/e").CreateAsync(new ZnodeCreation([], CreateMode.Ephemeral), ticket);
+        if (stage is Stage.Activated or Stage.RegisteredByItsSilo)
+            await KeepAfterAsync(SessionKeeper.GrainAge);
+        if (stage == Stage.RegisteredByItsSilo)
+            await KeepAfterAsync(_period - SessionKeeper.GrainAge);
         _silo.Reminders.LosesResponses = stage == Stage.RegisteringReminder;
         if (stage >= Stage.RegisteringReminder)
             await PassUntilAsync(reminders: 1);
@@ -219,6 +220,7 @@ public sealed class SessionBackstopTests : IAsyncLifetime
         new SiloSettings
         {
             Time = _time, AdoptsSessions = adopts, Grains = new GrainOptions { SessionReminderPeriod = _period },
+            WrapLog = log => _log = new FaultyLog(log),
         });
 
     private async Task RestartAsync(bool adopts)

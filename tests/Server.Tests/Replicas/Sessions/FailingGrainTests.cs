@@ -49,7 +49,7 @@ public sealed class FailingGrainTests : IDisposable
                 : new FailingSession(failure));
             var sessions = silo.Replica.State.Sessions;
 
-            var opened = await CompleteAsync(calls.OpenAsync(() => ++_lastId, _opening));
+            var opened = await CompleteAsync(calls.OpenAsync(++_lastId, _opening));
             var attached = await CompleteAsync(calls.AttachAsync(opened.SessionId, opened.Password, _opening));
             Assert.Equal(attached!.AttachZxid, Assert.Single(sessions.Values).AttachZxid);
             var closing = calls.CloseAsync(attached.SessionId, attached.AttachZxid);
@@ -57,34 +57,49 @@ public sealed class FailingGrainTests : IDisposable
             await closing;
             Assert.Empty(sessions);
 
-            var silent = await CompleteAsync(calls.OpenAsync(() => ++_lastId, _opening));
+            var silent = await CompleteAsync(calls.OpenAsync(++_lastId, _opening));
             Assert.True(await CompleteAsync(calls.ExpireAsync(silent.SessionId, silent.AttachZxid)));
             Assert.Empty(sessions);
         }
     }
 
     [Fact]
-    public async Task New_sessions_do_not_wait_again_for_grains_that_hang()
+    public async Task New_session_does_not_wait_for_a_grain()
     {
         await using var silo = await StartAsync(static log => log);
         var calls = CallsOf(silo, WriterOf(silo), static _ => new FailingSession(Failure.Hangs));
-        await CompleteAsync(calls.OpenAsync(() => ++_lastId, _opening));
 
         // The clock stands still, so a call with a delay would never complete.
-        await Wait.ForAsync(calls.OpenAsync(() => ++_lastId, _opening));
+        await Wait.ForAsync(calls.OpenAsync(1, _opening));
     }
 
     [Fact]
-    public async Task Slow_disk_opens_no_second_session()
+    public async Task Crowd_attaches_and_closes_without_grains()
+    {
+        await using var silo = await StartAsync(static log => log);
+        var calls = CallsOf(silo, WriterOf(silo), static _ => new FailingSession(Failure.Hangs));
+        var opened = await calls.OpenAsync(1, _opening);
+        for (long other = 2; other < 50; other++)
+            _ = calls.AttachAsync(other, opened.Password, _opening);
+
+        var attached = await Wait.ForAsync(calls.AttachAsync(1, opened.Password, _opening));
+        await Wait.ForAsync(calls.CloseAsync(1, attached!.AttachZxid));
+
+        Assert.Empty(silo.Replica.State.Sessions);
+    }
+
+    [Fact]
+    public async Task Slow_disk_causes_no_second_attachment()
     {
         FaultyLog slow = null!;
         await using var silo = await StartAsync(log => slow = new FaultyLog(log));
         var writer = WriterOf(silo);
-        var calls = CallsOf(silo, writer, id => new FailingSession(Failure.Hangs) { Open = () => writer.OpenAsync(id, _opening) });
+        var opened = await writer.OpenAsync(1, _opening);
+        var grain = new FailingSession(Failure.Hangs) { Attach = () => writer.AttachAsync(1, opened.Password, _opening) };
         var flush = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         slow.Before = () => flush.Task;
 
-        var opening = calls.OpenAsync(() => ++_lastId, _opening);
+        var attaching = CallsOf(silo, writer, _ => grain).AttachAsync(1, opened.Password, _opening);
         for (int second = 0; second < 5; second++)
         {
             await Wait.UntilAsync(() => _time.IsAnySetTo(TimeSpan.FromSeconds(1)), "the call waits for the grain");
@@ -92,7 +107,7 @@ public sealed class FailingGrainTests : IDisposable
         }
         flush.SetResult();
 
-        Assert.Equal((await Wait.ForAsync(opening)).SessionId, Assert.Single(silo.Replica.State.Sessions.Keys));
+        Assert.Equal(opened.AttachZxid + 1, (await Wait.ForAsync(attaching))!.AttachZxid);
     }
 
     private static SessionWriter WriterOf(SiloInProcess silo) => new(
@@ -115,11 +130,12 @@ public sealed class FailingGrainTests : IDisposable
 
     private sealed class FailingSession(Failure failure) : ISessionGrain
     {
-        public Func<Task<SessionTicket>>? Open { get; init; }
+        public Func<Task<SessionTicket?>>? Attach { get; init; }
 
-        public Task<SessionTicket> OpenAsync(SessionOpening opening) => Open?.Invoke() ?? FailAsync<SessionTicket>();
+        public Task<SessionTicket> OpenAsync(SessionOpening opening) => FailAsync<SessionTicket>();
 
-        public Task<SessionTicket?> AttachAsync(byte[] password, SessionOpening opening) => FailAsync<SessionTicket?>();
+        public Task<SessionTicket?> AttachAsync(byte[] password, SessionOpening opening) =>
+            Attach?.Invoke() ?? FailAsync<SessionTicket?>();
 
         public Task<bool> PingAsync(long attachZxid) => FailAsync<bool>();
 

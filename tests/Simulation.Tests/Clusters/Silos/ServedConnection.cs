@@ -197,7 +197,7 @@ internal sealed partial class ServedConnection(SimulatedSilo silo, Connection co
         var opening = new SessionOpening(connect.TimeoutMilliseconds, silo.Replica.Identity);
         if (connect.SessionId != 0)
             return await silo.Sessions.AttachAsync(connect.SessionId, connect.Password, opening);
-        return await silo.Sessions.OpenAsync(silo.NextSessionId, opening);
+        return await silo.Sessions.OpenAsync(silo.NextSessionId(), opening);
     }
 
     private bool IsOpen(long sessionId)
