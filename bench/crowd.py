@@ -19,9 +19,14 @@ from comparison.servers import SILO, Servers, Silos, ZooKeepers
 PATHS = [f"/settings/{number}" for number in range(20)]
 TIMEOUT_MS = 30_000
 MAX_STAGE_SECONDS = 120
+MAX_REMINDER_SECONDS = 600
+REMINDERS = "/zookeeper/orleans/reminders"
+PING = wire.frame(11)
+PING_SECONDS = 8
 
 
 class Worker(NamedTuple):
+    reader: asyncio.StreamReader
     connection: asyncio.StreamWriter
     session: tuple[int, bytes]
 
@@ -46,7 +51,7 @@ async def join(port: int, before: Worker | None) -> Worker | None:
                 connection.write(b"".join(requests))
                 for _ in requests:
                     await receive(reader)
-                return Worker(connection, (int.from_bytes(response[8:16], "big", signed=True), response[20:36]))
+                return Worker(reader, connection, (int.from_bytes(response[8:16], "big", signed=True), response[20:36]))
         except (OSError, EOFError):
             if connection:
                 connection.transport.abort()
@@ -62,25 +67,58 @@ async def run_stage(name: str, servers: Servers, ports: list[int], fleet: list[W
     return [worker for worker in workers if worker]
 
 
-async def measure(servers: Servers, count: int) -> bool:
+async def call(worker: Worker, request: bytes) -> bytes:
+    worker.connection.write(request)
+    return await receive(worker.reader)
+
+
+async def count_reminders(worker: Worker) -> int:
+    # A response with an error has no number: the first reminder creates the znode.
+    return int.from_bytes((await call(worker, wire.count_descendants(REMINDERS)))[16:], "big")
+
+
+async def await_reminders(fleet: list[Worker]) -> bool:
+    """Keeps the sessions alive until each has its reminder."""
+    began, reminders = time.monotonic(), 0
+    try:
+        async with asyncio.timeout(MAX_REMINDER_SECONDS):
+            while reminders < len(fleet):
+                await asyncio.gather(asyncio.sleep(PING_SECONDS), *(call(worker, PING) for worker in fleet))
+                reminders = await count_reminders(fleet[0])
+    except TimeoutError:
+        print(f"the reminders are incomplete after {MAX_REMINDER_SECONDS} s", file=sys.stderr)
+    except (OSError, EOFError) as error:
+        print(f"a session has lost its connection: {error!r}", file=sys.stderr)
+    print(f"reminders: {time.monotonic() - began:.0f} s, {reminders} for {len(fleet)} sessions", flush=True)
+    return reminders == len(fleet)
+
+
+async def measure(servers: Servers, count: int, reminders_after: str | None) -> bool:
     leader = int(servers.hosts(leader_only=True).partition(":")[2])
-    if wire.Session(leader).call(*map(wire.create, ["/settings", "/workers", *PATHS])):
+    # The session is closed, so that each reminder belongs to a worker.
+    if wire.Session(leader).call(*map(wire.create, ["/settings", "/workers", *PATHS]), wire.close_session()):
         raise Failure("the znodes cannot be created")
     servers.wait_until_idle()
     fleet = await run_stage("start", servers, [leader], [None] * count)
+    if reminders_after == "start":
+        return len(fleet) == count and await await_reminders(fleet)
     killed = servers.processes.pop(servers.ports.index(leader))
     killed.kill()
     killed.wait()
     for worker in fleet:
         worker.connection.transport.abort()
     await asyncio.sleep(0)
-    return len(await run_stage("failover", servers, [port for port in servers.ports if port != leader], [*fleet])) == count
+    fleet = await run_stage("failover", servers, [port for port in servers.ports if port != leader], [*fleet])
+    return len(fleet) == count and (not reminders_after or await await_reminders(fleet))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("sessions", nargs="?", type=int, default=15_000, help="default: 15000")
-    parser.add_argument("--zookeeper", action="store_true", help="measure ZooKeeper instead of silos")
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--zookeeper", action="store_true", help="measure ZooKeeper instead of silos")
+    choice.add_argument("--reminders", choices=["start", "failover"],
+                        help="end after this stage, and fail unless each session gets its reminder within ten minutes")
     options = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     # Collections took a fifth of this program's time, in which its own attempts timed out.
@@ -94,7 +132,7 @@ def main() -> None:
                 # The whole fleet has one address.
                 servers.commands = [[*command, "--max-client-connections", 0] for command in servers.commands]
             servers.start()
-            sys.exit(0 if asyncio.run(measure(servers, options.sessions)) else 1)
+            sys.exit(0 if asyncio.run(measure(servers, options.sessions, options.reminders)) else 1)
 
 
 if __name__ == "__main__":
