@@ -34,7 +34,8 @@ public sealed partial class SessionBackstopTests
     [Fact]
     public async Task Close_before_the_first_period_does_not_read_the_table()
     {
-        var ticket = await LiveUntilAsync(Stage.Activated);
+        var ticket = await OpenWithoutGrainAsync(1);
+        await KeepAfterAsync(SessionKeeper.GrainAge);
 
         await _silo.Sessions.CloseAsync(1, ticket.AttachZxid);
 
