@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
 using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests.Clustering;
@@ -50,43 +52,68 @@ public sealed class SessionReminderTests
         var released = (await ReleasedVersion.LatestAsync()).Silo;
         await using var cluster = await TestCluster.StartAsync(
             ClusterMode.Ensemble, ClusterOptions.LongTimeouts with { Version = released });
-        var (upgraded, old) = (cluster.Silos[0], cluster.Silos[1]);
+        var upgraded = cluster.Silos[0];
         Assert.Equal(0, await upgraded.TerminateAsync(Wait.Timeout));
         upgraded.Version = SiloVersion.Current;
         await upgraded.StartAgainAsync();
-        await upgraded.WaitUntilStartedAsync();
-        await old.WaitUntilStartedAsync();
+        // Silos serve sessions before their Orleans has started.
+        await Task.WhenAll(cluster.Silos.Select(static silo => silo.ExpectOutputAsync(SiloProcess.StartedText)));
 
-        // Each version owns sessions whose grains are on the other one.
-        await using var reader = Keep(await cluster.ConnectAsync(1));
-        await using var closed = Keep(await cluster.ConnectAsync(0));
-        await using var abandoned = Keep(await cluster.ConnectAsync(0));
+        await using var reader = await cluster.ConnectAsync(1);
+        await using var closed = await cluster.ConnectAsync(0);
+        await using var abandoned = await cluster.ConnectAsync(0);
         Assert.True((await abandoned.CreateAsync("/abandoned", null, CreateMode.Ephemeral)).IsOk);
-        await using var onNew = Keep(await cluster.ConnectAsync(0));
-        await using var onOld = Keep(await cluster.ConnectAsync(1));
+
+        // Each version gets a session whose grain is on the other one. A busy released silo opens sessions without grains, but
+        // calls the grain for an attachment.
+        await using var onNew = await cluster.ConnectAsync(0);
+        await using var openedOnOld = await cluster.ConnectAsync(1);
+        await using var onOld = await cluster.MoveAsync(openedOnOld, 1);
         await Task.Delay(s_untilGrain);
-        await using var movedToOld = Keep(await cluster.MoveAsync(onNew, 1));
-        await using var movedToNew = Keep(await cluster.MoveAsync(onOld, 0));
-        await Task.WhenAll(Task.Delay(TimeSpan.FromMinutes(1) + s_untilGrain), ExpectRemindersAsync(5, s_maxRegistration));
-
-        // An earlier version logs this for a method that it does not know.
+        await using var movedToOld = await cluster.MoveAsync(onNew, 1);
+        await using var movedToNew = await cluster.MoveAsync(onOld, 0);
+        await Task.Delay(TimeSpan.FromMinutes(1) + s_untilGrain);
+        await ExpectRemindersAsync([closed, abandoned, movedToOld, movedToNew], exist: true, s_maxRegistration);
+        // A released silo logs this for a method that it does not know.
         Assert.DoesNotContain("Exception reading message", cluster.Output, StringComparison.Ordinal);
-        foreach (var client in (RawZooKeeperClient[])[closed, movedToOld, movedToNew])
+
+        RawZooKeeperClient[] closing = [closed, movedToOld, movedToNew];
+        foreach (var client in closing)
             Assert.True((await client.CloseSessionAsync()).IsOk);
-        await ExpectRemindersAsync(2, s_maxRemoval);
+        await ExpectRemindersAsync(closing, exist: false, s_maxRemoval);
         await upgraded.KillAsync();
-        await ExpectRemindersAsync(1, s_maxRemoval);
-        Assert.Equal(["zookeeper"], (await reader.GetChildrenAsync("/")).Value);
+        await ExpectRemindersAsync([abandoned], exist: false, s_maxRemoval);
+        await Wait.UntilAsync(async () => (await reader.ExistsAsync("/abandoned")).Error == ErrorCode.NoNode);
 
-        Task ExpectRemindersAsync(int count, TimeSpan within) => Wait.UntilAsync(
-            async () => await reader.GetAllChildrenNumberAsync("/zookeeper/orleans/reminders") is { IsOk: true } reply
-                && reply.Value == count,
-            within, () => $"the table does not have {count} reminders:{cluster.Output}");
-
-        static RawZooKeeperClient Keep(RawZooKeeperClient client)
+        Task ExpectRemindersAsync(RawZooKeeperClient[] clients, bool exist, TimeSpan within)
         {
-            client.KeepAlive(TimeSpan.FromSeconds(1));
-            return client;
+            List<long> found = [];
+            return Wait.UntilAsync(
+                async () =>
+                {
+                    found = await ReadRemindersAsync(reader);
+                    return clients.All(client => found.Contains(client.SessionId) == exist);
+                },
+                within,
+                () => $"of the sessions {string.Join(' ', clients.Select(static client => client.SessionId))}, "
+                    + $"the table has {string.Join(' ', found)}:{cluster.Output}");
         }
+    }
+
+    // Returns the ids of the sessions that have a reminder in an ensemble.
+    private static async Task<List<long>> ReadRemindersAsync(RawZooKeeperClient reader)
+    {
+        const string Table = "/zookeeper/orleans/reminders";
+        var sessions = new List<long>();
+        var children = await reader.GetChildrenAsync(Table);
+        foreach (string name in children.Error == ErrorCode.NoNode ? [] : children.Value)
+        {
+            var row = await reader.GetDataAsync($"{Table}/{name}");
+            if (row.Error == ErrorCode.NoNode)
+                continue;
+            string grain = JsonNode.Parse(row.Value.Data)!["grain"]!.ToString();
+            sessions.Add(long.Parse(grain["session/".Length..], NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+        }
+        return sessions;
     }
 }
