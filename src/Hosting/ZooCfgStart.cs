@@ -70,6 +70,12 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         }
         if (file.ServerCount > 1)
             throw new OptionException($"{source} has the data of an ensemble. Run 'coordination migrate import' first");
+        if (new ZooKeeperLock(source, file.DataLogDir).IsRecorded)
+        {
+            throw new OptionException(
+                $"a switch in place has locked {source}, so it can lack later writes. Set {KnownOptions.ReplaceZooKeeper} true, "
+                + "or name the data folder of that switch");
+        }
         ExpectStopped(zooCfg);
         var folder = ServerFolder.Open(source, file.DataLogDir ?? source);
         await Task.Run(() => ImportAsync(folder, cancellationToken), cancellationToken);

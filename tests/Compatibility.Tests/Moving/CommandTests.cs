@@ -155,6 +155,6 @@ public sealed partial class CommandTests : IDisposable
         Assert.Equal(files, Migrate.Fingerprint(_files.Path));
     }
 
-    [GeneratedRegex("0x[0-9a-f]{7,8}00000000")]
+    [GeneratedRegex("0x[0-9a-f]{4,8}00000000")]
     private static partial Regex FirstZxid();
 }

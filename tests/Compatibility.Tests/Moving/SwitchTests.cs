@@ -189,6 +189,9 @@ public sealed class SwitchTests
         Assert.NotEqual(0, await server.WaitForExitAsync(Wait.Timeout));
         Assert.Contains("invalid magic number", server.Output);
         Directory.Delete(FolderOf(server), recursive: true);
+        server.LaunchSiloInPlace("--replace-zookeeper", "false", "--data-dir", FolderOf(server));
+        Assert.Equal(1, await server.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains("Set --replace-zookeeper true", server.Output);
         server.LaunchSiloInPlace();
         Assert.Equal(1, await server.WaitForExitAsync(Wait.Timeout));
         Assert.Contains("run 'coordination migrate import'", server.Output);

@@ -1,4 +1,5 @@
 using Coordination.Migration.Files;
+using Coordination.Migration.Switching;
 using Coordination.Storage;
 
 namespace Coordination.Hosting.Options.Images;
@@ -39,8 +40,7 @@ internal static class ReplacedFolder
             : folder;
     }
 
-    private static bool IsLocked(string dataDir) =>
-        File.Exists(Path.Join(dataDir, ServerFolder.VersionFolder, "coordination-switch"));
+    private static bool IsLocked(string dataDir) => new ZooKeeperLock(dataDir, dataLogDir: null).IsRecorded;
 
     // A repair can leave only the member's file. A start on a folder of another user fails, which is better than an empty tree.
     private static bool HasSiloData(string folder) =>

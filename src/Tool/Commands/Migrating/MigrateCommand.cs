@@ -8,6 +8,7 @@ internal static class MigrateCommand
     public static Command Create() => new("migrate", "Replace Apache ZooKeeper by silos, with all data and sessions, or go back.")
     {
         MigrateCheckCommand.Create(),
+        MigrateConfigCommand.Create(),
         MigrateImportCommand.Create(),
         MigrateFollowCommand.Create(),
         MigrateVerifyCommand.Create(),
