@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|verify|copy|migration
+# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|verify|copy|migration|switch
 # backup and verify take the absolute path of a data folder, which they fill if it is missing, and keep for the next run.
 # The variable ZNODES replaces the size of the tree.
 set -euo pipefail
@@ -42,6 +42,11 @@ start_large_silo() { # FOLDER
 start_zookeeper() { # NUMBER [OPTIONS]
   tests/Testing/zookeeper.sh --client-port "2281$1" --data-dir "$work/zookeeper$1" "${@:2}" >/dev/null 2>&1 &
   servers+=($!)
+}
+replace_zookeeper() { # NUMBER
+  stop "${servers[$1 - 1]}"
+  "$tool" serve --zoo-cfg "$work/zookeeper$1/zoo.cfg" --replace-zookeeper true --silo-port "2292$1" --gateway-port 0 \
+    >>"$work/silo.log" 2>&1 &
 }
 
 case ${1:-} in
@@ -100,5 +105,19 @@ migration)
     measure export migrate export "$work/back" --data-dir "$work/imported"
   done
   ;;
-*) echo "usage: bench/tool.sh start|backup [FOLDER]|verify [FOLDER]|copy|migration" >&2 && exit 2 ;;
+switch)
+  servers=()
+  for id in 1 2 3; do
+    start_zookeeper $id --server-id $id --ensemble "$(printf 'server.%s=127.0.0.1:2388%s:2389%s\n' 1 1 1 2 2 2 3 3 3)"
+  done
+  connect $zookeeper && fill $zookeeper "${ZNODES:-100000}"
+  replace_zookeeper 1
+  for _ in $(seq 600); do grep -q 'the switch needs' "$work/silo.log" && break || sleep 0.1; done
+  connect 127.0.0.1:22812
+  began=$EPOCHREALTIME
+  replace_zookeeper 2
+  connect 127.0.0.1:22811,127.0.0.1:22812
+  since "stop of the second server until the first session" "$began"
+  ;;
+*) echo "usage: bench/tool.sh start|backup [FOLDER]|verify [FOLDER]|copy|migration|switch" >&2 && exit 2 ;;
 esac
