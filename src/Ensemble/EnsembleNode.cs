@@ -23,9 +23,6 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 {
     public const int TicksPerCheck = 10;
 
-    private const string ManualRepair =
-        "If they serve clients with an earlier version, move the folder aside and run 'coordination ensemble replace'";
-
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
 
@@ -132,7 +129,10 @@ internal sealed class EnsembleNode : IPeers, IAsyncDisposable
 
     /// <inheritdoc cref="Member.Obstacle"/>
     public string? Obstacle => _gate.Read(static member => member.Obstacle)
-        ?? (Health.Cause is { } cause ? $"it needs the data of the other servers: {cause}. {ManualRepair}" : null)
+        ?? (Health.Cause is { } cause
+            ? $"it needs the data of the other servers: {cause}. If they serve clients with an earlier version, move the folder "
+                + $"aside and run 'coordination ensemble replace {_options.Self.Id}'"
+            : null)
         ?? (_gate.Read(static member => member.Flushes.State) == DiskState.Stalled ? "its disk does not complete a flush" : null);
 
     /// <inheritdoc cref="Member.Conflict"/>

@@ -148,8 +148,8 @@ internal sealed class MemberGate(MemberClock clock) : IPeerListener, IPeerScreen
         return true;
     }
 
-    private static DataFolderException Contradiction(Exception failure) => new(
+    private DataFolderException Contradiction(Exception failure) => new(
         $"the data folder contradicts the ensemble: {failure.Message}. If it is an earlier copy, empty it and run "
-        + "'coordination ensemble replace'",
+        + $"'coordination ensemble replace {_member.Id.Server}'",
         failure);
 }

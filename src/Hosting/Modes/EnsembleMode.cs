@@ -162,7 +162,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     {
         LogCorruptException damage when _node?.HasPeers ?? HasMemberFile => new DataFolderException(
             $"{damage.Message}. If a restart does not help while the other servers serve clients, move the data folder aside and "
-            + "run 'coordination ensemble replace'",
+            + $"run 'coordination ensemble replace {KnownOptions.ServerId.Text(Options.Values)}'",
             damage),
         var other => other,
     };
