@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
@@ -146,6 +147,44 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
         await silo.StartAgainAsync();
         Assert.DoesNotContain("damaged", silo.Output);
         output.WriteLine(await load.VerifyAsync());
+    }
+
+    [Fact]
+    public async Task Leader_of_the_second_release_replaces_a_damaged_or_lost_folder_as_advised()
+    {
+        const string Damaged = "If they serve clients with an earlier version", Lost = "A leader of an earlier version needs";
+        var released = (await ReleasedVersion.SecondAsync()).Silo;
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
+        var silo = ensemble.Silos[2];
+        await ensemble.CreateAsync(0, "/kept");
+        await silo.KillAsync();
+        silo.Version = SiloVersion.Current;
+        await silo.StartAgainAsync();
+        await silo.KillAsync();
+        File.WriteAllText(Path.Combine(silo.DataDirectory, "checkpoint.db"), "no database");
+        var http = new IPEndPoint(IPAddress.Loopback, FreePort.Take());
+        silo.Version = SiloVersion.Current.With("--http-port", $"{http.Port}");
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync("Answering only health checks");
+        string message = "";
+        await Wait.UntilAsync(
+            async () => (message = await HealthPages.GetAsync(http, "/healthz/ready")).Contains(Damaged), () => message);
+
+        await silo.KillAsync();
+        Directory.Move(silo.DataDirectory, ensemble.PathOf("aside"));
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync("had another data folder");
+        await ensemble.ReplaceAsAdvisedAsync(0, message, Damaged);
+        Assert.Contains("kept", await silo.ListAsync());
+
+        await silo.KillAsync();
+        Directory.Delete(silo.DataDirectory, recursive: true);
+        silo.Version = SiloVersion.Current.With("--auto-replace", "true");
+        silo.LaunchAgain();
+        await silo.ExpectOutputAsync(Lost);
+
+        await ensemble.ReplaceAsAdvisedAsync(0, silo.Output, Lost);
+        Assert.Contains("kept", await silo.ListAsync());
     }
 
     [Fact]

@@ -84,6 +84,39 @@ public sealed class JobAdviceTests(Servers servers) : JobTest(servers)
         Task CommandAsync() => marks ? job.MarkSucceededAsync(At("01:00")) : job.RunAgainAsync(At("01:00"));
     }
 
+    [Fact]
+    public async Task Tick_in_too_many_ranges_is_marked_after_the_cancellation_of_all()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        Clock.Set("05:30");
+        await (await StartAsync(client, Named("a"), schedule: JobSchedule.Every(TimeSpan.FromHours(1)))).DisposeAsync();
+        var job = new DistributedJobController(client, JobPath);
+        for (int day = 1; day <= JobControl.MaxEntries; day++)
+            await job.FillAsync(At("00:00").AddDays(-day), At("05:00"));
+        await AdvisesAsync("to divide a range; cancel all", job.MarkSucceededAsync(At("03:00"), At("04:00")));
+
+        await job.CancelAsync();
+
+        await job.MarkSucceededAsync(At("03:00"), At("04:00"));
+        Assert.Contains(new JobPeriod(At("03:00"), At("04:00"), TickState.Succeeded), (await job.GetStatusAsync()).Periods);
+    }
+
+    [Fact]
+    public async Task Job_whose_path_has_other_data_runs_at_another()
+    {
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        string taken = NewPath();
+        await client.CreateAsync(taken, "other data");
+        var job = new DistributedJob(client, taken, Hourly, Named("a"));
+        var failure = await Assert.ThrowsAsync<InvalidDataException>(() => job.RunAsync(BlockAsync, default).WaitAsync(Soon));
+        Assert.EndsWith("use another path", failure.Message);
+
+        await using var running = await StartAsync(client, Named("a"));
+
+        Clock.Set("01:00");
+        await ExpectAsync(client, "01:00 Succeeded");
+    }
+
     private static async Task AdvisesAsync(string advice, Task command) =>
         Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => command)).Message);
 }

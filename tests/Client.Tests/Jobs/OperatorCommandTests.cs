@@ -54,6 +54,32 @@ public sealed class OperatorCommandTests
         Assert.Equal(At("02:00"), Assert.Single(tool.Plan(rerun)["/report"]).First);
     }
 
+    // One tick has replaced 400 others, each of which has 250 dependents.
+    [Fact]
+    public void Jobs_with_too_many_dependent_runs_are_filled()
+    {
+        var (tick, last) = (At("01:00"), At("01:00").AddHours(400));
+        var state = new JobState("job", "hourly", last, last.AddHours(1), [], SuccessOf(last));
+        var replaced = Enumerable.Range(1, 400).Select(hour => tick.AddHours(hour))
+            .Select(from => new TickRange(from, from.AddHours(1), TickState.Skipped, Replacement: new Replacement(tick, from)));
+        OperatorCommands[] jobs =
+        [
+            Job("/extract", [new TickRange(tick, At("02:00"), TickState.Succeeded), .. replaced]),
+            .. Enumerable.Range(0, 250).Select(i => Job($"/report{i}", [new TickRange(tick, state.Frontier, TickState.Succeeded)])),
+        ];
+        var dependents = jobs[1..].ToLookup(static _ => "/extract", static job => job.Path);
+        var runs = new DependentRuns(jobs, dependents, static _ => JobSchedule.Every(TimeSpan.FromHours(1)));
+        var failure = Assert.Throws<InvalidOperationException>(() => runs.Plan(jobs[0].RerunOf(tick)));
+        Assert.EndsWith("too many runs depend on this tick; fill each job", failure.Message);
+
+        var filled = jobs.Select(job => Assert.Single(job.Request(job.RangeOf(tick, last)).Control.Requests));
+
+        Assert.All(filled, request => Assert.Equal((tick, last), (request.First, request.Last)));
+
+        OperatorCommands Job(string path, TickRange[] ranges) =>
+            new(path, new JobSnapshot(state, default, null, []) { Record = TickRecord.Empty with { Ranges = ranges } }, []);
+    }
+
     [Fact]
     public void Ticks_of_one_second_are_chosen_by_their_milliseconds()
     {

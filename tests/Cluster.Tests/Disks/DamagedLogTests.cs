@@ -50,6 +50,8 @@ public sealed partial class DamagedLogTests : IDisposable
         // The result is the same on the next start.
         server.LaunchAgain();
         Assert.Equal(exitCode, await server.WaitForExitAsync(s_stopTimeout));
+
+        await SaveAsAdvisedAsync(server.Output);
     }
 
     public void Dispose()
@@ -61,6 +63,9 @@ public sealed partial class DamagedLogTests : IDisposable
     // The message names the log and the damage.
     [GeneratedRegex(@"(?i)\blog\b.*(corrupt|damage|checksum|torn)|(corrupt|damage|checksum|torn).*\blog\b")]
     private static partial Regex DamageMessage();
+
+    [GeneratedRegex("'coordination (backup .*?)' saves what is intact")]
+    private static partial Regex Advice();
 
     private static void CopyCheckpoint(TemporaryDirectory from, TemporaryDirectory to)
     {
@@ -79,10 +84,26 @@ public sealed partial class DamagedLogTests : IDisposable
         await client.CloseSessionAsync();
     }
 
-    private async Task VerifyAsync(SiloProcess server)
+    private async Task SaveAsAdvisedAsync(string output)
+    {
+        using var files = new TemporaryDirectory();
+        var (backup, restored) = (files.Combine("backup"), files.Combine("restored"));
+        Assert.Matches(Advice(), output);
+        string[] advised = Advice().Match(output).Groups[1].Value.Split(' ');
+        string[] save = [.. advised.Select(word => word switch { "FILE" => backup, "DIR" => _data.Path, _ => word })];
+        foreach (string[] command in (string[][])[save, ["restore", backup, "--data-dir", restored]])
+        {
+            var run = await ToolRun.RunAsync(servers: "", command);
+            Assert.True(run.ExitCode == 0, run.Error);
+        }
+        await using var server = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = restored });
+        await VerifyAsync(server, Znodes / 2);
+    }
+
+    private async Task VerifyAsync(SiloProcess server, int count = Znodes)
     {
         await using var client = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint);
-        for (int i = 0; i < Znodes; i++)
+        for (int i = 0; i < count; i++)
             Assert.Equal(_values[i], (await client.GetDataAsync($"/znode-{i}")).Value.Data);
         await client.CloseSessionAsync();
     }

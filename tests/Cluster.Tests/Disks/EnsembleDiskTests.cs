@@ -1,6 +1,8 @@
+using Coordination.Cluster.Tests.Ensembles;
+
 namespace Coordination.Cluster.Tests.Disks;
 
-/// <summary>The disk of an ensemble's leader fails.</summary>
+/// <summary>The disk of a server in an ensemble fails.</summary>
 [Trait("Length", "long")]
 public sealed class EnsembleDiskTests
 {
@@ -14,6 +16,34 @@ public sealed class EnsembleDiskTests
     [Trait("Part", "disks")]
     public Task Leader_with_references_exits_and_the_others_continue() =>
         RunAsync(hasReferences: true, "cannot flush|disk I/O error");
+
+    [SiloFact(Timeout = 240_000)]
+    public async Task Server_whose_log_keeps_failing_is_replaced_as_advised()
+    {
+        using var disk = new FaultInjection();
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with
+        {
+            Environment = silo => silo == 2 ? disk.Environment : new Dictionary<string, string>(),
+        });
+        var failing = ensemble.Silos[2];
+        await ensemble.OperateAsync(0, 0, "transfer", "1");
+        disk.FailFlushes();
+        await ensemble.CreateAsync(0, "/kept");
+        Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
+        string message = failing.StandardError;
+        failing.LaunchAgain();
+        Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
+
+        Directory.Move(failing.DataDirectory, ensemble.PathOf("aside"));
+        // The new files have other sectors.
+        disk.Heal();
+        failing.LaunchAgain();
+        await failing.ExpectOutputAsync("had another data folder");
+        await ensemble.ReplaceAsAdvisedAsync(0, message, "If a restart does not help");
+
+        Assert.Contains("kept", await failing.ListAsync());
+        await ensemble.HealthyRolesAsync(0);
+    }
 
     private static async Task RunAsync(bool hasReferences, string flushError)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
@@ -21,6 +22,14 @@ internal static class EnsembleChecks
         var result = await RunToolAsync(["ensemble", .. arguments, "--servers", ensemble.Silos[silo].HostAndPort]);
         Assert.True(result.ExitCode == exitCode, $"{result}{ensemble.Output}");
         return result.Output;
+    }
+
+    /// <summary>Runs the <c>coordination ensemble replace</c> that follows a text in the output of a server, with a silo.</summary>
+    public static Task ReplaceAsAdvisedAsync(this EnsembleCluster ensemble, int silo, string output, string text)
+    {
+        var advice = Regex.Match(output, $"{Regex.Escape(text)}.*?'coordination ensemble (replace.*?)'");
+        Assert.True(advice.Success, output);
+        return ensemble.OperateAsync(silo, 0, advice.Groups[1].Value.Split(' '));
     }
 
     /// <summary>Waits until the status has no problems, and returns the roles by server id.</summary>

@@ -114,8 +114,7 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         run.AwaitCatchUp();
         Expect(run.Servers[0].Reports(Objection.UnnamedAddress), "report: the copy is not reported");
         copy.Crash(closesConnections: true);
-        run.Pass(45_000);
-        Expect(!run.Servers[0].Reports(Objection.UnnamedAddress), "report: a stopped copy is still reported");
+        run.ExpectEndOf(Objection.UnnamedAddress);
     }
 
     // The new server has not moved, and its folder is unknown to the original, whose addresses it finds in the stored list.
@@ -129,6 +128,8 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         run.Pass(3_000);
         run.AwaitCatchUp();
         Expect(run.Servers[1].Reports(Objection.OtherHistory), "report: the fork is not reported");
+        copy.StopAll();
+        run.ExpectEndOf(Objection.OtherHistory);
     }
 
     private static void AddFourth(RepairRun run)
@@ -324,6 +325,9 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         run.Pass(5_000);
         successor.AwaitWrites();
         Expect(successor.Servers[0].Reports(Objection.Predecessor), "report: the old servers are not reported");
+        run.Servers[1].LoseDisk();
+        run.Servers[2].LoseDisk();
+        successor.ExpectEndOf(Objection.Predecessor);
     }
 
     // No server founds an ensemble while a member calls it.
@@ -345,6 +349,8 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         run.Until(() => run.Servers[1].Reports(Objection.Successor), "the successor is not reported");
         run.AwaitWrites();
         successor.AwaitWrites();
+        successor.StopAll();
+        run.ExpectEndOf(Objection.Successor);
     }
 
     private static void RecoveredCopyCalls(RepairRun run)

@@ -1,5 +1,7 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Ensemble;
+using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
@@ -20,7 +22,7 @@ public sealed class RepairTests(ITestOutputHelper output)
         NeededVoterHasDamagedLog, TwoOfFiveLogsAreDestroyed, VolumeIsLost, SecondProcessHasTheId, OldCopyStartsAfterElection,
         AllStartWithOldCopy, OldCopyHasElectedALeader, DiskHangsBesideDamagedLog, OneFolderIsBrieflyUnreadable,
         OneFolderStaysUnreadable, MajorityIsBrieflyUnreadable, MajorityIsLongUnreadable, AllStartWithoutFiles,
-        MajorityStartsWithoutFiles, NeededVoterStartsWithoutFiles, FilesNeverReturn, OutdatedFilesReturn,
+        MajorityStartsWithoutFiles, NeededVoterStartsWithoutFiles, FilesNeverReturn, OutdatedFilesReturn, TermHasTwoLeaders,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];
@@ -135,6 +137,19 @@ public sealed class RepairTests(ITestOutputHelper output)
         run.Network.Heal();
         run.Until(() => founder.Member!.IsRemoved, "the second ensemble continues to serve");
         run.AwaitWrites();
+        run.ReplaceAsAdvised(founder, founder.Member!.Conflict!);
+    }
+
+    // As if an undetected copy had voted twice. Simulated servers have no gate, so this member gets one for the message.
+    private static void TermHasTwoLeaders(RepairRun run)
+    {
+        var servers = run.Start(3);
+        var member = servers[1].Member!;
+        var gate = new MemberGate(new MemberClock(TimeSpan.FromSeconds(1), new ManualTimeProvider()));
+        gate.Open(member, static () => { });
+        gate.Deliver([new HeartbeatRequest(new Header(servers[2].Id, member.Id, member.Node.Term), Commit: 0, Read: 0)]);
+        Expect(gate.Stopped.IsCompleted, "report: the member follows two leaders");
+        run.ReplaceAsAdvised(servers[1], gate.Stopped.Result.Message);
     }
 
     // As after 'recover', which continues with a much later epoch.

@@ -21,6 +21,31 @@ internal static class CopySteps
     public static bool Reports(this SimulatedServer server, Objection objection) =>
         server.Member!.Screen.Strangers.Recent.Any(stranger => stranger.Objection == objection);
 
+    /// <summary>Checks that the reports of stopped strangers expire, and that the ensemble writes.</summary>
+    public static void ExpectEndOf(this RepairRun run, Objection objection)
+    {
+        run.Pass(45_000);
+        RepairRun.Expect(
+            !run.Servers.Any(server => server.Member is not null && server.Reports(objection)),
+            "report: a stopped server is still reported");
+        run.AwaitWrites();
+    }
+
+    /// <summary>Gives a server an empty folder, and runs the <c>ensemble replace</c> of a message.</summary>
+    public static void ReplaceAsAdvised(this RepairRun run, SimulatedServer server, string advice)
+    {
+        var command = Regex.Match(advice, @"run 'coordination ensemble replace (\d+)'");
+        RepairRun.Expect(command.Success, $"report: wrong advice: {advice}");
+        server.LoseDisk();
+        server.IsUnchecked = false;
+        server.Start();
+        run.AwaitObstacle(server, "had another data folder");
+        run.Pass(2_000);
+        int id = int.Parse(command.Groups[1].Value);
+        run.Execute(new Command(CommandKind.Replace) { ServerId = id, Folder = run.World.Checker.State!.Find(id)!.Folder });
+        run.AwaitHealth();
+    }
+
     /// <summary>Takes snapshots of all disks, for servers that are not started yet.</summary>
     public static RepairRun Copy(this RepairRun run, string options)
     {
