@@ -15,5 +15,5 @@ internal sealed class MembershipChecks(ClusterView cluster, TimeProvider time, M
         Causes.VanishedSilo, $"Silo {silo.Number} at {silo.Address} has vanished without leaving.",
         $"Its last heartbeat was {Duration(time.GetElapsedTime(silo.LastHeartbeat))} ago, and it was declared dead. "
         + $"{cluster.Present.Count} of {silo.ClusterSize} silos remain.",
-        $"Check its process, its machine and its network. {mode.HowToStart}"));
+        $"Check its process, its machine and its network. {mode.HowToStart(silo.Number)}"));
 }

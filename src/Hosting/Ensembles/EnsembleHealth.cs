@@ -38,8 +38,8 @@ internal sealed class EnsembleHealth(
 
     public override long? Elections => store.Status.Elections.Count;
 
-    public override string HowToStart =>
-        "Start it, or read its log if it runs. If its data folder is lost, run coordination ensemble replace.";
+    public override string HowToStart(int silo) =>
+        $"Start it, or read its log if it runs. If its data folder is lost, run coordination ensemble replace {silo}.";
 
     /// <summary>A server that was removed from its ensemble is no longer expected.</summary>
     public override bool IsExpected(int silo) => FindAbsent().Any(member => member.Id == silo);
@@ -101,7 +101,7 @@ internal sealed class EnsembleHealth(
         {
             yield return Finding.Warning(
                 Causes.MissingServer, $"Server {member.Id} at {member.PeerAddress} does not serve clients.",
-                "It is a member of the ensemble, but its silo is not registered.", HowToStart);
+                "It is a member of the ensemble, but its silo is not registered.", HowToStart(member.Id));
         }
         if (Trends.FindFrequentElections(history) is var (count, within))
         {

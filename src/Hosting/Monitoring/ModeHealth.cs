@@ -27,7 +27,7 @@ internal class ModeHealth(CommitMetrics commits)
     public virtual long? Elections => null;
 
     /// <summary>What the operator should do about a silo that has vanished.</summary>
-    public virtual string HowToStart => "Start it, or another silo.";
+    public virtual string HowToStart(int silo) => "Start it, or another silo.";
 
     public virtual bool IsExpected(int silo) => true;
 
