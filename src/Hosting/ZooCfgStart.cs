@@ -1,4 +1,7 @@
+using System.Net;
 using System.Net.NetworkInformation;
+using System.Text;
+using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
@@ -19,11 +22,19 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     public static void ExpectStopped(ZooCfgOptions zooCfg)
     {
         var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
-        if (listeners.FirstOrDefault(listener => zooCfg.ClientPorts.Contains($"{listener.Port}")) is { } used)
+        if (listeners.FirstOrDefault(listener => Uses(listener, KnownOptions.ClientPort, KnownOptions.ClientAddress)
+            || Uses(listener, KnownOptions.SecureClientPort, KnownOptions.SecureClientAddress)) is { } used)
         {
             throw new OptionException(
                 $"{zooCfg.File.DataDir} is not imported, because its server seems to listen on {used}. Stop it first");
         }
+
+        // Another server of the ensemble can have the same port at another address of this machine.
+        bool Uses(IPEndPoint listener, Option port, Option address) => zooCfg[port] == $"{listener.Port}"
+            && !(IPAddress.TryParse(zooCfg[address], out var own) && !IsWildcard(own) && !IsWildcard(listener.Address)
+                && !own.MapToIPv6().Equals(listener.Address.MapToIPv6()));
+
+        static bool IsWildcard(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
     }
 
     public static void ReportImport(ServerImport import, string source, long lastZxid, Action<string> report)
@@ -37,8 +48,11 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     public void ExpectOwnFolder()
     {
         var file = zooCfg.File;
-        if (target.Folder is { } own && file.DataDir is { } source && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
+        if (target.Folder is { } own && file.DataDir is { } source
+            && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
+        {
             throw new OptionException($"{own} is ZooKeeper's folder in {file.Path}. Set --data-dir to another one");
+        }
     }
 
     /// <summary>Imports the data of a single server, if the silo has none. Otherwise checks that its data is current.</summary>
@@ -91,7 +105,9 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     // A waiting silo passes the probes, so the update would go on to the next server, and end the service.
     private async Task ExpectNoRollingUpdateAsync(CancellationToken cancellationToken)
     {
-        if (options[KnownOptions.ZooCfgAcceptData] || await RunningZooKeeper.FindAsync(zooCfg.File, cancellationToken) is not { } peer)
+        if (options[KnownOptions.ZooCfgAcceptData])
+            return;
+        if (await RunningZooKeeper.FindAsync(zooCfg.File, cancellationToken) is not { } peer)
             return;
         throw new OptionException(
             $"ZooKeeper still runs at {peer}, and a silo cannot join its ensemble. To replace the servers one at a time, set "
@@ -101,11 +117,15 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     private async Task CheckCopyAsync(string source, string logs, CancellationToken cancellationToken)
     {
         ImportedCopy copy;
+        SwitchOrigin? origin;
         long? later;
         try
         {
             await using var store = await target.OpenAsync(cancellationToken);
             copy = await ImportedCopy.ReadAsync(store, cancellationToken);
+            origin = store is DataFolder folder && folder.SqliteLog.ReadRaft()?.Ensemble is { Length: > 0 } ensemble
+                ? EnsembleJson.Decode<EnsembleState>(Encoding.UTF8.GetBytes(ensemble)).Origin
+                : null;
         }
         catch (Exception e) when (target.ReceivesDataFromPeers
             && (e is LogCorruptException || DiskDamage.IsCauseOf(e) || DiskDamage.IsReadError(e)))
@@ -135,12 +155,27 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
             report($"warning: cannot check whether {source} has writes that the silo lacks: {e.Message}");
             return;
         }
-        if (later is not null)
+        if (later is { } zxid && origin is not null)
+        {
+            CheckLateFolder(source, new SwitchState(SwitchStage.Used, Voters: "") { Zxid = zxid, Origin = origin });
+        }
+        else if (later is not null)
         {
             throw new OptionException(
                 $"{source} has writes up to zxid 0x{later:x} that the silo's data lacks. To serve them, stop ZooKeeper, and "
                 + $"{target.Remedy}. {Confirm}");
         }
+    }
+
+    // A server can join after a switch in place without locking its folder, as when a volume of ZooKeeper was not mounted. The
+    // silos have accepted writes since, so importing again would lose them.
+    private static void CheckLateFolder(string source, SwitchState folder)
+    {
+        if (!new SwitchRules().HasOutlivedSwitch(folder))
+            return;
+        throw new OptionException(
+            $"ZooKeeper has written up to zxid 0x{folder.Zxid:x} in {source} after silos had replaced it. If you have gone back to "
+            + $"ZooKeeper by an export, move the silo's data folder aside. Otherwise keep that folder. {Confirm}");
     }
 
     private async Task ImportAsync(ServerFolder source, CancellationToken cancellationToken)

@@ -125,8 +125,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         var servers = raft.Options.Servers.Select(server => IsPresent(server) ? AsFounded(server) : rules.ListAbsent(server));
         return [.. servers.OrderBy(static server => server.Id)];
 
-        bool IsPresent(EnsembleServer server) =>
-            server.Id == raft.Id.Server || _responses.GetValueOrDefault(server.Id)?.Report.Participants == raft.Options.Participants;
+        bool IsPresent(EnsembleServer server) => server.Id == raft.Id.Server
+            || _responses.GetValueOrDefault(server.Id)?.Report.Participants == raft.Options.Participants;
     }
 
     private EnsembleServer AsFounded(EnsembleServer server)

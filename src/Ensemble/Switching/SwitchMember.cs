@@ -108,8 +108,9 @@ internal sealed class SwitchMember(
             SwitchStage.Locked => "To go back, stop this silo, run 'coordination migrate unlock', and start ZooKeeper",
             _ => $"If one of them is lost for good, see {Manual}",
         };
-        return $"the switch needs the folders of {(_voters.Length / 2) + 1} of ZooKeeper's {_voters.Length} voters. Replace the "
-            + $"next of the servers {string.Join(", ", others)}.{unusable} {rollback}";
+        return $"the switch needs the folders of {(_voters.Length / 2) + 1} of ZooKeeper's {_voters.Length} voters, but lacks "
+            + $"those of the servers {string.Join(", ", others)}. Replace the next one. If one is a silo already, read the "
+            + $"warnings about its connection.{unusable} {rollback}";
     }
 
     private string? FindObjection()

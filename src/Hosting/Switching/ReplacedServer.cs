@@ -92,7 +92,8 @@ internal sealed class ReplacedServer : IDisposable
         if (State.Voters != Voters)
         {
             throw new OptionException(
-                $"{DataDir} was locked with the voters {State.Voters}, but {_zooCfg.File.Path} now lists {Voters}. Restore the list");
+                $"{DataDir} was locked with the voters {State.Voters}, but {_zooCfg.File.Path} now lists {Voters}. "
+                + "Restore the list");
         }
         if (_survey is { } survey)
             ExpectRoom((CopiesOfImport * survey.Bytes) + MinRoom);

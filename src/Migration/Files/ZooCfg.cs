@@ -22,7 +22,8 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     public IEnumerable<string> ServerLines => Servers.Select(static server =>
         $"{server.Key}={string.Join(';', server.Value.Split(';').Select(static part => part.Split('|')[0].Trim()))}");
 
-    /// <summary>The server's id, without leading zeros: usually the first line of the file <c>myid</c>. Null if it has none.</summary>
+    /// <summary>The server's id, without leading zeros: usually the first line of the file <c>myid</c>. Null if it has
+    /// none.</summary>
     public string? MyId => (ForcedId ?? ReadMyId() ?? DefaultId) is { } id ? Normalize(id) : null;
 
     /// <summary>The id that a container writes to <c>myid</c> at each start.</summary>
@@ -34,7 +35,8 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     /// <summary>The settings that ZooKeeper ignores in a file, but that are flags of its JVM here.</summary>
     public IReadOnlyList<string> JvmProperties { get; init; } = [];
 
-    /// <summary>The users for which a container writes a JAAS file, as lines <c>user:password</c>; null if it writes none.</summary>
+    /// <summary>The users for which a container writes a JAAS file, as lines <c>user:password</c>; null if it writes
+    /// none.</summary>
     public string? SaslUsers { get; init; }
 
     private IEnumerable<KeyValuePair<string, string>> Servers =>

@@ -23,7 +23,9 @@ internal static class FolderAccess
             : FindOwner(folder) is { } owner
                 ? $"run the silo as the user {owner}, who owns it, for example with 'user: \"{owner}\"' in a Compose file"
             : "run the silo as the user who owns it";
-        throw new IOException($"cannot write to {folder}: {Marshal.GetPInvokeErrorMessage(error)}. To replace ZooKeeper, {remedy}");
+        throw new IOException(
+            $"cannot write to {folder}: {Marshal.GetPInvokeErrorMessage(error)}. To replace ZooKeeper, {remedy}"
+            + (error == AccessDenied ? ". Or give the folder to this user with 'chown -R'" : ""));
     }
 
     // Unlike stat, statx has the same layout on all processors.

@@ -99,6 +99,8 @@ internal sealed partial class ZooKeeperLock(string dataDir, string? dataLogDir)
     {
         if (!Directory.Exists(Folder))
             throw new IOException($"{dataDir} is not a dataDir of ZooKeeper: it contains no folder {ServerFolder.VersionFolder}");
+        if (!IsRecorded && !File.Exists(EpochFile) && !Directory.EnumerateFiles(Folder, "snapshot.*").Any())
+            throw new IOException($"{dataDir} has no snapshot. Name ZooKeeper's dataDir, and its dataLogDir with --data-log-dir");
         if (!IsRecorded)
             return IsLock(EpochFile) || IsLock(LogFile) ? throw new IOException($"{RecordFile} is missing") : false;
         if (FolderLock.IsTaken(Folder))

@@ -19,7 +19,7 @@ internal sealed record ZooKeeperSurvey(long Zxid, long Bytes, string? Problem)
     public static ZooKeeperSurvey Read(ZooCfg file, bool acceptsData, CancellationToken cancellationToken)
     {
         string source = file.DataDir!;
-        if (!ServerFolder.HasData(source))
+        if (!ServerFolder.HasData(source) && !ServerFolder.HasData(file.DataLogDir ?? source))
             return Failed($"the dataDir {source} {(Directory.Exists(source) ? "has no data of ZooKeeper" : "does not exist")}");
         try
         {

@@ -53,7 +53,8 @@ public sealed partial class CommandTests : IDisposable
             """);
         Assert.DoesNotContain("MARK", run.Text + run.Error);
         Assert.Matches(@"(?s)\nsyncLimit=2\n.*\nmaxCnxns=7\n1\ndataLogDir: .*\ncontainer 4\ndataLogDir: .*\nfile 4\n$", run.Text);
-        Assert.Contains($"The snapshots are in {_files.Path}, and the transaction logs are in {_folder.Combine("logs")}.", run.Error);
+        Assert.Contains(
+            $"The snapshots are in {_files.Path}, and the transaction logs are in {_folder.Combine("logs")}.", run.Error);
     }
 
     [Fact]

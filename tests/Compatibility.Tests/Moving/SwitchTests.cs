@@ -1,7 +1,10 @@
+using System.Net;
+using System.Net.Sockets;
 using Coordination.Client;
 using Coordination.Compatibility.Tests.Moving.Clients;
 using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
+using Coordination.Migration.Files;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -168,6 +171,50 @@ public sealed class SwitchTests
     }
 
     [Fact]
+    public async Task Server_that_has_joined_without_its_volume_also_starts_with_it()
+    {
+        await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);
+        var leader = await ensemble.FindLeaderAsync();
+        SiloProcess[] followers = [.. ensemble.Servers.Where(server => server != leader)];
+        await CreateAsync(leader, "/before");
+        await using var client = await RawZooKeeperClient.ConnectAsync(leader.ClientEndPoint);
+        Array.ForEach(followers, static server => server.Pause());
+        long acknowledged = LastZxidOf(leader);
+        _ = client.CreateAsync("/unacknowledged", []).ContinueWith(static lost => lost.Exception, TaskScheduler.Default);
+        await Wait.UntilAsync(() => LastZxidOf(leader) > acknowledged);
+        await ensemble.KillAsync();
+        Array.ForEach(followers, static server => server.LaunchSiloInPlace());
+        await CreateAsync(followers[0], "/on-silos");
+        var status = await ToolRun.RunAsync(followers[0].HostAndPort, "ensemble", "status");
+        Assert.Contains("has not been replaced yet", status.Text + status.Error);
+
+        Directory.Move(VersionFolderOf(leader), VersionFolderOf(leader) + ".unmounted");
+        leader.LaunchSiloInPlace();
+        await ExpectZnodesAsync(leader, "/before", "/on-silos");
+        await leader.KillAsync();
+        Directory.Move(VersionFolderOf(leader) + ".unmounted", VersionFolderOf(leader));
+        leader.LaunchAgain();
+
+        await ExpectZnodesAsync(leader, "/before", "/on-silos");
+
+        static long LastZxidOf(SiloProcess server) => ServerFolder.Open(server.DataDirectory, null).ReadLastTransaction().Zxid;
+    }
+
+    [Fact]
+    public async Task Port_of_another_address_does_not_prevent_the_switch()
+    {
+        await using var server = await SiloProcess.StartAsync(ZooKeeper);
+        await CreateAsync(server, "/before");
+        await server.KillAsync();
+        using var neighbour = new TcpListener(IPAddress.Parse("127.0.0.2"), server.ClientEndPoint.Port);
+        neighbour.Start();
+
+        server.LaunchSiloInPlace();
+
+        await ExpectZnodesAsync(server, "/before");
+    }
+
+    [Fact]
     public async Task Standalone_server_is_locked_and_never_imported_again()
     {
         await using var server = await SiloProcess.StartAsync(ZooKeeper);
@@ -236,7 +283,7 @@ public sealed class SwitchTests
         {
             return await FourLetterWord.AskAsync(server.ClientEndPoint, "ruok", Wait.Timeout) == "imok";
         }
-        catch (Exception failure) when (failure is System.Net.Sockets.SocketException or IOException)
+        catch (Exception failure) when (failure is SocketException or IOException)
         {
             return false;
         }

@@ -96,6 +96,17 @@ public sealed class ZooKeeperLockTests : IDisposable
     }
 
     [Fact]
+    public void Logs_without_a_snapshot_count_but_are_no_dataDir()
+    {
+        string data = Directory.CreateDirectory(Path.Combine(_files.Path, "data", "version-2")).Parent!.FullName;
+        File.Delete(Directory.GetFiles(_files.VersionFolder, "snapshot.*").Single());
+        File.Delete(PathOf("acceptedEpoch"));
+
+        Assert.Null(Survey($"dataDir={data}\ndataLogDir={_files.Path}").Problem);
+        Assert.Contains("Name ZooKeeper's dataDir", Assert.Throws<IOException>(() => _lock.Unlock()).Message);
+    }
+
+    [Fact]
     public void Folder_does_not_count_during_a_reconfig_or_with_other_voters()
     {
         string pending = Path.Combine(_files.Path, "zoo.cfg.dynamic.next");

@@ -10,7 +10,7 @@ namespace Coordination.Simulation.Tests.Switching;
 internal sealed record SiloEnsemble(List<long> Data, SwitchOrigin? Origin, Dictionary<int, EnsembleServer> Servers)
 {
     public List<SwitchedServer> FindRunningVoters(IEnumerable<SwitchedServer> servers) =>
-        [.. servers.Where(server => server.Silo is not null && ReferenceEquals(server.Ensemble, this) && Servers[server.Id].IsVoter)];
+        [.. servers.Where(each => each.Silo is not null && ReferenceEquals(each.Ensemble, this) && Servers[each.Id].IsVoter)];
 
     public bool HasMajority(IEnumerable<SwitchedServer> servers) =>
         2 * FindRunningVoters(servers).Count > Servers.Values.Count(static server => server.IsVoter);

@@ -205,7 +205,9 @@ internal sealed class SwitchRun : IPeers
         server.Silo = start;
         if (start != SwitchStart.TakePart || server.Stage >= SwitchStage.Importing)
             return;
-        var state = server.Stage == SwitchStage.Waiting ? new(SwitchStage.Waiting, string.Join(", ", server.Voters)) : server.Record!;
+        var state = server.Stage == SwitchStage.Waiting
+            ? new SwitchState(SwitchStage.Waiting, string.Join(", ", server.Voters))
+            : server.Record!;
         server.Member = new SwitchMember(
             new MemberId(server.Id, server.Folder), [.. server.Voters.Select(LineOf)], "",
             _rules.ExtraSessionTime(SyncLimit, StepsPerZooKeeperTick), this, _rules, state);
@@ -289,7 +291,8 @@ internal sealed class SwitchRun : IPeers
 
     private void Join(SwitchedServer server, SiloEnsemble ensemble)
     {
-        if (server.Data != SiloData.None || (ensemble.Servers[server.Id].Folder != server.Folder && !ensemble.HasMajority(_servers)))
+        bool isAdmitted = ensemble.Servers[server.Id].Folder == server.Folder || ensemble.HasMajority(_servers);
+        if (server.Data != SiloData.None || !isAdmitted)
             return;
         Trace($"{server.Id} joins");
         ensemble.Servers[server.Id] = LineOf(server.Id) with { Folder = server.Folder, IsVoter = true };

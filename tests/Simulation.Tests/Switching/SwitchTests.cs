@@ -11,7 +11,8 @@ public sealed class SwitchTests(ITestOutputHelper output)
     private const int MaxSeedOfMutation = 3000;
 
     [Fact]
-    public void Switch_loses_no_write_and_leaves_one_service() => PlaySeeds(300, nameof(Switch_loses_no_write_and_leaves_one_service));
+    public void Switch_loses_no_write_and_leaves_one_service() =>
+        PlaySeeds(300, nameof(Switch_loses_no_write_and_leaves_one_service));
 
     [Fact]
     [Trait("Length", "long")]

@@ -59,6 +59,8 @@ internal sealed class EnsembleReport(CommandResult result)
     private string? ProblemOf(EnsembleServer server) => StateOf(server) switch
     {
         "awaited" => $"server {server.Id} has not joined yet: start it with an empty data folder, unless it runs already",
+        "down" when server.Folder == EnsembleServer.UnreplacedFolder =>
+            $"server {server.Id} has not been replaced yet: stop ZooKeeper there, and start a silo with --replace-zookeeper true",
         "down" when RemarkOf(server) is { } remark => $"server {server.Id} does not respond to the leader, and {remark}",
         "down" =>
             $"server {server.Id} does not respond. If its data folder is lost, run 'coordination ensemble replace {server.Id}'",
