@@ -102,6 +102,10 @@ public sealed class LogGrainTests
         // Longer than the pause between two terms.
         for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted;)
             await SetAsync(lone);
+        // This opens and closes a session on the lone writer.
+        await cluster.Silos[1 - writer].WaitUntilReadyAsync();
+        for (int i = 0; i < 100; i++)
+            await SetAsync(lone);
         Assert.All(cluster.Silos, static silo => Assert.Equal(TakesTurns, StateOf(silo)));
         Assert.Contains("only one silo has writes", await DiagnoseAsync(cluster));
 

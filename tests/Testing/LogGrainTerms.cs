@@ -32,8 +32,9 @@ public static class LogGrainTerms
         await Wait.UntilAsync(
             async () =>
             {
-                // A term begins after a write. This opens and closes a session, which leaves the tree unchanged.
-                await silos[0].WaitUntilReadyAsync();
+                // A term begins after writes of several silos. This opens and closes sessions, which leaves the tree unchanged.
+                foreach (var silo in silos)
+                    await silo.WaitUntilReadyAsync();
                 writer = WriterOf(silos);
                 return writer is not null;
             },

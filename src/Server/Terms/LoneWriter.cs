@@ -29,11 +29,14 @@ internal sealed class LoneWriter(CoordinationState state)
         _rows = Math.Min(_rows + 1, MinRows);
     }
 
-    // Such a row has the writes of one silo, but does not name it. A write without an open session counts as another silo's.
+    // Such a row has the writes of one silo, which only some entries name. Any other write without an open session counts as
+    // another silo's. A close does not count: its session is gone, and each client that left the lone writer would begin a term.
     private void ObserveTurn(BatchReader batch)
     {
-        if (batch.TryRead(out var entry) && entry.Change.Kind != EntryKind.Nothing)
-            ObserveWrite(state.Sessions.GetValueOrDefault(entry.Header.SessionId)?.Silo ?? Guid.Empty);
+        if (!batch.TryRead(out var entry) || entry.Change.Kind is EntryKind.Nothing or EntryKind.CloseSession)
+            return;
+        bool namesSilo = entry.Change.Kind is EntryKind.OpenSession or EntryKind.AttachSession or EntryKind.Epoch;
+        ObserveWrite(namesSilo ? entry.Change.Silo : state.Sessions.GetValueOrDefault(entry.Header.SessionId)?.Silo ?? Guid.Empty);
     }
 
     private void ObserveDecisions(DecisionReader decisions)
