@@ -1,7 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble;
-using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
