@@ -87,10 +87,6 @@ internal sealed class ServerFolder
         return Logs.Skip(first);
     }
 
-    /// <summary>The zxid of the last transaction.</summary>
-    /// <exception cref="DamagedFileException">The last log is damaged.</exception>
-    public long ReadLastZxid() => Math.Max(ReadLastTransaction().Zxid, Snapshots.Count > 0 ? Snapshots[0].Zxid : 0);
-
     /// <summary>The last transaction in the logs; default if there is none.</summary>
     /// <exception cref="DamagedFileException">The last log is damaged.</exception>
     public TransactionHeader ReadLastTransaction()

@@ -140,7 +140,7 @@ public sealed class DamageTests : IDisposable
             foreach (int value in ((int[])[0, content[offset] ^ 1, content[offset] ^ 0x80]).Except([content[offset]]))
             {
                 File.WriteAllBytes(path, [.. content[..offset], (byte)value, .. content[(offset + 1)..]]);
-                var failure = Record.Exception(() => ServerFolder.Open(_files.Path, null).ReadLastZxid());
+                var failure = Record.Exception(() => ServerFolder.Open(_files.Path, null).ReadLastTransaction());
                 Assert.True(failure is DamagedFileException damage && damage.Offset <= offset, $"{value} at {offset}: {failure}");
             }
         }

@@ -177,7 +177,7 @@ public sealed class EnsembleTests : IDisposable
         server.Create("/a");
         Write(_first, server, epoch: 1);
         File.WriteAllBytes(Path.Combine(_first.VersionFolder, $"log.{server.Zxid + 1:x}"), []);
-        Assert.Equal(server.Zxid, ServerFolder.Open(_first.Path, null).ReadLastZxid());
+        Assert.Equal(server.Zxid, ServerFolder.Open(_first.Path, null).ReadLastTransaction().Zxid);
     }
 
     [Fact]
