@@ -29,6 +29,8 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
     private readonly Lock _lock = new();
     private SwitchMember? _member;
     private PeerNetwork? _network;
+    // The step that is being stored. Locking reads the whole folder, and the connections must stay alive meanwhile.
+    private Task<SwitchState>? _storing;
     private volatile string? _obstacle;
 
     /// <inheritdoc cref="SwitchMember.Explain"/>
@@ -59,6 +61,9 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
         {
             await ending.CancelAsync();
             _network.Close();
+            // The caller releases what the step uses. A step that outlasts this wait ends like one that is killed, and is repeated.
+            if (_storing is Task step)
+                await step.WaitAsync(_closeTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await folder.CloseAsync(_closeTimeout);
         }
     }
@@ -86,8 +91,6 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
         SwitchMember member, PeerNetwork network, Func<SwitchState, SwitchState> store, CancellationToken cancellationToken)
     {
         var others = options.Servers.Where(server => server.Id != options.Self.Id && !server.IsWildcard).ToList();
-        // Locking reads the whole folder, and the connections must stay alive meanwhile.
-        Task<SwitchState>? storing = null;
         int ticksWithObstacle = 0;
         for (long ticks = 0; member.State.Stage < SwitchStage.Importing; ticks++)
         {
@@ -95,9 +98,9 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
             lock (_lock)
             {
                 member.Tick();
-                if (storing is null && member.Decide() is { } next)
-                    storing = Task.Run(() => store(next), CancellationToken.None);
-                obstacle = storing is null ? member.Explain() : "it locks and reads ZooKeeper's folder";
+                if (_storing is null && member.Decide() is { } next)
+                    _storing = Task.Run(() => store(next), CancellationToken.None);
+                obstacle = _storing is null ? member.Explain() : "it locks and reads ZooKeeper's folder";
             }
             bool dials = ticks < TicksOfFrequentDialling || ticks % TicksBetweenLaterDialling == 0;
             network.Check(others.Where(_ => dials).ToLookup(static server => server.Id));
@@ -107,11 +110,11 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
                 _log.Waiting(obstacle);
 
             var pause = Task.Delay(_tick, cancellationToken);
-            await await Task.WhenAny(storing ?? pause, pause);
-            if (storing is not { IsCompleted: true })
+            await await Task.WhenAny(_storing ?? pause, pause);
+            if (_storing is not { IsCompleted: true })
                 continue;
-            var stored = await storing;
-            storing = null;
+            var stored = await _storing;
+            _storing = null;
             lock (_lock)
                 member.State = stored;
         }
