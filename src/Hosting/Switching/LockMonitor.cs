@@ -27,7 +27,7 @@ internal sealed partial class LockMonitor(ZooKeeperLock folder, BackgroundTasks 
 
     private async Task RunAsync(CancellationToken cancellationToken)
     {
-        var task = tasks.Get("check of ZooKeeper's folder");
+        var task = tasks.Get("check of the replaced ZooKeeper");
         using var timer = new PeriodicTimer(_interval);
         do
         {

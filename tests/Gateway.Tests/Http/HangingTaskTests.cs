@@ -108,6 +108,25 @@ public sealed class HangingTaskTests : IDisposable
     }
 
     [Fact]
+    public async Task Monitors_report_a_hanging_check_of_a_replaced_ZooKeeper()
+    {
+        const string Name = "check of the replaced ZooKeeper";
+        var folder = Directory.CreateDirectory(Path.Combine(_folder.Combine("zookeeper"), "version-2"));
+        string record = """{"state":{"stage":0,"voters":""},"acceptedEpoch":null,"isSingle":true}""";
+        File.WriteAllText(Path.Combine(folder.FullName, "coordination-switch"), record);
+        string zooCfg = _folder.Combine("zoo.cfg");
+        File.WriteAllText(zooCfg, $"dataDir={folder.Parent!.FullName.Replace('\\', '/')}\nadmin.enableServer=false\n");
+        // A silo without data does not start beside a locked folder.
+        await (await StartAsync("Standalone", new BackgroundTasks(TimeProvider.System))).DisposeAsync();
+        var tasks = new BackgroundTasks(TimeProvider.System);
+        await using var silo = await StartAsync("Standalone", tasks, zooCfg: zooCfg);
+
+        using (var hang = new Hang(tasks.Get(Name)))
+            await ExpectReportAsync(hang, Name);
+        await ExpectHealthAsync();
+    }
+
+    [Fact]
     public void Log_names_a_task_that_hangs_at_two_checks()
     {
         var time = new ManualTimeProvider();
@@ -158,7 +177,8 @@ public sealed class HangingTaskTests : IDisposable
             () => text);
     }
 
-    private Task<Hosting.RunningSilo> StartAsync(string mode, BackgroundTasks tasks, PostgresServer? database = null)
+    private Task<Hosting.RunningSilo> StartAsync(
+        string mode, BackgroundTasks tasks, PostgresServer? database = null, string? zooCfg = null)
     {
         using var authority = new TestAuthority("authority");
         using var certificate = authority.Sign("CN=localhost");
@@ -178,9 +198,14 @@ public sealed class HangingTaskTests : IDisposable
             "--secure-client-port", $"{FreePort.Take()}", "--tls-key-store", keyStore, "--tls-client-auth", "none",
             "--container-check-interval", "500", "--four-letter-words", "diag",
             "--backup-dir", _folder.Combine("backups"), "--backup-changes", "1s", "--backup-program", Environment.ProcessPath!,
+            .. zooCfg is null ? [] : (string[])["--zoo-cfg", zooCfg],
         ];
-        var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
-        var setup = new SiloSetup(SiloOptionsReader.Read(values)) { ConfigureServices = services => services.AddSingleton(tasks) };
+        var sources = OptionSources.Read(arguments, new Dictionary<string, string>(), []);
+        var setup = new SiloSetup(SiloOptionsReader.Read(sources.Configuration))
+        {
+            ZooCfg = sources.ZooCfg,
+            ConfigureServices = services => services.AddSingleton(tasks),
+        };
         return Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
     }
 
