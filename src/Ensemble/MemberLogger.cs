@@ -31,6 +31,9 @@ internal sealed partial class MemberLogger(ILogger<EnsembleNode> logger)
     [LoggerMessage(Level = LogLevel.Warning, Message = "Rejecting a connection of {Remote} on the port for servers: {Reason}")]
     public partial void Rejected(EndPoint? remote, string reason);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Sending a checkpoint of {Bytes} bytes to server {Server}")]
+    public partial void CheckpointSending(long bytes, int server);
+
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "Sent the checkpoint to server {Server}: {Bytes} bytes, and the log up to zxid 0x{Zxid:x}")]

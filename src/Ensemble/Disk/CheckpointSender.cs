@@ -123,6 +123,7 @@ internal sealed class CheckpointSender(
         if (copied.FormatLevel >= LogFormat.DigestLevel && peer.Version < Hello.DigestVersion)
             throw new IOException($"its version does not support the log's format level {copied.FormatLevel}: upgrade it");
         using var file = File.OpenRead(copy);
+        log.CheckpointSending(file.Length, server);
         connection.Write(
             new TransferHeader(header.Term, source.Log.Incarnation, source.TicketKey.ToArray(), start, file.Length).Write);
         while (file.Position < file.Length)

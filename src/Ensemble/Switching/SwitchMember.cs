@@ -98,7 +98,10 @@ internal sealed class SwitchMember(
                 + $"If that folder was unlocked, or is lost for good, see {Manual}";
         }
         int[] others = [.. _voters.Where(server => server != id.Server && Partners.All(each => each.Server != server))];
-        if (others.Length == 0)
+        // A majority that still locks its folders needs time, and no further server.
+        bool isLocking = SwitchRules.IsMajority(_voters.Length - others.Length, _voters.Length)
+            && Partners.Any(static each => each.Folder.Stage == SwitchStage.Waiting);
+        if (others.Length == 0 || isLocking)
             return $"the silos choose the most recent folder of ZooKeeper. If that does not end, see {Manual}";
         string unusable = string.Concat(Running.Where(each => others.Contains(each.Server)).Select(static each =>
             $" Server {each.Server} is a silo, but does not count: it lacks --replace-zookeeper or a usable folder of ZooKeeper."));

@@ -120,6 +120,7 @@ internal sealed class ReplacedServer : IDisposable
     /// <summary>Imports into the silo's folder, which has at most an empty log.</summary>
     public async Task ImportAsync(CancellationToken cancellationToken)
     {
+        _report($"importing {DataDir}; clients wait until that has ended");
         _loaded ??= Load(State.Zxid, cancellationToken);
         var import = ServerImport.OfSwitch(_loaded, State.Origin!.Epoch, DateTimeOffset.UtcNow);
         if (DataFolder.HasData(_options.DataDir))

@@ -171,7 +171,7 @@ public sealed class SwitchTests
     }
 
     [Fact]
-    public async Task Server_that_has_joined_without_its_volume_also_starts_with_it()
+    public async Task Server_that_has_joined_without_its_volume_starts_with_it_unless_ZooKeeper_has_served_since()
     {
         await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);
         var leader = await ensemble.FindLeaderAsync();
@@ -195,6 +195,20 @@ public sealed class SwitchTests
         Directory.Move(VersionFolderOf(leader) + ".unmounted", VersionFolderOf(leader));
         leader.LaunchAgain();
 
+        await ExpectZnodesAsync(leader, "/before", "/on-silos");
+
+        await leader.KillAsync();
+        using var later = new ServerFiles();
+        var returned = new ModelServer();
+        returned.BeginEpoch((int)(acknowledged >> 32) + 10);
+        returned.Create("/on-zookeeper");
+        string log = later.WriteLog(returned.Transactions);
+        File.Copy(log, Path.Combine(VersionFolderOf(leader), Path.GetFileName(log)));
+        leader.LaunchAgain();
+        Assert.Equal(1, await leader.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains($"ZooKeeper has written up to zxid 0x{returned.Zxid:x}", leader.Output);
+        Assert.Contains("set --zoo-cfg-accept-data true", leader.Output);
+        leader.LaunchSiloInPlace("--zoo-cfg-accept-data", "true");
         await ExpectZnodesAsync(leader, "/before", "/on-silos");
 
         static long LastZxidOf(SiloProcess server) => ServerFolder.Open(server.DataDirectory, null).ReadLastTransaction().Zxid;
@@ -226,6 +240,7 @@ public sealed class SwitchTests
         Assert.Equal(["/lock"], (await moved.GetEphemeralsAsync("/")).Value);
         await CreateAsync(server, "/on-silo");
         await server.ExpectOutputAsync(SiloProcess.StartedText);
+        Assert.Contains($"importing {server.DataDirectory}", server.Output);
         Assert.DoesNotContain(Changed, server.Output);
         await server.KillAsync();
         await server.StartAgainAsync();

@@ -62,7 +62,7 @@ internal sealed class SwitchRun : IPeers
 
     public void Send(Message message) => _messages.Add(message);
 
-    private static EnsembleServer LineOf(int id) => new(id, $"host{id}", 2888, 3888, SiloRole.Participant, "");
+    public static EnsembleServer LineOf(int id) => new(id, $"host{id}", 2888, 3888, SiloRole.Participant, "");
 
     private static void Expect(bool condition, string failure)
     {

@@ -1,4 +1,7 @@
+using Coordination.Consensus;
+using Coordination.Consensus.Messages;
 using Coordination.Engine;
+using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 
@@ -52,6 +55,20 @@ public sealed class SwitchTests(ITestOutputHelper output)
         Assert.Equal(isReported, new SwitchRules().HasOutlivedSwitch(folder));
     }
 
+    [Fact]
+    public void Silo_asks_for_a_further_server_only_while_it_lacks_a_majority()
+    {
+        var link = new Link();
+        var first = link.Start(SwitchStage.Locked);
+        first.Tick();
+        Assert.Contains("Replace the next one", first.Explain());
+
+        link.Start(SwitchStage.Waiting);
+        first.Tick();
+
+        Assert.StartsWith("the silos choose the most recent folder", first.Explain());
+    }
+
     private static void PlaySeeds(int count, string test)
     {
         int[] seeds = Seeds.Number(SeedVariable) is { } only ? [only] : [.. Enumerable.Range(1, count)];
@@ -64,6 +81,23 @@ public sealed class SwitchTests(ITestOutputHelper output)
             served += run.HasServed ? 1 : 0;
         }
         Assert.True(served >= seeds.Length / 2, $"only {served} runs have reached the silos' service");
+    }
+
+    /// <summary>Delivers each message at once, among the silos of three voters that have started.</summary>
+    private sealed class Link : IPeers
+    {
+        private readonly List<SwitchMember> _members = [];
+
+        public SwitchMember Start(SwitchStage stage)
+        {
+            var member = new SwitchMember(
+                new MemberId(_members.Count + 1, Folder: 1), [.. Enumerable.Range(1, 3).Select(SwitchRun.LineOf)], "",
+                extraSessionTime: 0, this, new SwitchRules(), new SwitchState(stage, "1, 2, 3"));
+            _members.Add(member);
+            return member;
+        }
+
+        public void Send(Message message) => _members.ElementAtOrDefault(message.Header.To.Server - 1)?.Receive(message);
     }
 
     private sealed class BrokenRules(string rule) : SwitchRules
