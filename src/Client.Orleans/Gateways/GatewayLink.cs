@@ -26,8 +26,10 @@ internal sealed class GatewayLink(ConnectionContext connection, Serializer seria
     public string? Cluster => _preamble?.Cluster;
 
     /// <summary>The likely cause if the connection ends before the silo has introduced itself.</summary>
+    /// <remarks>A silo that rejects the client can close the connection before the client has ended its own handshake.</remarks>
     public string Problem { get; set; } =
-        "the TLS handshake failed; check that this is a --gateway-port, and that the silo has --silo-tls";
+        "the TLS handshake failed; check that this is a --gateway-port, that the silo has --silo-tls, and whether its log "
+        + "rejects the client's certificate";
 
     private IDuplexPipe Socket { get; } = connection.Transport;
 
