@@ -61,6 +61,16 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
         var lost = await ToolRun.RunAsync(relay.Address, "ensemble", "add", $"2{ensemble.LineOf(0)[1..]}");
         Assert.DoesNotMatch("(?m)^ *2 ", await FollowAsync(lost));
 
+        await using var proxy = new TcpProxy(ensemble.Silos[0].ClientEndPoint);
+        await using var vanishing = new RequestRelay($"{proxy.EndPoint}", request =>
+        {
+            if (IsEnsemble(request))
+                proxy.Refuse();
+            return Task.CompletedTask;
+        });
+        var unanswered = await ToolRun.RunAsync(vanishing.Address, "ensemble", "add", $"2={added}:observer");
+        Assert.DoesNotMatch("(?m)^ *2 ", await FollowAsync(unanswered));
+
         await PastTesting.RunAsync(0, server, "ensemble", "add", $"2={added}:observer");
         string[] commands = [$"add 2={added}:observer", $"resize {ensemble.LineOf(0)},2={added}:observer"];
         foreach (string command in commands)
