@@ -25,7 +25,9 @@ internal sealed class EmptyStartCheck(Container container, ZooCfg? file, SiloOpt
         if (database is null && Directory.Exists(Path.Join(options.DataDir, ServerFolder.VersionFolder))
             && !DataFolder.HasData(options.DataDir))
         {
-            throw new OptionException($"{options.DataDir} has ZooKeeper's data, so it cannot be the folder of a silo. {Remedy}");
+            throw new OptionException(
+                $"{options.DataDir} has ZooKeeper's data in {ServerFolder.VersionFolder}, so it cannot be the folder of a silo. "
+                + Remedy);
         }
         if (options[KnownOptions.IgnoreZooKeeper] || FindSigns() is not { Length: > 0 } signs)
             return;
