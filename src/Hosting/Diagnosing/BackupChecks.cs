@@ -13,6 +13,7 @@ internal sealed class BackupChecks(ContinuousBackup changes) : IChecks
         yield return Finding.Warning(
             Causes.UncopiedWrites, $"The continuous backup of {address} lacks the writes of the last {Duration(age)}.",
             $"A change file is due every {Duration(changes.Interval)}.",
-            "Check whether --backup-dir and --backup-program respond, and how fast. The silo continues by itself.");
+            "Check whether --backup-dir and --backup-program respond, and how fast. Kill a program that hangs. The silo then "
+            + "continues by itself.");
     }
 }

@@ -18,7 +18,8 @@ internal sealed class DiskChecks(DiskSpaceMonitor disk, Checkpointer checkpointe
                 $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free after a cleanup, and the silo keeps "
                 + $"{Megabytes(space.Margin)} for the next one. Creates and growing sets fail on a standalone silo, and in an "
                 + "ensemble whose leader has a full disk.",
-                "Enlarge the volume of the data folder, or delete other files or znodes. The silo then continues by itself.");
+                "Enlarge the volume of the data folder, or delete other files or znodes. Deleting znodes may free nothing if no "
+                + "space at all is left. The silo then continues by itself.");
             yield break;
         }
         string cost = checkpointer.ShortenedReach is { } reach
