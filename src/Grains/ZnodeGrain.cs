@@ -244,12 +244,20 @@ internal sealed class ZnodeGrain(
         T result;
         try
         {
+            ResponseWindow? window = null;
             if (measure is not null)
             {
                 var size = await host.Reader.LookAsync(Path, seen, state => measure(state, caller.Identities));
-                await windows.ReserveAsync(Path, size.Bytes, size.Overhead);
+                window = await windows.ReserveAsync(Path, size.Bytes, size.Overhead);
             }
-            result = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
+            try
+            {
+                result = await host.Reader.LookAsync(Path, seen, state => look(state, caller.Identities));
+            }
+            finally
+            {
+                window?.EndBuilding();
+            }
         }
         catch (ZnodeException error) when (error.Code == ErrorCode.NoNode && confirmsMissing)
         {

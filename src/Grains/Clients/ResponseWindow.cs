@@ -17,7 +17,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(28);
 
     /// <summary>A reserved response may never come: its silo can die, or its znode can be deleted. So all reservations end if the
-    /// client has taken everything, and no room has become free for this long.</summary>
+    /// client has taken everything, this silo builds no response for it, and no room has become free for this long.</summary>
     public static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(1);
 
     // A waiting call: its message, its tasks, and perhaps an activation.
@@ -46,6 +46,9 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
     private long _memory;
     // The place in the budget's queue, for the first waiter.
     private MemoryBudget.Reservation? _reservation;
+    // The admitted reads of this silo that have not yet built their responses. On a busy silo, that can take seconds. If their
+    // reservations ended meanwhile, each second would admit a further response that no account counts.
+    private int _building;
     private long _lastProgress;
     private bool _isClosed;
 
@@ -64,18 +67,29 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
     /// <summary>Waits for room, in the order of the calls. May be called on any thread.</summary>
     /// <param name="bytes">The length of the response.</param>
     /// <param name="overhead">The memory of its objects, beside a copy of its bytes and their encoding.</param>
+    /// <param name="isBuiltHere">Whether the caller calls <see cref="EndBuilding"/> if it gets the room.</param>
     /// <returns>False if too many reads wait, the wait was too long, or the connection has ended.</returns>
-    public Task<bool> ReserveAsync(long bytes, long overhead = 0)
+    public Task<bool> ReserveAsync(long bytes, long overhead = 0, bool isBuiltHere = false)
     {
         lock (_lock)
         {
             if (_isClosed || _waiting.Count >= (_budget.Used > _budget.Target ? MaxWaitingUnderPressure : MaxWaiting))
                 return Task.FromResult(false);
-            var waiter = new Waiter(bytes, (2 * bytes) + overhead, _time.GetTimestamp());
+            var waiter = new Waiter(bytes, (2 * bytes) + overhead, _time.GetTimestamp(), isBuiltHere);
             _waiting.Enqueue(waiter);
             Admit();
             StartTimer();
             return waiter.Task;
+        }
+    }
+
+    /// <summary>Reports that an admitted read has built its response, or has failed.</summary>
+    public void EndBuilding()
+    {
+        lock (_lock)
+        {
+            _building--;
+            _lastProgress = _time.GetTimestamp();
         }
     }
 
@@ -173,6 +187,8 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
             _waiting.Dequeue();
             _reserved += next.Bytes;
             _memory += next.Memory;
+            if (next.IsBuiltHere)
+                _building++;
             _lastProgress = _time.GetTimestamp();
             next.SetResult(true);
         }
@@ -218,8 +234,8 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
                 _account.Sending.End();
             else if (_account.Sending.Checks == 0)
                 _account.Sending.Begin();
-            // A list of many megabytes takes longer to build.
-            if (_isClosed || (!isFlushing && idle >= MaxIdle * Math.Max(1, _reserved / Size)))
+            // A list of many megabytes takes longer to encode, and to arrive from another silo.
+            if (_isClosed || (!isFlushing && _building == 0 && idle >= MaxIdle * Math.Max(1, _reserved / Size)))
             {
                 _reserved = 0;
                 _memory = 0;
@@ -232,7 +248,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
         }
     }
 
-    private sealed class Waiter(long bytes, long memory, long began)
+    private sealed class Waiter(long bytes, long memory, long began, bool isBuiltHere)
         : TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public long Bytes => bytes;
@@ -240,5 +256,7 @@ internal sealed class ResponseWindow : PipeWriter, IMemoryHolder
         public long Memory => memory;
 
         public long Began => began;
+
+        public bool IsBuiltHere => isBuiltHere;
     }
 }

@@ -21,19 +21,21 @@ internal sealed class ResponseWindows(RemoteReservation? reserveAt = null)
     public void Remove(IdSpan client, ResponseWindow window) => _windows.TryRemove(KeyValuePair.Create(client, window));
 
     /// <inheritdoc cref="ResponseWindow.ReserveAsync"/>
-    public Task<bool> ReserveHereAsync(IdSpan client, long bytes, long overhead = 0) =>
-        _windows.TryGetValue(client, out var window) ? window.ReserveAsync(bytes, overhead) : Task.FromResult(false);
+    public Task<bool> ReserveHereAsync(IdSpan client, long bytes) =>
+        _windows.TryGetValue(client, out var window) ? window.ReserveAsync(bytes) : Task.FromResult(false);
 
     /// <summary>Waits until the calling client can take a response.</summary>
+    /// <returns>The window whose <see cref="ResponseWindow.EndBuilding"/> the caller must call; null if there is none.</returns>
     /// <exception cref="ZnodeException">THROTTLEDOP.</exception>
-    public async ValueTask ReserveAsync(string path, long bytes, long overhead)
+    public async ValueTask<ResponseWindow?> ReserveAsync(string path, long bytes, long overhead)
     {
         if (bytes < MinBytes || CallingClient.Route is not var (client, gateway))
-            return;
-        bool hasRoom = reserveAt is null || _windows.ContainsKey(client)
-            ? await ReserveHereAsync(client, bytes, overhead)
-            : await reserveAt(gateway, client, bytes);
+            return null;
+        bool hasRoom = _windows.TryGetValue(client, out var window)
+            ? await window.ReserveAsync(bytes, overhead, isBuiltHere: true)
+            : reserveAt is not null && await reserveAt(gateway, client, bytes);
         if (!hasRoom)
             throw new ZnodeException(ErrorCode.ThrottledOperation, path, "the client has not received its earlier responses yet");
+        return window;
     }
 }

@@ -109,6 +109,20 @@ public sealed class GatewayPipeTests
         Assert.All(await Wait.ForAsync(Task.WhenAll(reads)), Assert.True);
     }
 
+    [Fact]
+    public async Task Reservation_lasts_while_a_busy_silo_builds_the_response()
+    {
+        Assert.True(await _window.ReserveAsync(ResponseWindow.Size, isBuiltHere: true));
+        var next = _window.ReserveAsync(ResponseWindow.Size, isBuiltHere: true);
+        _time.Advance(ResponseWindow.MaxWait / 2);
+        Assert.False(next.IsCompleted);
+
+        // The first read fails, so its response never comes.
+        _window.EndBuilding();
+        _time.Advance(ResponseWindow.MaxIdle);
+        Assert.True(await Wait.ForAsync(next));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
