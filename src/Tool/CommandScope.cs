@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
@@ -35,7 +36,7 @@ internal sealed class CommandScope : IAsyncDisposable
 
     public CancellationToken CancellationToken => _interrupted.Token;
 
-    /// <summary>The message when a signal ends the command; null if it has no result that could be missing.</summary>
+    /// <summary>The message when a signal or a lost response ends the command; null if no result could be missing.</summary>
     public string? InterruptionMessage { get; set; }
 
     public bool IsJson => Arguments.GetValue(OutputFormat.Option) == OutputKind.Json;
@@ -103,6 +104,9 @@ internal sealed class CommandScope : IAsyncDisposable
         catch (Exception exception) when (FailureMessage.Of(exception) is { } failure)
         {
             Messages.Error(failure.Message);
+            // A lost response leaves the same doubt as Ctrl-C.
+            if (exception is CoordinationException lost && Retry.MayBeApplied(lost) && scope.InterruptionMessage is { } advice)
+                Messages.Error(advice);
             if (exception is ConnectionLossException { Outcome: RequestOutcome.Unknown }
                 && scope.MaxRequestLength > RequestLimit.Default)
             {

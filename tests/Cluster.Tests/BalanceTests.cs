@@ -132,6 +132,37 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(3, After(await RunAsync(outdated.HostAndPort, 0, "rebalance")).Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Drain_without_a_response_says_how_to_end_it(bool isReset)
+    {
+        await using var cluster = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 2 });
+        string drained = cluster.Silos[0].HostAndPort, other = cluster.Silos[1].HostAndPort;
+        await WaitUntilAllAreKnownAsync(cluster, drained);
+        await using var link = new TcpProxy(cluster.EndPoints[0]);
+        // The operation 7009, and its command 1.
+        byte[] beginDrain = [0, 0, 0x1b, 0x61, 0, 0, 0, 1];
+        link.SilenceWithin(chunk =>
+        {
+            if (chunk.AsSpan().IndexOf(beginDrain) >= 0)
+                link.SilenceAnswers();
+            return -1;
+        });
+
+        // The session expires before the longer timeout.
+        var draining = ToolRun.RunAsync(other, "drain", $"{link.EndPoint}", "--force", "--timeout", isReset ? "100" : "5");
+        await Wait.UntilAsync(IsDrainingAsync);
+        if (isReset)
+            link.Refuse();
+
+        Assert.Contains($"'coordination drain --end {link.EndPoint}'", (await draining).Error);
+        await RunAsync(other, 0, "drain", "--end", drained);
+        Assert.False(await IsDrainingAsync());
+
+        async Task<bool> IsDrainingAsync() => IsDraining((await RunAsync(drained, 0, "status"))["servers"]![0]);
+    }
+
     private static bool IsDraining(JsonNode? server) => (bool)server!["isDraining"]!;
 
     private static Dictionary<string, int> After(JsonNode result) => result["servers"]!.AsArray()

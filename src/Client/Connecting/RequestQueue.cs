@@ -168,7 +168,9 @@ internal sealed class RequestQueue(ClientContext context)
     }
 
     private static RequestOutcome OutcomeOf(PendingRequest waiting) =>
-        waiting.MayBeApplied ? RequestOutcome.Unknown : RequestOutcome.NotSent;
+        waiting is { MayBeApplied: true } or { IsChangingCommand: true, Server: not null }
+            ? RequestOutcome.Unknown
+            : RequestOutcome.NotSent;
 
     private static CoordinationException? Append(ServerConnection connection, PendingRequest request)
     {

@@ -28,6 +28,10 @@ internal abstract class PendingRequest
     /// <summary>Whether it is sent again without a number after the connection was lost.</summary>
     internal virtual bool IsSafeToResend => false;
 
+    /// <summary>Whether it is an operator's command that changes the server. Even if it is safe to resend, its outcome is unknown
+    /// from its first transmission until its response.</summary>
+    internal virtual bool IsChangingCommand => false;
+
     /// <summary>Whether servers with the extension <c>once</c> accept a number for it.</summary>
     internal virtual bool IsWrite => false;
 

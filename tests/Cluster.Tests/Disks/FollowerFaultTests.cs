@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using static Coordination.Testing.FileCalls;
 
 namespace Coordination.Cluster.Tests.Disks;
@@ -72,19 +71,10 @@ public sealed class FollowerFaultTests : IDisposable
 
     private async Task AssertTakeoverFailsAsync(SiloProcess silo, string path)
     {
-        var command = ToolRun.StartInfo(silo.HostAndPort, "migrate", "takeover");
-        command.RedirectStandardOutput = command.RedirectStandardError = true;
-        using var tool = Process.Start(command)!;
-        try
-        {
-            await AssertExitsAsync(silo, path);
-        }
-        finally
-        {
-            // It would wait for the silo until its timeout.
-            tool.Kill();
-        }
-        Assert.Equal("", await tool.StandardOutput.ReadToEndAsync());
+        var takeover = await ToolRun.RunAsync(silo.HostAndPort, "migrate", "takeover");
+        await AssertExitsAsync(silo, path);
+        Assert.Equal("", takeover.Text);
+        Assert.Contains("the silo may have taken over. Repeat the command", takeover.Error);
         Assert.DoesNotContain("Took over", silo.Output);
     }
 

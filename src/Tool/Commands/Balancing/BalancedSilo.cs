@@ -59,7 +59,10 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
         }
         catch (Exception e) when (e is TimeoutException or CoordinationException { Code: ErrorCode.OperationTimeout })
         {
-            throw new ToolException(ExitCode.NoConnection, $"{address} does not respond, or cannot reach the log");
+            string outcome = command == BalanceCommand.BeginDrain
+                ? $". It may have begun to drain; 'coordination drain --end {address}' ends that"
+                : "";
+            throw new ToolException(ExitCode.NoConnection, $"{address} does not respond, or cannot reach the log{outcome}");
         }
         if (Load is not null && load.Identity != Load.Identity)
             throw new ToolException(ExitCode.NoConnection, $"{address} has restarted, or is the address of several silos");
@@ -76,6 +79,8 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
 
         // Sent again later, the others would extend a rejection, or disconnect a session that the silo no longer rejects.
         internal override bool IsSafeToResend => command is not (BalanceCommand.Reject or BalanceCommand.Disconnect);
+
+        internal override bool IsChangingCommand => command != BalanceCommand.Read;
 
         protected override void WriteBody(JuteBuffer buffer)
         {

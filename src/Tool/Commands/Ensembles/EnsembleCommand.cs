@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Coordination.Client;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Tool.Output;
@@ -63,35 +62,17 @@ internal static class EnsembleCommand
                 throw new ToolException(ExitCode.NotFound, $"the ensemble has no server {id}");
         }
         scope.InterruptionMessage = "interrupted; the change may have been made. See 'coordination ensemble status'";
-        var report = new EnsembleReport(Check(await SendChangeAsync(client, kind, server, scope.CancellationToken)));
+        var report = new EnsembleReport(Check(await EnsembleRequest.SendAsync(client, kind, server, scope.CancellationToken)));
         report.Write(scope.IsJson);
         foreach (string problem in report.Problems)
             Messages.Hint($"{problem}.");
     }
 
-    private static async Task<CommandResult> SendChangeAsync(
-        CoordinationClient client, OperatorCommand kind, string server, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await EnsembleRequest.SendAsync(client, kind, server, cancellationToken);
-        }
-        // The client reports a request that waits for its repetition as not sent, although a silo may have received it.
-        catch (CoordinationException e)
-            when (e is ConnectionLossException { Outcome: RequestOutcome.NotSent }
-                or SessionExpiredException { Outcome: RequestOutcome.NotSent })
-        {
-            throw UnknownOutcome(FailureMessage.Of(e)!.Message.TrimEnd('.'));
-        }
-    }
-
-    private static ToolException UnknownOutcome(string reason) =>
-        new(ExitCode.NoConnection, $"{reason}. The change may have been made. See 'coordination ensemble status'");
-
     private static CommandResult Check(CommandResult result) => result.Error switch
     {
         ErrorCode.Ok => result,
-        ErrorCode.OperationTimeout => throw UnknownOutcome(result.Reason),
+        ErrorCode.OperationTimeout => throw new ToolException(
+            ExitCode.NoConnection, $"{result.Reason}. The change may have been made. See 'coordination ensemble status'"),
         _ => throw new ToolException(ExitCode.ConditionFailed, result.Reason),
     };
 }

@@ -21,6 +21,8 @@ internal sealed class EnsembleRequest(OperatorCommand command, string servers) :
     internal override bool IsSafeToResend =>
         (command, servers) is not ((OperatorCommand.Replace, _) or (OperatorCommand.Transfer, ""));
 
+    internal override bool IsChangingCommand => command != OperatorCommand.Status;
+
     /// <exception cref="ToolException">The server is not a member of an ensemble, or the client may not change it.</exception>
     public static async Task<CommandResult> SendAsync(
         CoordinationClient client, OperatorCommand command, string servers, CancellationToken cancellationToken)
@@ -56,7 +58,7 @@ internal sealed class EnsembleRequest(OperatorCommand command, string servers) :
     {
         var result = EnsembleJson.Decode<CommandResult>(body.Take(body.Remaining));
         // The silo of a lost connection can have applied the command, whatever the response to its repetition says.
-        bool isUnknown = result.Error != ErrorCode.Ok && _transmissions > 1 && command != OperatorCommand.Status;
+        bool isUnknown = result.Error != ErrorCode.Ok && _transmissions > 1 && IsChangingCommand;
         return isUnknown
             ? result with { Error = ErrorCode.OperationTimeout, Reason = $"the connection was lost, and then {result.Reason}" }
             : result;

@@ -15,6 +15,8 @@ internal sealed class FollowerRequest(FollowerCommand command, long number = 0, 
     // The takeover closes all read-only connections. The repeated request returns its result.
     internal override bool IsSafeToResend => true;
 
+    internal override bool IsChangingCommand => command == FollowerCommand.TakeOver;
+
     /// <summary>Reads the status of a server; null if it is not a silo that was started as a follower.</summary>
     /// <exception cref="ToolException">The client may not control it.</exception>
     public static async Task<FollowerStatus?> FindStatusAsync(CoordinationClient client, CancellationToken cancellationToken)
