@@ -57,11 +57,11 @@ internal static class ConnectionHoldings
     }
 
     // A sample has no value, and grows by its login instead. The sessions end, so that only the samples can keep the logins.
-    private static Task LeaveSamplesAsync(MemoryLoad load)
+    private static async Task LeaveSamplesAsync(MemoryLoad load)
     {
         var shape = load.Shape with { Size = Math.Min(load.Shape.Size, MaxUserName) };
         var clients = new ParallelOptions { MaxDegreeOfParallelism = shape.Clients };
-        return Parallel.ForAsync(0, shape.CountToFill(MaxSampledSessions), clients, async (index, _) =>
+        await Parallel.ForAsync(0, shape.CountToFill(MaxSampledSessions), clients, async (index, _) =>
         {
             using var client = await load.Silo.ConnectWireAsync();
             await client.SendAsync(Frames.Auth("digest", $"{$"{index}".PadRight(shape.Size, 'u')}:password"));
@@ -69,6 +69,8 @@ internal static class ConnectionHoldings
             await MemoryLoad.CallAsync(client, [Frames.GetData(0, load.PathOf(index))], ErrorCode.NoNode);
             await client.CallAsync(Frames.CloseSession(0));
         });
+        // The samples are too small for a bound on the accounts, so their report must show that the silo holds any.
+        Assert.True(await load.Silo.ReadErrorRateAsync(load.Root) > 0, "the silo has no sample of the requests");
     }
 
     private static async Task LogInAsync(MemoryLoad load)

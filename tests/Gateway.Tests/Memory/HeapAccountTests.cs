@@ -47,7 +47,9 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     [InlineData(300_000, 16)]
     [InlineData(80_000, 240)]
     public Task Counters_count_as_state(int count, int nameLength) =>
-        CompareGrowthAsync("counters", GrainHoldings.CreateCountersAsync, new LoadShape(count, Size: 0, nameLength, Clients: 1));
+        CompareGrowthAsync(
+            "counters", GrainHoldings.CreateCountersAsync, new LoadShape(count, Size: 0, nameLength, Clients: 1),
+            minCounted: count * nameLength);
 
     [SiloTheory(Timeout = 600_000)]
     [InlineData("history", "path")]
@@ -65,12 +67,20 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
         string figures = $"the heap has grown by up to {grown >> 10} kB, and up to {counted >> 10} kB were counted";
         output.WriteLine(figures);
         Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+        AssertCounted(MinHoldings.Of(row, growth), counted, figures);
 
         async Task HoldUntilSteadyAsync()
         {
             await s_rows[row](load);
             await silo.WaitUntilSteadyAsync();
         }
+    }
+
+    private static void AssertCounted(long min, long counted, string figures)
+    {
+        // Without a load of its own, a row can see the accounts fall, because the sessions of the previous row expire.
+        if (min > 0)
+            Assert.True(counted >= min, $"at least {min >> 10} kB must be counted, but {figures}");
     }
 
     private static async Task<long> FindPeakAsync(Func<Task<long>> measure, Task work)
@@ -85,7 +95,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     }
 
     // Returns the figures from before the load.
-    private async Task<(long Counted, long Heap)> CompareGrowthAsync(string name, Func<MemoryLoad, Task> hold, LoadShape shape)
+    private async Task<(long Counted, long Heap)> CompareGrowthAsync(
+        string name, Func<MemoryLoad, Task> hold, LoadShape shape, long minCounted)
     {
         long countedBefore = await silo.WaitUntilSteadyAsync();
         long heapBefore = await silo.MeasureHeapAsync();
@@ -98,6 +109,7 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
         string figures = $"{name}: the heap has grown by {grown >> 10} kB, and {counted >> 10} kB are counted";
         output.WriteLine(figures);
         Assert.True(grown <= (MaxRatio * counted) + Allowance, figures);
+        AssertCounted(minCounted, counted, figures);
         if (s_delayedRows.ContainsValue(hold))
             Assert.True(grown > Allowance, $"the row holds too little to fail. {figures}");
         return (countedBefore, heapBefore);
@@ -105,7 +117,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
 
     private async Task CompareAsync(string row, string growth)
     {
-        var (countedBefore, heapBefore) = await CompareGrowthAsync($"{row} by {growth}", s_rows[row], s_shapes[growth]);
+        var (countedBefore, heapBefore) =
+            await CompareGrowthAsync($"{row} by {growth}", s_rows[row], s_shapes[growth], MinHoldings.Of(row, growth));
         long left = 0;
         long stillCounted = 0;
         await Wait.UntilAsync(

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text.Json.Nodes;
 using Coordination.Server.Memory;
 
 namespace Coordination.Gateway.Tests.Memory;
@@ -79,6 +80,10 @@ public sealed class HeapSilo : RunningSilo, IDisposable
         });
         return counted;
     }
+
+    /// <summary>Reads the failed requests per second that <c>top</c> reports for a subtree.</summary>
+    public async Task<double> ReadErrorRateAsync(string path) =>
+        (double)JsonNode.Parse(await _http.GetStringAsync($"/api/v1/top{path}"))!["total"]!["errors"]!;
 
     /// <summary>Reads the sum of the metrics with these names.</summary>
     public async Task<long> ReadMetricsAsync(params string[] names)
