@@ -11,6 +11,7 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
 {
     // The client's connection answers no pings meanwhile.
     private const int MaxCatchUpPolls = 40;
+    private const int MaxFollowerPolls = 20;
 
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(100);
 
@@ -85,9 +86,19 @@ internal sealed class Administration(MemberGate gate, bool isEncrypted)
         id ??= status.State.Servers
             .Where(server => server.IsVoter && server.Id != status.Leader && status.Lags.ContainsKey(server.Id))
             .MinBy(server => status.Lags[server.Id])?.Id;
-        return id is null
-            ? Rejected(status, ErrorCode.BadArguments, "no other voter responds")
-            : await ExecuteAsync(new Command(CommandKind.Transfer) { ServerId = id.Value }, cancellationToken);
+        if (id is null)
+            return Rejected(status, ErrorCode.BadArguments, "no other voter responds");
+        var result = await ExecuteAsync(new Command(CommandKind.Transfer) { ServerId = id.Value }, cancellationToken);
+        // The new leader responds when a majority has answered it. Its response would show the other servers as down.
+        for (int poll = 0; poll < MaxFollowerPolls && result.Error == ErrorCode.Ok && LacksFollower(); poll++)
+        {
+            await Task.Delay(_poll, cancellationToken);
+            if (await ReadAsync(cancellationToken) is { Error: ErrorCode.Ok } later)
+                result = later;
+        }
+        return result;
+
+        bool LacksFollower() => status.Lags.Keys.Except(result.Lags.Keys).Any();
     }
 
     /// <summary>Creates the result of a command that the leader has not answered, with this server's own state.</summary>

@@ -35,6 +35,16 @@ public sealed class OperationTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Transfer_shows_no_healthy_server_as_down()
+    {
+        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
+        await ensemble.HealthyRolesAsync(0);
+        // Without a wait for the followers, about every third response lacks one of them.
+        for (int i = 0; i < 15; i++)
+            Assert.DoesNotContain(" down ", await ensemble.OperateAsync(0, 0, "transfer", $"{1 + (i % 3)}"));
+    }
+
+    [Fact]
     public async Task Old_copy_of_a_folder_is_given_up_and_only_clients_cause_change_files()
     {
         using var backups = new TemporaryDirectory();
