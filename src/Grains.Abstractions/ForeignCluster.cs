@@ -28,8 +28,9 @@ internal static class ForeignCluster
         {
             throw new ArgumentException(
                 "The grain factory belongs to an Orleans cluster without Coordination's silos, probably the application's own. "
-                + "Connect its silos to the client port instead, with services.AddCoordination(\"host:2181\") and without "
-                + "UseOrleans. The package Coordination.Orleans has locks for grains",
+                + "Connect its silos to the client port instead: set ConnectionStrings:Coordination to host:2181, and call "
+                + "builder.AddCoordinationClient(\"Coordination\") without UseOrleans. "
+                + "The package Coordination.Orleans has locks for grains",
                 nameof(grains));
         }
     }

@@ -11,7 +11,8 @@ internal static class RegisteredClient
     /// <param name="subject">What needs the client, for the error message.</param>
     public static ICoordinationClient Get(IServiceProvider services, object? key, string subject) => key is null
         ? services.GetService<ICoordinationClient>() ?? throw new OrleansConfigurationException(
-            $"{subject}: the application has no ICoordinationClient. Add one with services.AddCoordination(\"host:2181\")")
+            $"{subject}: the application has no ICoordinationClient. Set ConnectionStrings:Coordination to host:2181, and call "
+            + "builder.AddCoordinationClient(\"Coordination\")")
         : services.GetKeyedService<ICoordinationClient>(key) ?? throw new OrleansConfigurationException(
             $"{subject}: no ICoordinationClient has the ServiceKey '{key}'. Add one with services.AddKeyedCoordination");
 

@@ -170,7 +170,7 @@ internal sealed class SessionManager : IAsyncDisposable
     /// <summary>Stops the client, because the servers reject its credentials.</summary>
     internal void Reject(AuthenticationFailedException exception)
     {
-        Stop((operation, _) => new AuthenticationFailedException(operation, exception.Message, exception));
+        Stop((operation, _) => new AuthenticationFailedException(operation, exception.Found!, exception));
         _context.Log.AuthenticationFailed(exception.Message);
         Expiration.End(SessionEnd.AuthenticationFailed, SessionState.AuthenticationFailed);
     }

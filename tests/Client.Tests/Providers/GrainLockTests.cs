@@ -239,7 +239,7 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
     [Fact]
     public async Task Own_cluster_as_a_transport_is_rejected_with_the_remedy()
     {
-        const string Remedy = "services.AddCoordination(\"host:2181\")";
+        const string Remedy = "builder.AddCoordinationClient(\"Coordination\")";
         var client = Client(ServerKind.Silo);
         var application = await StartAsync(client);
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => CallAsync(

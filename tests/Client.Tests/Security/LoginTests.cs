@@ -39,7 +39,8 @@ public sealed class LoginTests(Servers servers) : ClientTest(servers)
         await using var wrong = new CoordinationClient(
             Options(server.HostAndPort) with { Sasl = new SaslCredential("ann", "a guess") });
         await Assert.ThrowsAsync<AuthenticationFailedException>(() => wrong.ConnectedAsync().WaitAsync(Soon));
-        await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await wrong.GetDataAsync("/"));
+        var later = await Assert.ThrowsAsync<AuthenticationFailedException>(async () => await wrong.GetDataAsync("/"));
+        Assert.DoesNotContain("AuthFailed", later.Found);
         await ReachAsync(wrong, SessionState.AuthenticationFailed);
     }
 
