@@ -10,7 +10,7 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
     // Idle connections report their memory in steps, and the sessions of connection grains expire later.
     private const long MaxStillCounted = 1 << 20;
 
-    // Pools release unused buffers gradually. After the largest responses to Orleans clients, that takes about four minutes.
+    // The pools of .NET release unused buffers gradually, which can take minutes.
     private static readonly TimeSpan s_maxTimeInPools = TimeSpan.FromMinutes(8);
 
     // These hold memory only while an injected delay has its effect. Without that, they would pass whatever the silo counts.
@@ -117,8 +117,11 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
 
     private async Task CompareAsync(string row, string growth)
     {
-        var (countedBefore, heapBefore) =
-            await CompareGrowthAsync($"{row} by {growth}", s_rows[row], s_shapes[growth], MinHoldings.Of(row, growth));
+        // Orleans encodes a message in a pool that never shrinks, and this list has 36 MB. So the first load leaves that much in
+        // the heap, unless earlier rows have filled the pool. The second load must reuse the pool, and leave nothing more.
+        if ((row, growth) is ("direct lists", "path"))
+            await GrowAsync();
+        var (countedBefore, heapBefore) = await GrowAsync();
         long left = 0;
         long stillCounted = 0;
         await Wait.UntilAsync(
@@ -131,5 +134,8 @@ public sealed class HeapAccountTests(HeapSilo silo, ITestOutputHelper output) : 
             s_maxTimeInPools,
             () => $"{left >> 10} kB have stayed in the heap, and {stillCounted >> 10} kB in the accounts");
         output.WriteLine($"{left >> 10} kB have stayed in the heap");
+
+        Task<(long Counted, long Heap)> GrowAsync() =>
+            CompareGrowthAsync($"{row} by {growth}", s_rows[row], s_shapes[growth], MinHoldings.Of(row, growth));
     }
 }
