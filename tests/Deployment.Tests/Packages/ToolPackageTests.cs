@@ -11,6 +11,6 @@ public sealed class ToolPackageTests(PackedLibraries packages)
         string folder = Directory.CreateDirectory(Path.Combine(packages.Machine.Folder, "with-tool")).FullName;
         string output = await packages.Machine.RunWithNewPackagesAsync(
             folder, $"dotnet tool install --tool-path tools --source '{packages.Folder}' Coordination.Tool\ntools/coordination --help");
-        Assert.Contains("Usage:\n  coordination [command] [options]", output);
+        Assert.Contains("Usage: coordination COMMAND [options]", output);
     }
 }
