@@ -35,12 +35,11 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
 
         Assert.Contains("zookeeper", await shell.RunAsync(_page.NextCommands(4)));
 
-        await machine.CopyAsync(Path.Combine(zooKeeper.DataDirectory, "zoo.cfg"), $"{BareMachine.Clone}/zoo.cfg");
         await machine.CopyAsync(zooKeeper.DataDirectory, $"{BareMachine.Clone}/zookeeper");
-        await shell.RunAsync("sed -i \"s|^dataDir=.*|dataDir=$PWD/zookeeper|\" zoo.cfg");
-        string[] replacing = _page.NextCommands(2);
-        await shell.RunAsync(replacing[0]);
         var replaced = shell.Duplicate();
+        await replaced.RunAsync("cd zookeeper", "sed -i \"s|^dataDir=.*|dataDir=$PWD|\" zoo.cfg");
+        string[] replacing = _page.NextCommands(2);
+        await replaced.RunAsync(replacing[0]);
         replaced.Start(replacing[1]);
         await replaced.ExpectAsync(Started, BareMachine.Timeout);
         Assert.Equal("from ZooKeeper", (await shell.RunAsync($"coordination get /old --servers {zooKeeper.HostAndPort}")).Trim());
