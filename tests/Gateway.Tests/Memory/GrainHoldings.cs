@@ -117,6 +117,8 @@ internal static class GrainHoldings
         await load.CreateAllAsync();
         var link = new TcpProxy(load.Silo.Gateway);
         var clients = await ConnectAllAsync(load, link.EndPoint);
+        // The silo disconnects clients that take nothing for 14 s, so the checkpoint of the creates must not fall into that time.
+        await load.Silo.WaitUntilSteadyAsync();
         link.SilenceAnswers();
         foreach (var grains in clients)
         {

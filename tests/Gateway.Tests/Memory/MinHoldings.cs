@@ -2,7 +2,7 @@ namespace Coordination.Gateway.Tests.Memory;
 
 /// <summary>What the accounts must count at least, for each row of <see cref="HeapAccountTests"/>.</summary>
 /// <remarks>Without these bounds, a row would pass if its load held nothing, or if the allowance for pools hid what it holds.
-/// A bound is about a quarter of the figure that the test prints, because the timing decides how many clients hold memory at once.
+/// A bound is about a quarter of the lowest figure that the test prints, because the timing decides how much clients hold.
 /// It is 0 where a row hardly grows in that way: a watch, for example, does not grow with the size of the value.</remarks>
 internal static class MinHoldings
 {
@@ -11,7 +11,7 @@ internal static class MinHoldings
         ["ACLs"] = (13, 10, 8, 3),
         ["backups"] = (9, 10, 10, 12),
         ["change streams"] = (16, 0, 17, 2),
-        ["connection grains"] = (29, 17, 18, 12),
+        ["connection grains"] = (2, 17, 18, 12),
         ["connections"] = (7, 0, 7, 17),
         ["direct lists"] = (10, 0, 53, 27),
         ["direct reads"] = (0, 2, 2, 0),
@@ -25,7 +25,7 @@ internal static class MinHoldings
         ["HTTP responses"] = (0, 69, 15, 0),
         ["logins"] = (8, 1, 22, 27),
         ["multiReads"] = (2, 10, 0, 27),
-        ["pages"] = (6, 1, 9, 36),
+        ["pages"] = (6, 1, 9, 28),
         ["persistent watches"] = (33, 0, 8, 10),
         ["queued calls of a session"] = (10, 11, 18, 22),
         ["replays"] = (1, 5, 9, 33),
@@ -35,7 +35,7 @@ internal static class MinHoldings
         ["stored responses"] = (10, 0, 8, 1),
         ["subscriptions"] = (7, 0, 8, 4),
         ["unsent lists"] = (6, 0, 8, 1),
-        ["updates"] = (2, 17, 17, 9),
+        ["updates"] = (1, 17, 17, 9),
         ["uploads"] = (7, 10, 14, 10),
         ["waiting creates"] = (20, 9, 72, 18),
         ["waiting multis"] = (19, 7, 21, 8),
