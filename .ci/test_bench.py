@@ -1,7 +1,6 @@
 """Tests the method of the benchmark, as far as that needs no build."""
 import contextlib
 import io
-import json
 import sys
 import tempfile
 import unittest
@@ -78,12 +77,8 @@ class MethodTests(unittest.TestCase):
         self.servers.wait_until_idle()
         self.assertTrue((self.machine.folder / "finished").exists())
 
-    def test_page_has_ranges_only_if_the_sides_took_turns(self) -> None:
-        run = json.loads(publish.RECORD.read_text())[0]
+    def test_page_has_the_median_and_the_range_of_the_ratios(self) -> None:
         lines: list[Line] = [
             {"mode": "ensemble", "profile": "zones", "row": "set 1x1", "servers": side, "figures": {RATE: rate}}
             for side, rates in (("silos", (110, 240, 130)), ("ZooKeeper", (100, 200, 100))) for rate in rates]
-        for takes_turns, cell in ((True, "| 130 (1.20, 1.10 to 1.30) |"), (False, "| 130 (1.20) |")):
-            record: list[Line] = [{**run, "sides take turns": takes_turns}, *lines]
-            self.assertIn(cell, publish.format_block(record, f"zones, {RATE}"))
-            self.assertEqual(takes_turns, "take turns" in " ".join(publish.format_block(record, "run").split()))
+        self.assertIn("| 130 (1.20, 1.10 to 1.30) |", publish.format_block(lines, f"zones, {RATE}"))

@@ -52,7 +52,6 @@ def describe_run(zookeepers: dict[str, list[Path]]) -> Line:
         "processor": models[0] if models else os.uname().machine,
         "cores": len(os.sched_getaffinity(0)),
         "version": version_of("dotnet", ROOT / SILO, "--version", after="-coordination-"),
-        "sides take turns": True,
         "build": build.hexdigest(),
         "PostgreSQL": version_of(find_postgres() / "postgres", "--version"),
         ZOOKEEPER: [version_of("java", "-cp", ":".join(map(str, jars)), "org.apache.zookeeper.Version")

@@ -38,11 +38,6 @@ Runs = list[dict[str, float]]
 Results = dict[str, dict[str, dict[str, Runs]]]
 
 
-def took_turns(run: Line) -> bool:
-    """If each side ran alone, its measurements do not pair up with those of the others, and their ratios have no valid range."""
-    return bool(run.get("sides take turns"))
-
-
 def read_results(record: list[Line], profile: str) -> Results:
     """Silos without value files get a row of their own, after that with them."""
     measured: Results = {}
@@ -86,7 +81,7 @@ def format_table(heading: str, rows: dict[str, dict[str, str]]) -> str:
 
 def format_modes(record: list[Line], profile: str, figure: str) -> str:
     return format_table("load", {
-        load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure, took_turns(record[0]))})"
+        load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure, with_range=True)})"
                for mode, series in modes.items() if figure in series["silos"][0]}
         for load, modes in read_results(record, profile).items()})
 
@@ -118,16 +113,11 @@ def format_idle(record: list[Line]) -> str:
 
 
 def format_run(run: Line) -> str:
-    method = (
-        f"the sides take turns for {ROUNDS} rounds. A cell has the median of the rounds, and in brackets the median, the lowest "
-        "and the highest ratio within a round."
-        if took_turns(run) else
-        "a cell is the median of 3 passes on the same servers, but creates are measured once. Unlike in the benchmark's present "
-        "method, each side ran alone for minutes, and the warm-up was too short for `register` with three silos.")
     return textwrap.fill(
         f"All figures are from one run of version {run['version']}, on {run['cores']} cores of this processor: {run['processor']}. "
         f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
-        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, {method} "
+        f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, the sides take turns for {ROUNDS} "
+        "rounds. A cell has the median of the rounds, and in brackets the median, the lowest and the highest of their ratios. "
         f"Later sections compare with ZooKeeper {run[ZOOKEEPER][0]}.",
         LINE_LENGTH, break_on_hyphens=False)
 
@@ -149,8 +139,6 @@ def format_block(record: list[Line], name: str) -> str:
         return format_losses(record)
     if name == "idle":
         return format_idle(record)
-    if name == "scaling" and not took_turns(record[0]):
-        return "The published run does not include this measurement."
     profile, _, figure = name.partition(", ")
     text = format_figures(record, name) if name in TABLES else format_modes(record, profile, figure)
     if not text:
@@ -160,7 +148,8 @@ def format_block(record: list[Line], name: str) -> str:
 
 def format_readme(record: list[Line], text: str) -> str:
     """Its bold numbers describe an ensemble: the rates and then the ratios of many reads and many writes in flight, the rate and
-    the ratio of one write at a time, the number of loads in which ZooKeeper is faster, and the number of all loads."""
+    the ratio of one write at a time, the number of loads in which ZooKeeper is faster, and the number of all loads.
+    The last number counts the loads in which ZooKeeper is faster than silos on PostgreSQL."""
     results = read_results(record, "zones")
     numbers: list[str] = []
     for loads in (["get 50x16", "set 50x16"], ["set 1x1"]):
@@ -169,6 +158,7 @@ def format_readme(record: list[Line], text: str) -> str:
         numbers += [f"{float(ratio_of(series, RATE)):.1f}" for series in measured]
     ratios = read_mode(record, MODES["ensemble"])
     numbers += [str(len(find_losses(ratios))), str(len(ratios))]
+    numbers.append(str(len(find_losses(read_mode(record, MODES["postgres"])))))
     if len(BOLD_NUMBER.findall(text)) != len(numbers):
         sys.exit(f"A README has the bold numbers {BOLD_NUMBER.findall(text)}, but needs {len(numbers)}")
     return BOLD_NUMBER.sub(lambda _: f"**{numbers.pop(0)}**", text)
