@@ -23,7 +23,7 @@ internal sealed partial class Tutorial(Terminal shell)
         await KillSiloAsync();
         await AddSiloAsync();
         _page.AssertEnd();
-        Assert.Equal(1, _second.Output.AsSpan().Count(Leading));
+        Assert.True(_second.Output.AsSpan().Count(Leading) == 1, $"the scheduler has lost its leadership:\n{_second.Output}");
         await _second.InterruptAsync();
         foreach (var silo in _silos)
             await silo.InterruptAsync();
