@@ -151,7 +151,8 @@ internal static class GrainHoldings
 
         public Task ZnodeChangedAsync(ZnodeEvent znodeEvent) => _continued.Task;
 
-        public Task CommittedAsync(CommittedRow row) => _continued.Task;
+        // After Orleans' timeout of 30 s, the log grain would drop the observer and its rows. A slow load can take that long.
+        public Task CommittedAsync(CommittedRow row) => Task.WhenAny(_continued.Task, Task.Delay(TimeSpan.FromSeconds(15)));
 
         public Task ContinueAsync()
         {
