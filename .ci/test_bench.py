@@ -77,6 +77,16 @@ class MethodTests(unittest.TestCase):
         self.servers.wait_until_idle()
         self.assertTrue((self.machine.folder / "finished").exists())
 
+    def test_single_session_avoids_the_log_grain_even_if_another_silo_is_the_leader(self) -> None:
+        servers = Servers(self.machine, "postgres")
+        servers.databases = [self.machine.start(["sleep", "600"])]
+        servers.roles = lambda: dict(zip(servers.ports, ("follower", "follower", "leader")))
+        for index, places in enumerate((["another", "this"], ["this", "another"], ["another"])):
+            servers.log_of(index).write_text("".join(f"Forwarding writes to the log grain on {place} silo\n" for place in places))
+        grain = f"127.0.0.1:{servers.ports[0]}"
+        self.assertEqual(grain, servers.hosts().split(",")[-1])
+        self.assertEqual(grain, servers.hosts(leader_only=True))
+
     def test_page_has_the_median_and_the_range_of_the_ratios(self) -> None:
         lines: list[Line] = [
             {"mode": "ensemble", "profile": "zones", "row": "set 1x1", "servers": side, "figures": {RATE: rate}}

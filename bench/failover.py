@@ -42,16 +42,12 @@ def probe(port: int, seconds: float) -> list[float]:
     return times
 
 
-def log_of(silos: Silos, index: int) -> pathlib.Path:
-    return pathlib.Path(silos.machine.folder, f"server{index + 1}.log")
-
-
 def current_writer(silos: Silos) -> int | None:
     """Returns the index of the leader, or on PostgreSQL that of the log grain's silo. None unless both others follow it."""
     if not silos.databases:
         roles = silos.roles()
         return [*roles.values()].index("leader") if roles else None
-    logs = [log_of(silos, index).read_text(errors="replace") for index in range(len(silos.ports))]
+    logs = [silos.log_of(index).read_text(errors="replace") for index in range(len(silos.ports))]
     states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in logs]
     return states.index(["this"]) if sorted(states) == [["another"], ["another"], ["this"]] else None
 
@@ -103,7 +99,7 @@ def try_round(silos: Silos, fault: str) -> float | None:
         process.send_signal(signal.SIGCONT)
     else:
         process.wait()
-        log_of(silos, victim).unlink()
+        silos.log_of(victim).unlink()
         silos.processes[victim] = silos.machine.start_server(f"server{victim + 1}", silos.commands[victim])
     return 1000 * max(end - begin for times in responses for begin, end in zip(times, times[1:]) if end > failed)
 

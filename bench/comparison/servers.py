@@ -125,8 +125,19 @@ class Servers:
     def hosts(self, leader_only=False, count=None):
         """An observer is first and the leader last, so that a single session has the same role in each run."""
         roles = self.wait_until(self.roles)
-        ports = sorted(self.ports[:count], key=lambda port: (roles[port] == "leader", roles[port] != "observer"))
+        leaders = self.log_grain_ports() or [port for port in self.ports if roles[port] == "leader"]
+        ports = sorted(self.ports[:count], key=lambda port: (port in leaders, roles[port] != "observer"))
         return ",".join(f"127.0.0.1:{port}" for port in (ports[-1:] if leader_only else ports))
+
+    def log_grain_ports(self) -> list[int]:
+        """Returns the port of the silo that has last run the log grain, if any. The leader of srvr can be another silo."""
+        if not self.databases:
+            return []
+        logs = [self.log_of(index).read_text(errors="replace") for index in range(len(self.ports))]
+        return [port for port, log in zip(self.ports, logs) if re.findall("log grain on (this|another) silo", log)[-1:] == ["this"]]
+
+    def log_of(self, index: int) -> pathlib.Path:
+        return pathlib.Path(self.machine.folder, f"server{index + 1}.log")
 
     def znode_counts(self):
         return [int(status_of(port).get("Node count", 0)) for port in self.ports]
