@@ -48,8 +48,9 @@ public sealed class HeapSilo : RunningSilo, IDisposable
 
     public FaultInjection Disk => _disk ?? throw new SkipException("needs LD_PRELOAD of Linux");
 
-    // The row "backups" fills the checkpoint's disk.
-    protected override string InjectedError => "Cannot update the checkpoint.*database or disk is full";
+    // The row "backups" fills the checkpoint's disk. A trim that is due meanwhile fails too, because it flushes the checkpoint.
+    protected override string InjectedError =>
+        @"Cannot (update the checkpoint|trim the log).*checkpoint\.db: .*database or disk is full";
 
     // Apache ZooKeeper, which can replace the silo, has no such accounts.
     public override Task InitializeAsync() => SiloExecutable.StandIn is null ? base.InitializeAsync() : Task.CompletedTask;
