@@ -6,6 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 from subprocess import PIPE
+from unittest.mock import patch
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "bench"))
 import publish  # noqa: E402
@@ -80,7 +81,8 @@ class MethodTests(unittest.TestCase):
     def test_single_session_avoids_the_log_grain_even_if_another_silo_is_the_leader(self) -> None:
         servers = Servers(self.machine, "postgres")
         servers.databases = [self.machine.start(["sleep", "600"])]
-        servers.roles = lambda: dict(zip(servers.ports, ("follower", "follower", "leader")))
+        roles = dict(zip(servers.ports, ("follower", "follower", "leader")))
+        self.enterContext(patch.object(servers, "roles", return_value=roles))
         for index, places in enumerate((["another", "this"], ["this", "another"], ["another"])):
             servers.log_of(index).write_text("".join(f"Forwarding writes to the log grain on {place} silo\n" for place in places))
         grain = f"127.0.0.1:{servers.ports[0]}"
