@@ -81,6 +81,7 @@ class MethodTests(unittest.TestCase):
     def test_single_session_avoids_the_log_grain_even_if_another_silo_is_the_leader(self) -> None:
         servers = Servers(self.machine, "postgres")
         servers.databases = [self.machine.start(["sleep", "600"])]
+        servers.processes = [self.machine.start(["sleep", "600"]) for _ in servers.ports]
         roles = dict(zip(servers.ports, ("follower", "follower", "leader")))
         self.enterContext(patch.object(servers, "roles", return_value=roles))
         for index, places in enumerate((["another", "this"], ["this", "another"], ["another"])):

@@ -47,8 +47,7 @@ def current_writer(silos: Silos) -> int | None:
     if not silos.databases:
         roles = silos.roles()
         return [*roles.values()].index("leader") if roles else None
-    logs = [silos.log_of(index).read_text(errors="replace") for index in range(len(silos.ports))]
-    states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in logs]
+    states = [re.findall("log grain on (this|another) silo|Taking turns", log)[-1:] for log in silos.read_logs()]
     return states.index(["this"]) if sorted(states) == [["another"], ["another"], ["this"]] else None
 
 

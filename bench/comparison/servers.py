@@ -133,8 +133,12 @@ class Servers:
         """Returns the port of the silo that has last run the log grain, if any. The leader of srvr can be another silo."""
         if not self.databases:
             return []
-        logs = [self.log_of(index).read_text(errors="replace") for index in range(len(self.ports))]
-        return [port for port, log in zip(self.ports, logs) if re.findall("log grain on (this|another) silo", log)[-1:] == ["this"]]
+        places = [re.findall("log grain on (this|another) silo", log)[-1:] for log in self.read_logs()]
+        return [port for port, place in zip(self.ports, places) if place == ["this"]]
+
+    def read_logs(self) -> list[str]:
+        """Returns the output of the started servers, in the order of their ports."""
+        return [self.log_of(index).read_text(errors="replace") for index in range(len(self.processes))]
 
     def log_of(self, index: int) -> pathlib.Path:
         return pathlib.Path(self.machine.folder, f"server{index + 1}.log")
@@ -225,9 +229,6 @@ class Silos(Servers):
         # Silos serve clients before Orleans has started, and take turns until then. Under load, that can fill a warm-up.
         if self.databases and FORWARDS == "true":
             self.wait_until(lambda: all("Started version" in log for log in self.read_logs()))
-
-    def read_logs(self):
-        return [path.read_text(errors="replace") for path in self.machine.folder.glob("server*.log")]
 
     def report_terms(self):
         """Silos that take turns instead of forwarding have other figures."""
