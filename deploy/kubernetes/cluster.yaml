@@ -90,7 +90,7 @@ spec:
             matchLabels: *labels
       containers:
         - name: silo
-          image: coordination:0.6.0
+          image: coordination:0.7.0
           imagePullPolicy: Never
           env:
             - name: COORDINATION_FORWARD_WRITES

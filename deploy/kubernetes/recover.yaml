@@ -18,7 +18,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: recover
-          image: coordination:0.6.0
+          image: coordination:0.7.0
           imagePullPolicy: Never
           args: [ensemble, recover, --data-dir, /data]
           securityContext:

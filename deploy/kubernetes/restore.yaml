@@ -28,7 +28,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: restore
-          image: coordination:0.6.0
+          image: coordination:0.7.0
           imagePullPolicy: Never
           args: [restore, /backups/FILE, --data-dir, /data]
           securityContext:
