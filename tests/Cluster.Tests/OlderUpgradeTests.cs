@@ -123,6 +123,16 @@ public sealed class OlderUpgradeTests(ITestOutputHelper output)
     public async Task Upgrade_from_the_fifth_release_and_back_keeps_subscribers_and_reports(ClusterMode mode) =>
         output.WriteLine(await UpgradeAndBackAsync(mode, await ReleasedVersion.FifthAsync(), SiloVersion.Current));
 
+    [Fact]
+    public async Task Standalone_silo_of_the_sixth_release_is_upgraded_and_can_return() =>
+        output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.SixthAsync()).Silo, SiloVersion.Current));
+
+    [Theory]
+    [InlineData(ClusterMode.Postgres)]
+    [InlineData(ClusterMode.Ensemble)]
+    public async Task Upgrade_from_the_sixth_release_and_back_keeps_subscribers_and_reports(ClusterMode mode) =>
+        output.WriteLine(await UpgradeAndBackAsync(mode, await ReleasedVersion.SixthAsync(), SiloVersion.Current));
+
     [Theory]
     [InlineData(ClusterMode.Standalone, "has format 2 of a newer version")]
     [InlineData(ClusterMode.Ensemble, "has format 2 of a newer version")]

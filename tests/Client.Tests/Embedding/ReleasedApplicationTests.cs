@@ -123,4 +123,7 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
 
     public sealed class SixthRelease()
         : ReleasedApplicationTests("fda70cc3", "Silo_883e2", new(2027, 1, 3, 3, 23, 45, TimeSpan.Zero), tickCount: 6);
+
+    public sealed class SeventhRelease()
+        : ReleasedApplicationTests("5578a7aa", "Silo_48839", new(2027, 1, 4, 13, 3, 50, TimeSpan.Zero), tickCount: 5);
 }

@@ -7,7 +7,7 @@ public sealed class ReleasedBuildTests
 {
     [Fact]
     [Trait("Length", "long")]
-    public async Task Latest_release_reports_its_version() => await ExpectAsync(await ReleasedVersion.LatestAsync(), "0.5.0");
+    public async Task Latest_release_reports_its_version() => await ExpectAsync(await ReleasedVersion.LatestAsync(), "0.6.0");
 
     [Fact]
     [Trait("Length", "long")]
@@ -28,6 +28,7 @@ public sealed class ReleasedBuildTests
         await ExpectAsync(await ReleasedVersion.ThirdAsync(), "0.2.0");
         await ExpectAsync(await ReleasedVersion.FourthAsync(), "0.3.0");
         await ExpectAsync(await ReleasedVersion.FifthAsync(), "0.4.0");
+        await ExpectAsync(await ReleasedVersion.SixthAsync(), "0.5.0");
     }
 
     private static async Task ExpectAsync(ReleasedVersion released, string version)

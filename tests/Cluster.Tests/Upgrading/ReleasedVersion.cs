@@ -14,7 +14,8 @@ internal sealed class ReleasedVersion
     private const string ThirdCommit = "bb7997ad8a32d2c5c975bc44a62d7af7d7626577";
     private const string FourthCommit = "ad3b60aba651535e19b10daf0c814fd4995530a6";
     private const string FifthCommit = "d4f0b3ed806f512358c4bed265549cbd7e0d0039";
-    private const string LatestCommit = "fda70cc3f6f53a72b98b8143f640c5d4af97a43e";
+    private const string SixthCommit = "fda70cc3f6f53a72b98b8143f640c5d4af97a43e";
+    private const string LatestCommit = "5578a7aa0382badbbc89ee7204b9d03408729906";
     private const string ToolProject = "src/Tool";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
@@ -60,6 +61,9 @@ internal sealed class ReleasedVersion
     internal static Task<ReleasedVersion> FifthAsync() => OfAsync(FifthCommit, SiloProject, ClientProject);
 
     /// <summary>0.5.0.</summary>
+    internal static Task<ReleasedVersion> SixthAsync() => OfAsync(SixthCommit, SiloProject, ClientProject);
+
+    /// <summary>0.6.0. It publishes no lease.</summary>
     internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
 
     /// <summary>The assembly of the tool of 0.4.0, which is a build of its own.</summary>

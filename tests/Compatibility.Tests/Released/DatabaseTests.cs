@@ -45,4 +45,6 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
     public sealed class FifthRelease() : DatabaseTests("d4f0b3ed/database");
 
     public sealed class SixthRelease() : DatabaseTests("fda70cc3/database");
+
+    public sealed class SeventhRelease() : DatabaseTests("5578a7aa/database");
 }

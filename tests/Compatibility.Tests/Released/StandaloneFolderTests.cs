@@ -34,4 +34,11 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
     }
 
     public sealed class SixthReleaseAfterValueFilesAreTurnedOff() : StandaloneFolderTests("fda70cc3", "values-folder");
+
+    public sealed class SeventhRelease() : StandaloneFolderTests("5578a7aa");
+
+    public sealed class SeventhReleaseWithValueFiles() : StandaloneFolderTests("5578a7aa", "values-folder")
+    {
+        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
+    }
 }

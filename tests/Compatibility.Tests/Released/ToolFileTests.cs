@@ -4,18 +4,20 @@ namespace Coordination.Compatibility.Tests.Released;
 [Trait("Length", "long")]
 public abstract class ToolFileTests(string release)
 {
+    protected string Release { get; } = release;
+
     [Fact]
     public async Task Backup_restores_all_persistent_znodes()
     {
         using var folder = new TemporaryDirectory();
         string file = folder.Combine("backup");
-        await using (var compressed = ReleasedContents.OpenFile($"{release}/folder.backup.gz"))
+        await using (var compressed = ReleasedContents.OpenFile($"{Release}/folder.backup.gz"))
         await using (var backup = File.Create(file))
             await compressed.CopyToAsync(backup);
         await RunAsync("", "verify", file);
         await RunAsync("", "restore", file, "--data-dir", folder.Combine("data"));
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Combine("data") });
-        await ReleasedContents.Read($"{release}/folder.json.gz").ExpectAsync(silo, isRestored: true);
+        await ReleasedContents.Read($"{Release}/folder.json.gz").ExpectAsync(silo, isRestored: true);
     }
 
     [Theory]
@@ -24,7 +26,7 @@ public abstract class ToolFileTests(string release)
     public async Task Export_is_imported(string name)
     {
         await using var silo = await SiloProcess.StartAsync();
-        await RunAsync(silo.HostAndPort, "import", Path.Combine(ReleasedContents.Folder, release, name));
+        await RunAsync(silo.HostAndPort, "import", Path.Combine(ReleasedContents.Folder, Release, name));
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
         Assert.Equal(["timeout"], (await client.GetChildrenAsync("/taier/conf")).Value);
         Assert.Equal("6"u8.ToArray(), (await client.GetDataAsync("/taier/conf/timeout")).Value.Data);
@@ -44,18 +46,22 @@ public abstract class ToolFileTests(string release)
 
     public sealed class FifthRelease() : ToolFileTests("d4f0b3ed");
 
-    public sealed class SixthRelease() : ToolFileTests("fda70cc3")
+    public sealed class SixthRelease() : WithChangeFiles("fda70cc3");
+
+    public sealed class SeventhRelease() : WithChangeFiles("5578a7aa");
+
+    public abstract class WithChangeFiles(string release) : ToolFileTests(release)
     {
         [Fact]
         public async Task Chain_of_change_files_restores_all_persistent_znodes()
         {
             using var backups = new TemporaryDirectory();
             using var folder = new TemporaryDirectory();
-            await ReleasedContents.ExtractAsync("fda70cc3/values-backups.tgz", backups);
+            await ReleasedContents.ExtractAsync($"{Release}/values-backups.tgz", backups);
             await RunAsync("", "verify", backups.Path);
             await RunAsync("", "restore", backups.Path, "--data-dir", folder.Path);
             await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Path });
-            await ReleasedContents.Read("fda70cc3/values-folder.json.gz").ExpectAsync(silo, isRestored: true);
+            await ReleasedContents.Read($"{Release}/values-folder.json.gz").ExpectAsync(silo, isRestored: true);
         }
     }
 }
