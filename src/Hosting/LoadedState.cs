@@ -14,7 +14,7 @@ internal sealed record LoadedState(IDataStore Store, Replica Replica, SessionTra
     {
         var (identity, tick) = (Guid.NewGuid(), mode.Options[KnownOptions.TickTime]);
         var permission = new ServingPermission(tick, TimeProvider.System);
-        var tracker = new SessionTracker(identity, tick, permission) { MaxHandover = mode.SyncLimit ?? TimeSpan.Zero };
+        var tracker = new SessionTracker(identity, tick, permission) { Handover = new(mode.SyncLimit ?? TimeSpan.Zero) };
         long began = permission.Now;
         var log = new ReadAheadLog(store.Log);
         var replica = await ReplicaLoader.LoadAsync(identity, log, store.Checkpoint, tracker, cancellationToken);

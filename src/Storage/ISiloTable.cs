@@ -43,7 +43,23 @@ internal sealed record SiloEntry(Guid Identity, string ClientAddress, SiloRole R
     /// not for the host. Null if there is no such port, or if an earlier version has written the entry.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecureAddress { get; init; }
+
+    /// <summary>Null if an earlier version has written the entry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SiloTimes? Times { get; init; }
+
+    /// <summary>The options that should be equal on all silos, as <c>NAME=VALUE</c> with spaces between them. Null if an earlier
+    /// version has written the entry.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Options { get; init; }
 }
+
+/// <summary>The times by which a silo serves clients, in milliseconds. Options are changed one silo at a time, so the other silos
+/// must wait for these times, and not only for their own.</summary>
+/// <param name="Lease">The length of its lease.</param>
+/// <param name="SyncLimit">The maximum age of the data that it serves.</param>
+/// <param name="MaxLogSilence">How long it takes to notice that the log is unavailable.</param>
+internal sealed record SiloTimes(int Lease, int SyncLimit, int MaxLogSilence);
 
 /// <summary>A silo in the table.</summary>
 /// <param name="Entry">The data that the silo has added.</param>

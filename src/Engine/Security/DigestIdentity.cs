@@ -82,4 +82,6 @@ internal sealed class DigestAlgorithm
     }
 
     public byte[] Hash(ReadOnlySpan<byte> credentials) => CryptographicOperations.HashData(_name, credentials);
+
+    public override string ToString() => _name.ToString();
 }

@@ -14,7 +14,7 @@ internal sealed record CommandResponse(Header Header, long Number, CommandResult
 /// <summary>The kind determines which properties are set. Executing a command twice has the effect of executing it once.</summary>
 internal sealed record Command(CommandKind Kind)
 {
-    /// <summary>Register: the silo.</summary>
+    /// <summary>Register: the silo. Heartbeat: the silo, if the table lacks its times.</summary>
     public SiloEntry? Entry { get; init; }
 
     /// <summary>Heartbeat, Leave, DeclareDead: the number of the silo's registration.</summary>

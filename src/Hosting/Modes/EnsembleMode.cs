@@ -114,7 +114,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         state.Tracker.ZooKeeperHandover = TimeSpan.FromMilliseconds(_store.State.Origin?.ExtraSessionMilliseconds ?? 0);
         // A leader of an earlier version publishes the address of each entry, so it must not be a guess.
         string address = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : $"{Options.ClientEndPoint}";
-        var entered = await SharedLog.RegisterAsync(_store.Silos, state, Options, address, cancellationToken);
+        var entered = await SharedLog.RegisterAsync(_store.Silos, state, this, address, cancellationToken);
         // As late as possible, which gives a successor the most time to be found.
         _node!.BeginServing();
         if (_node.Conflict is { } conflict)

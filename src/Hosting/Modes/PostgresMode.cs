@@ -70,7 +70,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override async Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) => new(
         state.Replica.Identity, Options.PeerType,
-        await SharedLog.RegisterAsync(_database.Silos, state, Options, Options.AdvertisedClientAddress, cancellationToken));
+        await SharedLog.RegisterAsync(_database.Silos, state, this, Options.AdvertisedClientAddress, cancellationToken));
 
     public override void StartTasks(SiloTasks tasks)
     {

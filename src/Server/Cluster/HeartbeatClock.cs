@@ -12,33 +12,41 @@ internal sealed class HeartbeatClock(Guid self, SiloLease lease)
     // behind the clock, so that silos which take turns in being ahead do not make it fast.
     private const int Slack = 2;
 
-    private Dictionary<Guid, (SiloRecord Silo, long Beats)> _observed = [];
-    private long _beats;
+    private Dictionary<Guid, (SiloRecord Silo, TimeSpan Time)> _observed = [];
+    private TimeSpan _time;
 
-    /// <summary>When a new heartbeat of another participant was last seen.</summary>
-    public long LastOtherHeartbeat { get; private set; } = long.MinValue;
+    /// <summary>Until when another participant counts as alive.</summary>
+    public long OtherAliveUntil { get; private set; } = long.MinValue;
 
     /// <summary>Receives each reading of the table.</summary>
     /// <returns>By how many milliseconds the clock has advanced.</returns>
     public long Observe(IReadOnlyList<SiloRecord> silos, long now)
     {
-        var observed = new Dictionary<Guid, (SiloRecord, long)>();
-        long before = _beats;
+        var observed = new Dictionary<Guid, (SiloRecord, TimeSpan)>();
+        var before = _time;
         foreach (var silo in silos)
         {
-            long beats = before - Slack;
+            var step = StepOf(silo);
+            var time = before - (Slack * step);
             if (_observed.TryGetValue(silo.Identity, out var last))
             {
                 // The first heartbeat of a term may have waited for the election.
                 long added = silo.Term == last.Silo.Term ? silo.Heartbeat - last.Silo.Heartbeat : silo.HeartbeatsInTerm - 1;
-                beats = Math.Max(beats, last.Beats) + Math.Max(0, added);
+                time = Max(time, last.Time) + (Math.Max(0, added) * step);
                 if (silo.Identity != self && silo.Entry.Role == SiloRole.Participant && silo.HasHeartbeatAfter(last.Silo.Heartbeat))
-                    LastOtherHeartbeat = now;
+                    OtherAliveUntil = Math.Max(OtherAliveUntil, now + (long)lease.TimeoutFor(silo).TotalMilliseconds);
             }
-            observed[silo.Identity] = (silo, beats);
-            _beats = Math.Max(_beats, beats);
+            observed[silo.Identity] = (silo, time);
+            _time = Max(_time, time);
         }
         _observed = observed;
-        return (long)((_beats - before) * lease.HeartbeatInterval.TotalMilliseconds);
+        return (long)(_time - before).TotalMilliseconds;
     }
+
+    private static TimeSpan Max(TimeSpan first, TimeSpan second) => first > second ? first : second;
+
+    // A heartbeat stands for the interval of its silo, but at most for that of this one. A whole outage can lie between two
+    // heartbeats of a longer lease. Counting it as service would end the sessions of clients that could not reach any silo.
+    private TimeSpan StepOf(SiloRecord silo) =>
+        TimeSpan.FromTicks(Math.Min(lease.HeartbeatInterval.Ticks, lease.Of(silo).HeartbeatInterval.Ticks));
 }

@@ -7,7 +7,8 @@ namespace Coordination.Server.Cluster;
 /// database is unavailable to all silos, none of them serves and none stops. When it is available again, each waits for as long
 /// as silos may differ in noticing it.</remarks>
 internal sealed class IsolationDetector(
-    ServingPermission permission, SiloLease lease, IServingSilos silos, TimeProvider time, BackgroundTasks? tasks = null)
+    ServingPermission permission, SiloLease lease, ClusterView cluster, IServingSilos silos, TimeProvider time,
+    BackgroundTasks? tasks = null)
 {
     /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="SiloIsolatedException">This silo may not serve, and another silo serves.</exception>
@@ -44,7 +45,12 @@ internal sealed class IsolationDetector(
     }
 
     private bool IsIsolated(long since, long now) =>
-        now - since >= lease.MaxRecoverySkew.TotalMilliseconds && permission.IsLogUnavailable(now) && !permission.MayServe(now);
+        now - since >= lease.MaxRecoverySkew.TotalMilliseconds + FindMaxNoticeDelay()
+        && permission.IsLogUnavailable(now) && !permission.MayServe(now);
+
+    // A silo with a longer tick notices an outage later than this one, and responds until then that it reaches the log.
+    private long FindMaxNoticeDelay() =>
+        Math.Max(0, (cluster.Silos.Max(static silo => silo.Entry.Times?.MaxLogSilence) ?? 0) - permission.MaxLogSilence);
 }
 
 /// <summary>Asks the other silos whether they serve clients, without using the database.</summary>

@@ -14,7 +14,9 @@ internal sealed partial class SiloFailureDetector(
     ISiloTable silos, Guid self, SiloLease lease, ServingPermission permission, ILogger logger)
 {
     private readonly Dictionary<Guid, Observation> _observed = [];
-    private readonly long _timeout = (long)lease.HeartbeatTimeout.TotalMilliseconds;
+    // While leases differ, and for two timeouts afterwards: the longest timeout of all silos, and the end of that period.
+    private long _longestTimeout;
+    private long _leasesDifferUntil = long.MinValue;
 
     /// <summary>Ends the current period of observation: the time until the next reading does not count.</summary>
     public void Interrupt()
@@ -28,15 +30,16 @@ internal sealed partial class SiloFailureDetector(
     /// <param name="requested">When the table was requested.</param>
     public async Task<bool> IsDeadAsync(SiloRecord silo, long requested, CancellationToken cancellationToken)
     {
+        long timeout = (long)lease.TimeoutFor(silo).TotalMilliseconds;
         // A new heartbeat may have come as late as the response; an unchanged one had not come when the table was requested.
         bool isSilent = _observed.TryGetValue(silo.Identity, out var last) && !silo.HasHeartbeatAfter(last.Heartbeat);
         if (!isSilent || last.IsInterrupted || last.Heartbeat != silo.Heartbeat)
         {
-            _observed[silo.Identity] = new Observation(silo.Heartbeat, permission.Now, Earlier: isSilent ? last.Total : 0);
+            _observed[silo.Identity] = new Observation(silo.Heartbeat, timeout, permission.Now, Earlier: isSilent ? last.Total : 0);
             return false;
         }
         _observed[silo.Identity] = last = last with { Length = Math.Max(0, requested - last.Since) };
-        if (silo.Identity == self || (last.Length < _timeout && last.Total < 2 * _timeout))
+        if (silo.Identity == self || (last.Length < timeout && last.Total < 2 * timeout))
             return false;
         if (!await silos.RemoveAsync(silo, cancellationToken))
             return false;
@@ -45,29 +48,44 @@ internal sealed partial class SiloFailureDetector(
     }
 
     /// <summary>Returns until when a silo that is gone may still serve clients.</summary>
-    /// <remarks>A leader's counters end with its term, so a heartbeat just before that end is never seen. If a silo was declared
-    /// dead for the sum of several periods, the lease from such a heartbeat may still be valid.</remarks>
+    /// <remarks>While leases differ, the observations of this silo prove nothing. A silo with a shorter lease may have removed the
+    /// row between two readings. And a silo with a longer lease may still serve a session that has just moved to the silo that is
+    /// gone. So the longest lease counts from now.</remarks>
     public long FindLeaseEnd(Guid silo) =>
-        _observed.TryGetValue(silo, out var last) && last.Total >= _timeout ? last.Since + _timeout : long.MinValue;
+        permission.Now < _leasesDifferUntil ? permission.Now + _longestTimeout : FindObservedLeaseEnd(silo);
 
-    /// <summary>Forgets the silos that are gone, and whose lease has ended.</summary>
-    public void Forget(IReadOnlyList<SiloRecord> entered)
+    /// <summary>Ends a reading of the table. Forgets the silos that are gone, and whose lease has ended.</summary>
+    public void EndReading(IReadOnlyList<SiloRecord> entered)
     {
         foreach (var identity in _observed.Keys.Except(entered.Select(static silo => silo.Identity)).ToArray())
         {
-            if (FindLeaseEnd(identity) <= permission.Now)
+            if (FindObservedLeaseEnd(identity) <= permission.Now)
                 _observed.Remove(identity);
         }
+        if (entered.All(silo => lease.Of(silo).Length == lease.Length))
+            return;
+        long longest = (long)entered.Max(lease.TimeoutFor).TotalMilliseconds;
+        bool isLongerRecent = longest < _longestTimeout && permission.Now < _leasesDifferUntil;
+        if (isLongerRecent)
+            return;
+        _longestTimeout = longest;
+        _leasesDifferUntil = permission.Now + (2 * longest);
     }
+
+    // A leader's counters end with its term, so a heartbeat just before that end is never seen. If a silo was declared dead for the
+    // sum of several periods, the lease from such a heartbeat may still be valid.
+    private long FindObservedLeaseEnd(Guid silo) =>
+        _observed.TryGetValue(silo, out var last) && last.Total >= last.Timeout ? last.Since + last.Timeout : long.MinValue;
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Declaring silo {Number} at {Address} dead: no heartbeat within its lease")]
     private partial void LogDead(int number, string address);
 
+    /// <param name="Timeout">See <see cref="SiloLease.TimeoutFor"/>.</param>
     /// <param name="Since">The start of the current period without a heartbeat.</param>
     /// <param name="Earlier">The sum of the earlier periods since the last heartbeat that was seen.</param>
     /// <param name="Length">The length of the current period.</param>
     private readonly record struct Observation(
-        long Heartbeat, long Since, long Earlier, long Length = 0, bool IsInterrupted = false)
+        long Heartbeat, long Timeout, long Since, long Earlier, long Length = 0, bool IsInterrupted = false)
     {
         public long Total => Earlier + Length;
     }

@@ -1,3 +1,5 @@
+using Coordination.Storage;
+
 namespace Coordination.Server.Cluster;
 
 /// <summary>How long a silo counts as alive after its last heartbeat, and the intervals that depend on it.</summary>
@@ -32,4 +34,18 @@ internal sealed record SiloLease(TimeSpan Length)
     /// <summary>Until when a silo serves clients after a heartbeat.</summary>
     /// <param name="requested">When the heartbeat was sent, in milliseconds.</param>
     public long EndOfService(long requested) => requested + (long)HeartbeatTimeout.TotalMilliseconds;
+
+    /// <summary>Returns the lease of a silo in the table. An earlier version publishes none, and must have this one.</summary>
+    public SiloLease Of(SiloRecord silo) => silo.Entry.Times is { } times ? new(TimeSpan.FromMilliseconds(times.Lease)) : this;
+
+    /// <summary>Returns how long this silo lets the heartbeat of another one stand still.</summary>
+    /// <remarks>It is at least the other silo's timeout, because that silo serves clients for so long. It is also at least the
+    /// timeout of this silo, which sees the database only at its own heartbeats. With a long lease, it overlooks outages that
+    /// exceed a short lease, and would blame the other silo for them.</remarks>
+    public TimeSpan TimeoutFor(SiloRecord silo) =>
+        TimeSpan.FromTicks(Math.Max(HeartbeatTimeout.Ticks, Of(silo).HeartbeatTimeout.Ticks));
+
+    /// <summary>Returns what a silo with this lease publishes in the table.</summary>
+    public SiloTimes ToTimes(TimeSpan syncLimit, ServingPermission permission) =>
+        new((int)Length.TotalMilliseconds, (int)syncLimit.TotalMilliseconds, (int)permission.MaxLogSilence);
 }

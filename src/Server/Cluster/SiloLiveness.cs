@@ -18,6 +18,7 @@ internal sealed partial class SiloLiveness(
     private readonly SessionAdoption _adoption = new(
         replica, tracker, logger, (tasks ?? new BackgroundTasks(time)).Get("adoption of sessions"));
     private readonly StallDetector _stall = new(replica, tracker, permission, lease);
+    private readonly OptionComparison _options = new(replica.Identity, logger);
     private Task _adopting = Task.CompletedTask;
     private long? _lastHeartbeat;
     private long _lastRead = permission.Now;
@@ -31,6 +32,7 @@ internal sealed partial class SiloLiveness(
         using var timer = new PeriodicTimer(lease.HeartbeatInterval, time);
         var task = (tasks ?? new BackgroundTasks(time)).Get("heartbeat");
         tracker.Service = _stall.Service;
+        tracker.Handover = tracker.Handover.After(cluster.Silos, requested: long.MinValue, permission.Now);
         bool hasFailed = false, wasStalled = false;
         do
         {
@@ -160,7 +162,7 @@ internal sealed partial class SiloLiveness(
             if (!await _detector.IsDeadAsync(silo, requested, cancellationToken))
                 owners.Remove(silo.Identity);
         }
-        _detector.Forget(entered);
+        _detector.EndReading(entered);
         return owners;
     }
 
@@ -173,7 +175,9 @@ internal sealed partial class SiloLiveness(
         _lastRead = permission.Now;
         times?.AddRead(time.GetElapsedTime(started));
         cluster.Update(entered);
+        tracker.Handover = tracker.Handover.After(entered, requested, permission.Now);
         vanished?.Observe(entered);
+        _options.Observe(entered);
         _stall.Observe(entered, requested);
         return entered;
     }

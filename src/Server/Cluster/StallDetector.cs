@@ -29,7 +29,7 @@ internal sealed class StallDetector(Replica replica, SessionTracker tracker, Ser
 
     // Such a silo may still serve its clients, so it gives up only if another one can take over.
     private bool CannotExpire => tracker.UnclosedSince is { } since && _lastCommit >= since + lease.MaxStall.TotalMilliseconds
-        && _clock.LastOtherHeartbeat >= permission.Now - lease.HeartbeatTimeout.TotalMilliseconds;
+        && _clock.OtherAliveUntil >= permission.Now;
 
     /// <summary>Receives each reading of the table.</summary>
     /// <param name="requested">When the table was requested.</param>

@@ -61,7 +61,8 @@ internal sealed class VanishedSilos(SiloLease lease, TimeProvider time)
         .Count();
 
     // Half of the timeout, because this silo reads the table at other moments than the one that removes the row.
-    private bool IsSilent(Observation each) => time.GetElapsedTime(each.Changed, each.Seen) >= lease.HeartbeatTimeout / 2;
+    private bool IsSilent(Observation each) =>
+        time.GetElapsedTime(each.Changed, each.Seen) >= lease.Of(each.Silo).HeartbeatTimeout / 2;
 
     private readonly record struct Observation(SiloRecord Silo, long Changed, long Seen, int ClusterSize);
 }

@@ -30,8 +30,12 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     public MemoryBudget? Memory { get; set; }
 
     /// <summary>How long another silo may serve a session after its client has attached it to this one. The session does not expire
-    /// before that time and its timeout have passed. Zero where no other silo shares the log.</summary>
-    public TimeSpan MaxHandover { get; init; }
+    /// before that time and its timeout have passed.</summary>
+    public HandoverLimit Handover
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = new(TimeSpan.Zero);
 
     /// <summary>How long a ZooKeeper server may still serve a session that was imported from it, and that no silo has attached
     /// since. The session does not expire before that time and its timeout have passed.</summary>
@@ -149,7 +153,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     public void SessionAttached(Session session)
     {
         if (session.Silo == silo)
-            Track(session, MaxHandover > TimeSpan.Zero ? Now + (long)MaxHandover.TotalMilliseconds : long.MinValue);
+            Track(session, long.MinValue, hasMoved: true);
         else if (_sessions.TryRemove(session.Id, out var moved))
             Remove(moved)?.SessionMoved();
     }
@@ -235,7 +239,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
         }
     }
 
-    private void Track(Session session, long handoverEnd)
+    private void Track(Session session, long handoverEnd, bool hasMoved = false)
     {
         long now = Now;
         if (_sessions.TryGetValue(session.Id, out var tracked))
@@ -256,6 +260,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
             tracked = new TrackedSession(session.Id, session.AttachZxid, session.TimeoutMilliseconds, now)
             {
                 HandoverEnd = handoverEnd,
+                HasMoved = hasMoved,
                 CountLogins = _countLogins ??= bytes => Memory?.AddOverhead(bytes),
             };
             _sessions[session.Id] = tracked;
@@ -302,7 +307,7 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
         long tick = ExpiryTickOf(session, now);
         if (Service is not { } service || session.Connection is { HasWritesInFlight: true })
             return tick;
-        long heard = Math.Max(session.LastHeard, session.HandoverEnd);
+        long heard = LastContactOf(session, now);
         long limit = session.TimeoutMilliseconds + service.MaxDelay;
         long earliest = ((heard + limit) / _tick) + 1;
         return Math.Min(tick, earliest > now / _tick || service.Since(heard) >= limit ? earliest : (now / _tick) + 1);
@@ -311,10 +316,13 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
     private long ExpiryTickOf(TrackedSession session, long now)
     {
         long excused = Math.Max(session.LastExtension, permission.LastInterruption);
-        long heard = session.Connection is { HasWritesInFlight: true } ? now
-            : Math.Max(Math.Max(session.LastHeard, session.HandoverEnd), excused);
+        long heard = session.Connection is { HasWritesInFlight: true } ? now : Math.Max(LastContactOf(session, now), excused);
         return (heard + session.TimeoutMilliseconds) / _tick + 1;
     }
+
+    // The latest time at which this silo or another one may have heard the client.
+    private long LastContactOf(TrackedSession session, long now) =>
+        Math.Max(session.LastHeard, session.HasMoved ? Handover.EndOf(session.OwnedSince, now) : session.HandoverEnd);
 
     private static ISessionConnection? Remove(TrackedSession session)
     {

@@ -39,8 +39,11 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
     /// <summary>The name of the session's last client; null if that has sent none to this silo.</summary>
     public string? ClientName { get; set; }
 
-    /// <summary>Until when the silo that owned the session before may have received requests of its client.</summary>
+    /// <summary>Until when the silo from which this one adopted the session may have received requests of its client.</summary>
     internal long HandoverEnd { get; init; } = long.MinValue;
+
+    /// <summary>Whether the session came from another silo, by an attachment at <see cref="OwnedSince"/>.</summary>
+    internal bool HasMoved { get; init; }
 
     /// <summary>When this silo began to own the session.</summary>
     internal long OwnedSince { get; } = now;

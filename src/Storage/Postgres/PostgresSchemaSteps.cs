@@ -108,6 +108,11 @@ internal static class PostgresSchemaSteps
         new("silo", "signs_tickets", "ALTER TABLE silo ADD COLUMN signs_tickets boolean NOT NULL DEFAULT false"),
         new("silo", "unpublished_address", "ALTER TABLE silo ADD COLUMN unpublished_address text"),
         new("silo", "secure_address", "ALTER TABLE silo ADD COLUMN secure_address text"),
+        new("silo", "options",
+            """
+            ALTER TABLE silo ADD COLUMN lease_ms integer, ADD COLUMN sync_limit_ms integer, ADD COLUMN max_log_silence_ms integer,
+              ADD COLUMN options text
+            """),
         // The default of --forward-writes. Only a new cluster gets true, so that an upgrade raises no format level by itself.
         new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
     ];

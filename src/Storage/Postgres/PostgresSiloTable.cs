@@ -16,8 +16,9 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
             """
             INSERT INTO silo
               (identity, number, heartbeat, client_address, is_observer, format_level, signs_tickets, unpublished_address,
-                secure_address)
-            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8 FROM generate_series(1, $3) AS free (number)
+                secure_address, lease_ms, sync_limit_ms, max_log_silence_ms, options)
+            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8, $9, $10, $11, $12
+            FROM generate_series(1, $3) AS free (number)
             WHERE NOT EXISTS (SELECT FROM silo WHERE silo.number = free.number)
             HAVING min(free.number) IS NOT NULL
             RETURNING number
@@ -41,6 +42,10 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 command.Parameters.Add(new NpgsqlParameter<bool> { TypedValue = entry.SignsTickets });
                 command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = unpublished });
                 command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = entry.SecureAddress });
+                command.Parameters.Add(new NpgsqlParameter<int?> { TypedValue = entry.Times?.Lease });
+                command.Parameters.Add(new NpgsqlParameter<int?> { TypedValue = entry.Times?.SyncLimit });
+                command.Parameters.Add(new NpgsqlParameter<int?> { TypedValue = entry.Times?.MaxLogSilence });
+                command.Parameters.Add(new NpgsqlParameter<string?> { TypedValue = entry.Options });
                 if (await command.ExecuteScalarAsync(cancellationToken) is not int number)
                     throw new LogUnavailableException($"the cluster already has the maximum of {MaxSilos} silos");
                 await transaction.CommitAsync(cancellationToken);
@@ -65,7 +70,8 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
             const string text =
                 """
                 SELECT identity, coalesce(unpublished_address, client_address), is_observer, format_level, number, entry, heartbeat,
-                  signs_tickets, unpublished_address IS NOT NULL, secure_address
+                  signs_tickets, unpublished_address IS NOT NULL, secure_address, lease_ms, sync_limit_ms, max_log_silence_ms,
+                  options
                 FROM silo ORDER BY number
                 """;
             var silos = new List<SiloRecord>();
@@ -79,6 +85,10 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                     SignsTickets = reader.GetBoolean(7),
                     IsUnpublished = reader.GetBoolean(8),
                     SecureAddress = reader.IsDBNull(9) ? null : reader.GetString(9),
+                    Times = reader.IsDBNull(10)
+                        ? null
+                        : new SiloTimes(reader.GetInt32(10), reader.GetInt32(11), reader.GetInt32(12)),
+                    Options = reader.IsDBNull(13) ? null : reader.GetString(13),
                 };
                 silos.Add(new SiloRecord(entry, reader.GetInt32(4), reader.GetInt64(5), reader.GetInt64(6)));
             }

@@ -12,6 +12,9 @@ internal sealed record SimulationRun(int Seed, SimulationShape Shape, IReadOnlyL
     /// <summary>Whether the sessions of crashed clients must end before the faults do.</summary>
     public bool ChecksDeadClients { get; init; }
 
+    /// <summary>Whether all faults are those of the database, so that no running silo may be declared dead.</summary>
+    public bool HasOnlyHealthySilos { get; init; }
+
     /// <summary>Creates the run of a seed.</summary>
     public static SimulationRun Of(int seed, Mutations? mutations = null, bool hasLogGrain = false)
     {
@@ -49,6 +52,8 @@ internal sealed record SimulationRun(int Seed, SimulationShape Shape, IReadOnlyL
             CheckDeadClients(world);
         world.EndFaults();
         world.Simulator.RunUntil(Shape.FaultTime + Shape.RecoveryTime);
+        if (HasOnlyHealthySilos)
+            world.Simulator.Check(!world.HasDeclaredRunningSiloDead, () => "a silo that has no fault was declared dead");
         CheckProgress(world);
         PauseClients(world);
         world.Simulator.RunUntil(world.Simulator.Now + Shape.MaxTimeout + Shape.Lease + 2 * Shape.Tick + _settling);

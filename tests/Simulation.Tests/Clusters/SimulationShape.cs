@@ -25,7 +25,11 @@ internal sealed record SimulationShape
 
     public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>The longest lease.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The lease with which half of the silos start, chosen again at each start; null if all have the same lease.</summary>
+    public TimeSpan? ShortLease { get; init; }
 
     public TimeSpan MinTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

@@ -74,6 +74,9 @@ internal sealed class World : IDisposable
     /// <summary>The sessions of the clients that have crashed.</summary>
     public List<long> AbandonedSessions { get; } = [];
 
+    /// <summary>Whether a silo has ended because it was declared dead.</summary>
+    public bool HasDeclaredRunningSiloDead { get; private set; }
+
     /// <summary>Starts the silos and the clients, and schedules the faults.</summary>
     public void Start(IEnumerable<Fault> faults)
     {
@@ -99,6 +102,8 @@ internal sealed class World : IDisposable
 
     /// <summary>Returns the next silo that a client tries; null if it is not running.</summary>
     public SimulatedSilo? PickSilo() => _silos[Simulator.Random.Next(_silos.Length)];
+
+    public TimeSpan PickLease() => Shape.ShortLease is { } other && Simulator.Happens(0.5) ? other : Shape.Lease;
 
     public long NextId() => ++_lastId;
 
@@ -155,6 +160,7 @@ internal sealed class World : IDisposable
         Simulator.Log($"{silo.Name}: ends: {failure?.GetType().Name ?? "killed"} {failure?.Message}");
         if (failure is not null)
             Simulator.Check(SiloFailures.IsExpected(failure), () => $"{silo.Name} ends by {failure}");
+        HasDeclaredRunningSiloDead |= failure is SiloDeclaredDeadException;
         silo.Process.Kill();
         Notices.RemoveAll(notices => notices.Process == silo.Process);
         foreach (var connection in silo.Connections)

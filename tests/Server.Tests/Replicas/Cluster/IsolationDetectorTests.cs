@@ -1,4 +1,5 @@
 using Coordination.Server.Cluster;
+using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Cluster;
 
@@ -10,6 +11,7 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
     private readonly ManualTimeProvider _time = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly Others _others = new();
+    private readonly ClusterView _cluster = new(Guid.NewGuid(), SiloRole.Participant, []);
     private readonly ServingPermission _permission;
     private Task _watching = Task.CompletedTask;
 
@@ -19,7 +21,8 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
     {
         _permission.LogResponded(_permission.Now);
         _permission.SetLeaseEnd(_lease.EndOfService(_permission.Now));
-        _watching = Task.Run(() => new IsolationDetector(_permission, _lease, _others, _time).RunAsync(_stopping.Token));
+        var detector = new IsolationDetector(_permission, _lease, _cluster, _others, _time);
+        _watching = Task.Run(() => detector.RunAsync(_stopping.Token));
         return SendHeartbeatAsync(0);
     }
 
@@ -57,6 +60,17 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
         _others.Serve = false;
         await SendHeartbeatAsync(100);
         Assert.False(_watching.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Silo_waits_until_another_with_a_longer_tick_notices_an_outage()
+    {
+        _cluster.Update([SiloRecords.WithTimes(new SiloTimes(60_000, 48_000, MaxLogSilence: 12_000))]);
+        _others.Serve = true;
+        await SendHeartbeatAsync(17);
+        Assert.False(_watching.IsCompleted);
+        await SendHeartbeatAsync(1);
+        await Assert.ThrowsAsync<SiloIsolatedException>(() => Wait.ForAsync(_watching));
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class SessionTrackerTests : SessionTrackerTest
     {
         var tracker = new SessionTracker(_silo, TimeSpan.FromMilliseconds(Tick), _permission)
         {
-            MaxHandover = TimeSpan.FromSeconds(6),
+            Handover = new(TimeSpan.FromSeconds(6)),
         };
         var state = new SessionState(tracker);
         state.Open(1, 4_000, Guid.NewGuid());

@@ -48,7 +48,7 @@ internal sealed class SimulatedSilo
         Level = world.LevelOfNext(index);
         _link = new DatabaseLink(Process, world.Network, index);
         _silos = new SimulatedSiloTable(world.Database, _link);
-        _lease = world.Mutations.LeaseOf(new SiloLease(world.Shape.Lease));
+        _lease = world.Mutations.LeaseOf(new SiloLease(world.PickLease()));
         _log = world.Mutations.MakeLog(world.Database, _link);
     }
 
@@ -100,6 +100,8 @@ internal sealed class SimulatedSilo
     public bool IsListening { get; private set; }
 
     public IReadOnlyList<ServedConnection> Connections => _connections;
+
+    private TimeSpan SyncLimit => _lease.HeartbeatTimeout;
 
     /// <summary>Starts the silo.</summary>
     /// <param name="ended">Called with the exception if the silo ends by itself.</param>
@@ -154,12 +156,12 @@ internal sealed class SimulatedSilo
         Permission = new ServingPermission(shape.Tick, World.Mutations.SessionClock(Process.Time));
         Tracker = new SessionTracker(new Guid(identity), shape.Tick, Permission)
         {
-            MaxHandover = World.Mutations.MaxHandover(World.SyncLimit),
+            Handover = new(World.Mutations.MaxHandover(SyncLimit)),
         };
         var checkpoint = new SimulatedCheckpoint(World.Database, _link, World.Mutations, World.Checker.Advanced);
         long began = Permission.Now;
         Replica = await ReplicaLoader.LoadAsync(new Guid(identity), _log, checkpoint, Tracker, default);
-        Permission.SetFreshUntil(began + (long)World.SyncLimit.TotalMilliseconds);
+        Permission.SetFreshUntil(began + (long)SyncLimit.TotalMilliseconds);
         Replica.Lock.YieldingToReaders = YieldToReaders;
         CheckLevel();
         World.Checker.Loaded(this);
@@ -170,7 +172,10 @@ internal sealed class SimulatedSilo
         };
         long requestedAt = Permission.Now;
         var entry = new SiloEntry(
-            Replica.Identity, $"10.0.0.{1 + Index}:2181", Role, World.Mutations.DeclaredLevel(Level));
+            Replica.Identity, $"10.0.0.{1 + Index}:2181", Role, World.Mutations.DeclaredLevel(Level))
+        {
+            Times = World.Mutations.PublishedTimes(_lease.ToTimes(SyncLimit, Permission)),
+        };
         _number = await _silos.RegisterAsync(entry, default);
         EnteredAt = World.Simulator.Now;
         Permission.SetLeaseEnd(_lease.EndOfService(requestedAt));
@@ -231,7 +236,7 @@ internal sealed class SimulatedSilo
                 _silos, Tail, Replica, Tracker, Permission, cluster, _lease, time,
                 NullLogger<SiloLiveness>.Instance).RunAsync(default),
             new LeaseGuard(Tracker, Permission, _lease, time, NullLogger<LeaseGuard>.Instance).RunAsync(default),
-            new LogFollower(Tail, notices, Replica, Pipeline, Permission, World.SyncLimit, NullLogger<LogFollower>.Instance)
+            new LogFollower(Tail, notices, Replica, Pipeline, Permission, SyncLimit, NullLogger<LogFollower>.Instance)
                 .RunAsync(default),
             new ServingMonitor(Serving, ReadOnlySessions, time).RunAsync(default),
             new SessionExpiry(Tracker, Sessions, time, NullLogger<SessionExpiry>.Instance).RunAsync(default),

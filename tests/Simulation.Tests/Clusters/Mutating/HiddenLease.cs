@@ -1,0 +1,9 @@
+using Coordination.Storage;
+
+namespace Coordination.Simulation.Tests.Clusters.Mutating;
+
+/// <summary>Each silo judges the others by its own lease.</summary>
+internal sealed class HiddenLease : Mutations
+{
+    public override SiloTimes? PublishedTimes(SiloTimes times) => null;
+}
