@@ -5,6 +5,7 @@ using System.IO.Pipelines;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Orleans;
+using Orleans.Runtime;
 
 namespace Coordination.Client;
 
@@ -232,6 +233,8 @@ internal sealed class GrainTransport(Func<Guid, IConnectionGrain> grains) : IClu
     // one would take the session away again.
     public async Task<ITransportConnection> ConnectAsync(CancellationToken cancellationToken) =>
         new GrainConnection(await Hedging.FirstAsync(ProbeAsync, cancellationToken).ConfigureAwait(false));
+
+    public bool IsTransient(Exception failure) => failure is OrleansException or TimeoutException;
 
     private async Task<IConnectionGrain> ProbeAsync()
     {

@@ -15,17 +15,19 @@ namespace Coordination.Client;
 /// <para>If the session ends all the same, as after a long outage, the next one is opened, and watches continue. Ephemeral znodes
 /// and locks do not: see <see cref="Ended"/>.</para>
 /// <para>For a slow reader of watches, the client buffers up to 8 MB for the first path, and down to about 1 MB for further paths.
-/// The session leaves a frozen silo after two fifths of its timeout.</para></remarks>
+/// The session leaves a frozen silo after two fifths of its timeout.</para>
+/// <para>Unlike those of a TCP client, its heartbeats need the thread pool, so a starved pool can end the session.</para></remarks>
 public sealed class OrleansSession : IAsyncDisposable
 {
     private readonly IGrainFactory _grains;
     private readonly CoordinationClient _client;
     private readonly string _name;
-    private readonly CounterCalls _counters = new();
+    private readonly CounterCalls _counters;
 
     internal OrleansSession(IGrainFactory grains, CoordinationClient client, string name)
     {
         (_grains, _client, _name) = (grains, client, name);
+        _counters = new CounterCalls(client.TimeProvider);
         Observers = new SessionObservers(client);
     }
 
@@ -125,14 +127,16 @@ public sealed class OrleansSession : IAsyncDisposable
     }
 
     /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
-    /// <remarks>This is a direct call, which has no order with the others. After a failure, the block may be unused.
+    /// <remarks>This is a direct call, which has no order with the others. If a silo fails or does not respond, the call is
+    /// repeated for up to 30 seconds, which can leave blocks unused.
     /// Counters ignore the session's root, and have no ACL: all applications of a cluster share them.</remarks>
+    /// <exception cref="ArgumentException">The name or the count is out of bounds.</exception>
+    /// <exception cref="ZnodeException">A silo has rejected the call, or CONNECTIONLOSS: no attempt has succeeded.</exception>
     public Task<NumberBlock> TakeNumbersAsync(string counter, int count, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(counter);
         ObjectDisposedException.ThrowIf(_client.State == SessionState.Closed, this);
-        return _counters.TakeAsync(_grains.GetGrain<ISequencerGrain>(0), counter, count, () => GetTicketAsync(cancellationToken))
-            .WaitAsync(cancellationToken);
+        return _counters.RepeatAsync(counter, token => TakeOnceAsync(counter, count, token), cancellationToken);
     }
 
     /// <summary>Gets a ticket for direct calls of the grains, after all earlier requests. Their paths have no root.</summary>
@@ -147,6 +151,32 @@ public sealed class OrleansSession : IAsyncDisposable
     {
         Observers.Dispose();
         return _client.DisposeAsync();
+    }
+
+    private async Task<NumberBlock> TakeOnceAsync(string counter, int count, CancellationToken cancellationToken)
+    {
+        // An Orleans client knows no grain class before it has connected.
+        if (_client.Session is null)
+            await WaitForSessionAsync(counter, cancellationToken).ConfigureAwait(false);
+        var sequencer = _grains.GetGrain<ISequencerGrain>(0);
+        return await _counters.TakeAsync(sequencer, counter, count, () => GetTicketAsync(cancellationToken)).ConfigureAwait(false);
+    }
+
+    private async Task WaitForSessionAsync(string counter, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (CoordinationException failure)
+        {
+            throw TypedCalls.Translate(failure);
+        }
+        catch (ObjectDisposedException disposed)
+        {
+            // The error of a stopped silo can have the same type, and would be retried.
+            throw new ZnodeException(Protocol.ErrorCode.SessionExpired, counter, 0, disposed);
+        }
     }
 
     private async Task LinkAsync(CancellationTokenSource next)

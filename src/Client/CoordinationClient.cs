@@ -23,7 +23,7 @@ namespace Coordination.Client;
 /// run none of your code. A session therefore survives a starved thread pool and a blocked watcher, until 64 MB of responses are
 /// unread. <c>Ended</c> and the <c>LostToken</c> of locks are cancelled without the pool, too.</para>
 /// <para>Responses, watchers, <c>StateChanged</c> and reconnecting need the thread pool. So do the heartbeats of a client that
-/// connects through Orleans or has its own <c>TimeProvider</c>.</para>
+/// connects through Orleans or has its own <c>TimeProvider</c>. The client logs a warning when the pool is starved.</para>
 /// <para><c>IsAlive</c> and <c>IsHeld</c> use a monotonic clock, which continues while the process is paused, but not while its
 /// machine is suspended. When the client gives a session up by that clock, it closes the session as soon as it reaches a server. So
 /// the old ephemeral znodes do not block the next session.</para>
@@ -71,6 +71,8 @@ public sealed class CoordinationClient : ICoordinationClient
         _connections = new ConnectionLoop(_context, _requests, _sessions);
         _children = new ChildReader(this, _sessions, _requests, _chroot);
         _changes = new ChangeWatcher(this, _sessions, _requests, _context.Feeds, _chroot);
+        if (LoggerFactory is not null)
+            PoolMonitor.Instance.Add(LoggerFactory);
         _connections.Start();
     }
 
@@ -99,6 +101,8 @@ public sealed class CoordinationClient : ICoordinationClient
     internal string Chroot => _chroot;
 
     internal ChangeWatcher Changes => _changes;
+
+    internal IClientTransport? Transport => _context.Options.Transport;
 
     internal AclDefaults DefaultAcl { get; }
 
@@ -382,6 +386,8 @@ public sealed class CoordinationClient : ICoordinationClient
     private async Task CloseAsync()
     {
         IsDisposed = true;
+        if (LoggerFactory is not null)
+            PoolMonitor.Instance.Remove(LoggerFactory);
         await _sessions.CloseAsync().ConfigureAwait(false);
         await _connections.StopAsync().ConfigureAwait(false);
         await _sessions.DisposeAsync().ConfigureAwait(false);

@@ -33,7 +33,11 @@ public interface ITransportConnection : IAsyncDisposable
 /// <summary>A transport whose next connection probably reaches another server.</summary>
 /// <remarks>It has no list of servers by which the client could skip the silent one, and needs longer to find one that responds. So
 /// the client leaves a silent server sooner, and divides the rest of the session's timeout among several attempts.</remarks>
-internal interface IClusterTransport : IClientTransport;
+internal interface IClusterTransport : IClientTransport
+{
+    /// <summary>Whether an exception of a call that bypasses the session means that a server has failed or is overloaded.</summary>
+    bool IsTransient(Exception failure);
+}
 
 /// <summary>A transport depends on a part of the application that has not started yet. That is no reason for a warning.</summary>
 internal sealed class TransportNotStartedException(string message) : IOException(message);

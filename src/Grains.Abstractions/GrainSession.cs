@@ -12,7 +12,7 @@ public sealed class GrainSession
 {
     private const int MaxAttachAttempts = 3;
 
-    private readonly CounterCalls _counters = new();
+    private readonly CounterCalls _counters = new(TimeProvider.System);
     private readonly IGrainFactory _grains;
     private readonly SessionOpening _opening;
     private readonly ConditionalWeakTable<IZnodeObserver, SeeingObserver> _observers = [];
@@ -80,12 +80,15 @@ public sealed class GrainSession
     public async Task SyncAsync() => Saw(await Sequencer.GetLastZxidAsync().ConfigureAwait(false));
 
     /// <summary>Takes a block of numbers from a named counter, like <see cref="ISequencerGrain.TakeAsync(string, int)"/>.</summary>
-    /// <remarks>All applications of a cluster share the counters, which have no ACL.</remarks>
+    /// <remarks>If a silo fails or does not respond, the call is repeated for up to 30 seconds, which can leave blocks unused. All
+    /// applications of a cluster share the counters, which have no ACL.</remarks>
     /// <exception cref="ArgumentException">The name or the count is out of bounds.</exception>
-    /// <exception cref="ZnodeException">The write failed.</exception>
+    /// <exception cref="ZnodeException">A silo has rejected the call, or CONNECTIONLOSS: no attempt has succeeded.</exception>
     public async Task<NumberBlock> TakeNumbersAsync(string counter, int count)
     {
-        var block = await _counters.TakeAsync(Sequencer, counter, count, () => Task.FromResult(NamedTicket)).ConfigureAwait(false);
+        var block = await _counters.RepeatAsync(
+            counter, _ => _counters.TakeAsync(Sequencer, counter, count, () => Task.FromResult(NamedTicket)),
+            CancellationToken.None).ConfigureAwait(false);
         Saw(block.Zxid);
         return block;
     }

@@ -43,6 +43,8 @@ internal static class Retry
         TransactionFailedException failure => Classify(failure.Reason),
         ConnectionLossException { Outcome: not RequestOutcome.Unknown } => ErrorClass.NotApplied,
         { Code: ErrorCode.SystemError or ErrorCode.ThrottledOperation or ErrorCode.NotReadOnly } => ErrorClass.NotApplied,
+        // Only a direct call of a grain fails in this way, and succeeds with a new ticket.
+        { Code: ErrorCode.SessionMoved } => ErrorClass.NotApplied,
         { Code: ErrorCode.ConnectionLoss or ErrorCode.OperationTimeout or ErrorCode.RequestTimeout } => ErrorClass.OutcomeUnknown,
         { Code: ErrorCode.SessionExpired or ErrorCode.UnknownSession } => ErrorClass.SessionEnded,
         _ => ErrorClass.Permanent,

@@ -54,7 +54,8 @@ public sealed class LeaderSelector
     /// <param name="work">The task, for one period of leadership.</param>
     /// <param name="cancellationToken">Cancels the wait and the task.</param>
     /// <remarks>If the task throws after it has lost the leadership, is cancelled, or fails with a transient error of a request,
-    /// the candidate logs that and continues. Any other exception ends the call.</remarks>
+    /// the candidate logs that and continues. If the client connects through Orleans, that includes the <c>OrleansException</c>
+    /// and the <see cref="TimeoutException"/> of direct calls. Any other exception ends the call.</remarks>
     public async Task LeadRepeatedlyAsync(
         Func<Leadership, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
@@ -92,10 +93,11 @@ public sealed class LeaderSelector
 
     // Work that has lost its leadership throws exceptions of many types. A request can also show the loss before the client knows
     // of it. The path of a direct call of a grain includes the client's root.
-    private static bool MayLeadAgain(Leadership lead, Exception failure) => !lead.IsHeld || failure switch
+    private bool MayLeadAgain(Leadership lead, Exception failure) => !lead.IsHeld || failure switch
     {
         ICoordinationError { Code: ErrorCode.NoNode, Path: { } path } => path.EndsWith(lead.Path, StringComparison.Ordinal),
         ICoordinationError error => Retry.IsTransient(error),
-        _ => failure is OperationCanceledException,
+        OperationCanceledException => true,
+        _ => _client is CoordinationClient { Transport: IClusterTransport transport } && transport.IsTransient(failure),
     };
 }
