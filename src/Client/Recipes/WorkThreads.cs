@@ -6,8 +6,11 @@ namespace Coordination.Client.Recipes;
 /// thousands of elements per second.</remarks>
 internal sealed class WorkThreads : TaskScheduler
 {
+    private const int MaxCancellations = 256;
+
     private static readonly WorkThreads _shared = new();
     private static readonly TimeSpan _maxIdleTime = TimeSpan.FromSeconds(5);
+    private static int _cancellations;
 
     // Invariant: it has at most one task for each idle thread.
     private readonly Queue<Task> _tasks = new();
@@ -15,6 +18,20 @@ internal sealed class WorkThreads : TaskScheduler
 
     internal static Task RunAsync(Func<Task> work, CancellationToken cancellationToken) => Task.Factory.StartNew(
         work, cancellationToken, TaskCreationOptions.HideScheduler | TaskCreationOptions.DenyChildAttach, _shared).Unwrap();
+
+    /// <summary>Cancels a token in the background. Neither a starved pool nor a blocked callback of another token delays its
+    /// callbacks. Their exceptions become unobserved ones.</summary>
+    internal static void Cancel(CancellationTokenSource source)
+    {
+        if (Interlocked.Increment(ref _cancellations) > MaxCancellations)
+        {
+            Interlocked.Decrement(ref _cancellations);
+            // This sets the token at once, and leaves only its callbacks to the pool.
+            _ = source.CancelAsync();
+            return;
+        }
+        _ = Task.Factory.StartNew(() => CancelNow(source), CancellationToken.None, TaskCreationOptions.HideScheduler, _shared);
+    }
 
     protected override void QueueTask(Task task)
     {
@@ -33,6 +50,22 @@ internal sealed class WorkThreads : TaskScheduler
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
 
     protected override IEnumerable<Task>? GetScheduledTasks() => null;
+
+    private static void CancelNow(CancellationTokenSource source)
+    {
+        try
+        {
+            source.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The work has ended meanwhile.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _cancellations);
+        }
+    }
 
     private void Run(object? first)
     {

@@ -45,9 +45,12 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
         {
             if (role == _role)
                 return;
+            // The callbacks of the token are user code, so they run in the background. An owner's must not wait for the pool.
+            if (_role == PartitionRole.Owner)
+                WorkThreads.Cancel(_changed);
+            else
+                _ = _changed.CancelAsync();
             _role = role;
-            // The callbacks of the token are user code, so they run in the background.
-            _ = _changed.CancelAsync();
             _changed = new CancellationTokenSource();
             if (_isRunning)
                 return;
@@ -94,7 +97,7 @@ internal sealed class PartitionWorker(PartitionGroup group, int index, Partition
             var handle = await group.LockOf(index).AcquireAsync(changed).ConfigureAwait(false);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(changed);
             // One thread cancels the tokens of all locks of a session. User code must not run on it, and delay the others.
-            using var lost = handle.LostToken.Register(() => _ = either.CancelAsync());
+            using var lost = handle.LostToken.Register(() => WorkThreads.Cancel(either));
             try
             {
                 await StopStandbyAsync(isPromoted: true).ConfigureAwait(false);
