@@ -8,6 +8,8 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
 {
     private const int MaxEscapedLength = 200;
 
+    private static readonly TimeSpan _timeToWriteCron = TimeSpan.FromSeconds(30);
+
     private readonly EntryReport _report = new(parent.Client, parent.Log, parent.Ending);
     private RecurringJobRegistration? _parsed;
     private Exception? _parseError;
@@ -15,6 +17,7 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
     private Placement? _placement;
     private JobRunner? _runner;
     private EntryProblem? _logged;
+    private ITimer? _delayedError;
 
     /// <summary>The present values; null before the first call of <see cref="Set"/>.</summary>
     internal JobEntry? Entry { get; private set; }
@@ -91,7 +94,11 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
         return WithdrawReport();
     }
 
-    internal Task WithdrawReport() => _report.WithdrawAsync();
+    internal Task WithdrawReport()
+    {
+        _delayedError?.Dispose();
+        return _report.WithdrawAsync();
+    }
 
     // The report of a name that is no name of a znode still needs a path.
     private static string Escape(string name)
@@ -134,10 +141,26 @@ internal sealed class FollowedEntry(JobParent parent, JobSection section, string
 
     private void Log(EntryProblem? problem)
     {
-        if (problem?.Error is { } error && error != _logged?.Error)
-            parent.Log.JobEntryIsInvalid(problem.Entry, error);
+        if (problem?.Error != _logged?.Error)
+        {
+            _delayedError?.Dispose();
+            if (problem?.Error is { } error)
+                LogError(problem.Entry, error);
+        }
         foreach (string warning in problem?.Warnings.Except(_logged?.Warnings ?? []) ?? [])
             parent.Log.JobEntryIsDoubtful(problem!.Entry, warning);
         _logged = problem;
+    }
+
+    // The author of a new entry writes its schedule last, so that the job does not start without its parameters.
+    private void LogError(string entry, string error)
+    {
+        if (error != JobEntry.CronIsMissing || !Entry!.IsFromZnodes || _runner?.Definition is not null)
+        {
+            parent.Log.JobEntryIsInvalid(entry, error);
+            return;
+        }
+        _delayedError = parent.Service.Time.CreateTimer(
+            _ => parent.Log.JobEntryIsInvalid(entry, error), null, _timeToWriteCron, Timeout.InfiniteTimeSpan);
     }
 }

@@ -12,6 +12,7 @@ namespace Coordination.Client.Hosting;
 internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?> values)
 {
     internal const string Cron = "Cron";
+    internal const string CronIsMissing = $"{Cron} is missing";
 
     private const string TimeZone = "TimeZone";
     private const string DependsOn = nameof(DistributedJobOptions.DependsOn);
@@ -132,7 +133,7 @@ internal sealed class JobEntry(string name, IReadOnlyDictionary<string, string?>
             return new($"'{name}:{ConfigurationPath.GetParentPath(nested)}' has a {Cron}, but the name of a job must not contain "
                 + "a colon, and entries cannot be nested");
         }
-        return new(_text is "" ? $"{Cron} is missing" : $"{Cron} is missing; it is a key below the entry, not the entry's value");
+        return new(_text is "" ? CronIsMissing : $"{CronIsMissing}; it is a key below the entry, not the entry's value");
     }
 
     private static bool Defines(string key) => Is(key, Cron) || EntryValues.Options.ContainsKey(Head(key));

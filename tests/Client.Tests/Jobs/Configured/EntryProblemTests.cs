@@ -1,5 +1,7 @@
+using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Sessions;
+using Microsoft.Extensions.DependencyInjection;
 using static Coordination.Client.Tests.Jobs.ShiftedClock;
 
 namespace Coordination.Client.Tests.Jobs.Configured;
@@ -26,6 +28,35 @@ public sealed class EntryProblemTests(Servers servers) : ConfiguredJobTest(serve
         await ErrorsAsync(client, "job", "Cron is missing");
         await RemoveAsync(client, "job");
         await ErrorsAsync(client, "job");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Missing_cron_of_a_new_entry_is_logged_only_if_it_stays_missing()
+    {
+        var clock = new ManualTimeProvider();
+        clock.Advance(TimeSpan.FromMinutes(10));
+        await using var client = await ConnectAsync(ServerKind.Silo);
+        using var host = await StartOwnHostAsync(client, builder =>
+        {
+            builder.Configuration.AddCoordination(client, Settings, Soon);
+            builder.Services.AddSingleton<TimeProvider>(clock)
+                .AddRecurringJobs<Work>(builder.Configuration.GetSection("Jobs"), null, Parent);
+        });
+        foreach (string name in (string[])["job", "forgotten"])
+        {
+            await SetAsync(client, $"{name}/table", "orders");
+            await ErrorsAsync(client, name, "Cron is missing");
+        }
+        await AddAsync(client, "job", "01:00");
+        Assert.Empty(Log.Warnings);
+
+        clock.Advance(TimeSpan.FromSeconds(30));
+
+        await WarningAsync("Cron is missing");
+        Assert.Contains("Jobs:forgotten", Assert.Single(Log.Warnings));
+        await client.DeleteAsync($"{Settings}/jobs/job/cron");
+        await WarningAsync("Jobs:job is invalid");
         await host.StopAsync();
     }
 
