@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -8,10 +9,6 @@ namespace Coordination.Client.Hosting;
 /// take new work meanwhile.</summary>
 internal sealed class ApplicationStop : IDisposable
 {
-    private const string HostOptions = "Microsoft.Extensions.Hosting.HostOptions, Microsoft.Extensions.Hosting";
-    private const string HostOptionsService =
-        $"Microsoft.Extensions.Options.IOptions`1[[{HostOptions}]], Microsoft.Extensions.Options";
-
     // The end of the shutdown timeout is for cancelled work to return, and for the other services to stop.
     private static readonly TimeSpan _maxReserve = TimeSpan.FromSeconds(5);
 
@@ -33,6 +30,12 @@ internal sealed class ApplicationStop : IDisposable
     /// <summary>Running work must end.</summary>
     internal CancellationToken Cancelled => _cancelled.Token;
 
+    internal static void Register(IServiceCollection services)
+    {
+        services.TryAddSingleton<ApplicationStop>();
+        ServiceSupervisor.Register(services);
+    }
+
     public void Dispose() => _registration.Dispose();
 
     internal void Begin()
@@ -43,12 +46,9 @@ internal sealed class ApplicationStop : IDisposable
         _ = CancelLaterAsync();
     }
 
-    // A reference to the package of HostOptions would force its version and its many dependencies on each application.
     private static TimeSpan DefaultTimeout(IServiceProvider services)
     {
-        if (Type.GetType(HostOptionsService) is not { } type || services.GetService(type) is not IOptions<object> options)
-            return Timeout.InfiniteTimeSpan;
-        if (Type.GetType(HostOptions)?.GetProperty("ShutdownTimeout")?.GetValue(options.Value) is not TimeSpan { Ticks: >= 0 } all)
+        if (HostSettings.ShutdownTimeout(services) is not { Ticks: >= 0 } all)
             return Timeout.InfiniteTimeSpan;
         return all > 2 * _maxReserve ? all - _maxReserve : all / 2;
     }

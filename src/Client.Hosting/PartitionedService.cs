@@ -11,10 +11,14 @@ namespace Coordination.Client.Hosting;
 /// <param name="options">The options of this member; null for the defaults. Exceptions of partitions are reported to its
 /// <see cref="PartitionGroupOptions.Logger"/>, or else to the client's log.</param>
 public abstract class PartitionedService(ICoordinationClient client, string path, int count, PartitionGroupOptions? options = null)
-    : BackgroundService
+    : BackgroundService, IStopsAtOnce
 {
+    private readonly CancellationTokenSource _stopping = new();
+
     /// <summary>The group, which finds the partition of a key and its owner.</summary>
     public PartitionGroup Group { get; } = new(client, path, count, options);
+
+    CancellationTokenSource IStopsAtOnce.Stopping => _stopping;
 
     /// <summary>Runs while this instance owns a partition. If it throws, it is called again.</summary>
     /// <param name="partition">The partition. Store its fencing token with everything that the service writes.</param>
@@ -29,11 +33,12 @@ public abstract class PartitionedService(ICoordinationClient client, string path
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _stopping.Token);
         try
         {
-            await Group.RunAsync(OwnAsync, StandByAsync, stoppingToken).ConfigureAwait(false);
+            await Group.RunAsync(OwnAsync, StandByAsync, either.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
         {
             // The application stops.
         }

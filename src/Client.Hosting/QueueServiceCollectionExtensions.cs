@@ -75,7 +75,7 @@ public static class QueueServiceCollectionExtensions
     {
         CheckConcurrency(concurrency);
         services.AddQueue(name, options).TryAddScoped<TWorker>();
-        services.TryAddSingleton<ApplicationStop>();
+        ApplicationStop.Register(services);
         return services.AddSingleton<IHostedService>(provider =>
             new WorkerService<TWorker>(provider.GetRequiredKeyedService<DistributedQueue>(name), concurrency, provider));
     }
@@ -96,7 +96,7 @@ public static class QueueServiceCollectionExtensions
     {
         CheckConcurrency(concurrency);
         services.AddQueue(name, typeInfo, options).TryAddScoped<TWorker>();
-        services.TryAddSingleton<ApplicationStop>();
+        ApplicationStop.Register(services);
         return services.AddSingleton<IHostedService>(provider =>
             new WorkerService<TWorker, T>(provider.GetRequiredKeyedService<DistributedQueue<T>>(name), concurrency, provider));
     }

@@ -92,7 +92,7 @@ public static class RecurringJobServiceCollectionExtensions
         if (services.FirstOrDefault(service => service.ServiceType == type) is { } registered)
             return (Dictionary<string, RecurringJobRegistration>)registered.ImplementationInstance!;
         var jobs = new Dictionary<string, RecurringJobRegistration>(StringComparer.Ordinal);
-        services.TryAddSingleton<ApplicationStop>();
+        ApplicationStop.Register(services);
         services.AddSingleton(jobs).AddHostedService<RecurringJobService>();
         return jobs;
     }

@@ -3,6 +3,13 @@ using Coordination.Client.Contender;
 
 // Contends for a lock and a leadership in a process that a test can suspend, until it receives stop. IContenderChannel describes
 // the messages.
+using var lines = new ConsoleChannel();
+if (args[2] is StarvedServices.OverTcp or StarvedServices.ThroughOrleans)
+{
+    using var services = new StarvedServices(lines);
+    await services.RunAsync(args[2], args[0]);
+    return;
+}
 await using var client = new CoordinationClient(new CoordinationClientOptions
 {
     ConnectionString = args[0],
@@ -10,7 +17,6 @@ await using var client = new CoordinationClient(new CoordinationClientOptions
     LongestRetryDelay = TimeSpan.FromMilliseconds(100),
     CloseTimeout = TimeSpan.FromSeconds(1),
 });
-using var lines = new ConsoleChannel();
 Contender.ReportSessions(client, lines);
 var contending = new List<Task>();
 foreach (string resource in args[2].Split(','))

@@ -23,6 +23,13 @@ internal static class StarvedHolder
                 Thread.Sleep(Timeout.Infinite);
             });
         }
+        StarvePool(() => channel.Send($"holds {holder}"));
+        await Task.Delay(Timeout.Infinite, channel.Stopped);
+    }
+
+    /// <summary>Blocks all threads of the pool for good, and then calls an action.</summary>
+    public static void StarvePool(Action starved)
+    {
         int threads = Environment.ProcessorCount;
         if (!ThreadPool.SetMinThreads(threads, threads) || !ThreadPool.SetMaxThreads(threads, threads))
             throw new InvalidOperationException("the thread pool has rejected its limit");
@@ -33,10 +40,9 @@ internal static class StarvedHolder
             ThreadPool.QueueUserWorkItem(_ =>
             {
                 if (Interlocked.Increment(ref blocked) == threads)
-                    channel.Send($"holds {holder}");
+                    starved();
                 Thread.Sleep(Timeout.Infinite);
             });
         }
-        await Task.Delay(Timeout.Infinite, channel.Stopped);
     }
 }

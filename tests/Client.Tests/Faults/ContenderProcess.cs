@@ -76,10 +76,12 @@ internal sealed class ContenderProcess : IAsyncDisposable
     /// <summary>Called before the test ends a session on the server, which the contender's clock cannot detect.</summary>
     public void MarkSessionEnded(long session) => _record.MarkSessionEnded(session);
 
+    public void RequestStop() => Tell("stop");
+
     /// <summary>Stops the contender.</summary>
     public async Task StopAsync(TimeSpan within)
     {
-        Tell("stop");
+        RequestStop();
         using var timeout = new CancellationTokenSource(within);
         try
         {
@@ -118,7 +120,7 @@ internal sealed class ContenderProcess : IAsyncDisposable
             return;
         }
         _record.Process(words);
-        if (words[0] is "holds" or "lost")
+        if (words[0] is "holds" or "lost" or "warned")
             _said.Writer.TryWrite(words);
     }
 

@@ -39,7 +39,7 @@ internal sealed class ContenderRecord(int number, IReadOnlyDictionary<string, Fe
             case "holds":
                 stores[words[1]].Hold(number, Number(words[2]));
                 break;
-            case "lost":
+            case "lost" or "warned":
             case "sure" when _endedSessions.ContainsKey(Number(words[3])):
                 break;
             default:
