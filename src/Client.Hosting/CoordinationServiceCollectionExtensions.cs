@@ -103,6 +103,7 @@ public static class CoordinationServiceCollectionExtensions
         where TService : LeaderElectedService
     {
         ArgumentNullException.ThrowIfNull(services);
+        ServiceSupervisor.Register(services);
         return services.AddHostedService<TService>();
     }
 

@@ -36,6 +36,7 @@ internal sealed class DeferredSettings : IHostedLifecycleService
     /// <summary>Each call that can add a client calls this, because the configuration has no access to the services.</summary>
     internal static void Register(IServiceCollection services)
     {
+        ServiceSupervisor.Register(services);
         if (!services.Any(static service => !service.IsKeyedService && service.ImplementationType == typeof(DeferredSettings)))
             services.Insert(0, ServiceDescriptor.Singleton<IHostedService, DeferredSettings>());
     }
