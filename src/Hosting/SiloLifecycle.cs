@@ -59,6 +59,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("watch the disk", Do(() => Get<SiloTasks>().Run(Get<DiskSpaceMonitor>().RunAsync))),
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
         ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
+        ("watch the users file", Do(() => mode.Options.Sasl.Reloader?.Start(Get<SiloTasks>()))),
         ("accept clients", token => _app!.StartAsync(token)),
         ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),

@@ -21,8 +21,8 @@ internal sealed record AuthenticationOptions
     /// ZooKeeper's <c>enforce.auth.schemes</c> and <c>sessionRequireClientSASLAuth</c>.</summary>
     public IReadOnlySet<string> EnforcedSchemes { get; init; } = new HashSet<string>();
 
-    /// <summary>The passwords of SASL users by name; empty if DIGEST-MD5 is disabled.</summary>
-    public IReadOnlyDictionary<string, string> SaslPasswords { get; init; } = new Dictionary<string, string>();
+    /// <summary>The SASL users with passwords; none if DIGEST-MD5 is disabled.</summary>
+    public SaslUsers SaslUsers { get; init; } = new();
 
     /// <summary>Whether the JAAS file has passwords that do not apply because it configures Kerberos. Only for the log.</summary>
     internal bool IgnoresPasswords { get; init; }

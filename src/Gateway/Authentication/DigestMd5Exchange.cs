@@ -7,9 +7,9 @@ namespace Coordination.Gateway.Authentication;
 /// <summary>The server's side of a DIGEST-MD5 login (RFC 2831) on one connection.</summary>
 /// <remarks>The exchange consists of an empty token and the response. After a failure the client must reconnect to try
 /// again.</remarks>
-/// <param name="passwords">The passwords by user.</param>
+/// <param name="users">The users who can log in.</param>
 /// <param name="nonce">The server's nonce, which must not be reused.</param>
-internal sealed class DigestMd5Exchange(IReadOnlyDictionary<string, string> passwords, string nonce)
+internal sealed class DigestMd5Exchange(SaslUsers users, string nonce)
 {
     /// <summary>The name of every ZooKeeper server, as realm and as host.</summary>
     public const string Realm = "zk-sasl-md5";
@@ -66,17 +66,24 @@ internal sealed class DigestMd5Exchange(IReadOnlyDictionary<string, string> pass
     {
         bool isUtf8 = response["charset"] is not null;
         string user = isUtf8 ? Utf8(response["username"]!) : response["username"]!;
-        // An unknown user takes as long as a wrong password.
-        bool isKnown = passwords.TryGetValue(user, out string? password);
-        byte[] secret = DigestMd5.Secret(user, Realm, password ?? nonce, isUtf8);
-        var digests = new DigestMd5(
-            secret, nonce, response["cnonce"]!, FirstNonceCount, response["digest-uri"]!, response["authzid"]);
-        bool isCorrect = CryptographicOperations.FixedTimeEquals(
-            Encoding.Latin1.GetBytes(digests.ClientResponse()), Encoding.Latin1.GetBytes(response["response"]!));
-        if (!isCorrect || !isKnown)
+        string[] passwords = [.. users.Passwords[user]];
+        byte[] received = Encoding.Latin1.GetBytes(response["response"]!);
+        string? proof = null;
+        // An unknown user takes as long as a wrong password, and one password as long as two.
+        for (int i = 0; i < SaslUsers.MaxPasswords; i++)
+        {
+            bool exists = i < passwords.Length;
+            byte[] secret = DigestMd5.Secret(user, Realm, exists ? passwords[i] : nonce, isUtf8);
+            var digests = new DigestMd5(
+                secret, nonce, response["cnonce"]!, FirstNonceCount, response["digest-uri"]!, response["authzid"]);
+            bool isCorrect = CryptographicOperations.FixedTimeEquals(Encoding.Latin1.GetBytes(digests.ClientResponse()), received);
+            if (isCorrect && exists)
+                proof = digests.ServerResponse();
+        }
+        if (proof is null)
             return null;
         AuthenticatedUser = user;
-        return Encoding.ASCII.GetBytes($"rspauth={digests.ServerResponse()}");
+        return Encoding.ASCII.GetBytes($"rspauth={proof}");
     }
 
     private static string Utf8(string latin1) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(latin1));

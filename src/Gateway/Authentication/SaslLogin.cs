@@ -87,10 +87,9 @@ internal sealed partial class SaslLogin(
     {
         if (_digest is null && token.Length > 0)
             return SaslResult.Failed("the client begins with a token, as for Kerberos, but the silo has no keytab");
-        if (_options.SaslPasswords.Count == 0)
+        if (_options.SaslUsers.Passwords.Count == 0)
             return SaslResult.Failed("the client asks for DIGEST-MD5, but the silo has no users with passwords");
-        _digest ??= new DigestMd5Exchange(
-            _options.SaslPasswords, Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes)));
+        _digest ??= new DigestMd5Exchange(_options.SaslUsers, Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes)));
         return _digest.Evaluate(token) is { } answer
             ? new SaslResult(answer) { User = _digest.AuthenticatedUser }
             : SaslResult.Failed("unknown user, wrong password or invalid token");

@@ -62,8 +62,8 @@ internal sealed record ConsoleOptions
                 "--console-anonymous-read is true, but the silo requires clients to authenticate; remove the option and log in");
         }
         // A misspelled name would leave the user with the right to write. Any name can be that of a certificate.
-        var unknown =
-            ReadOnlyUsers.Except(Passwords.Keys).Except(options.SaslPasswords.Keys).Except([options.SuperDigest?.Split(':')[0]]);
+        var unknown = ReadOnlyUsers.Except(Passwords.Keys).Except(options.SaslPasswords.Select(static user => user.Key))
+            .Except([options.SuperDigest?.Split(':')[0]]);
         if (Tls?.Trust is null && unknown.FirstOrDefault() is { } name)
             throw new OptionException(
                 $"--console-read-only contains {name}, who is neither in --console-users-file nor in --sasl-users-file");

@@ -5,15 +5,19 @@ using Coordination.Gateway.Authentication;
 namespace Coordination.Hosting.Options;
 
 /// <summary>The SASL logins that the silo accepts.</summary>
-/// <param name="Passwords">The passwords for DIGEST-MD5, by user.</param>
+/// <param name="Users">The users for DIGEST-MD5.</param>
 /// <param name="Kerberos">The principal for GSSAPI; null for none.</param>
 /// <param name="Jaas">The file of <c>--sasl-users-file</c>, if it is a JAAS file.</param>
-internal sealed record SaslOptions(IReadOnlyDictionary<string, string> Passwords, KerberosService? Kerberos, JaasFile? Jaas)
+internal sealed record SaslOptions(SaslUsers Users, KerberosService? Kerberos, JaasFile? Jaas)
 {
-    public bool IsEnabled => Passwords.Count > 0 || Kerberos is not null;
+    /// <summary>Updates the <see cref="Users"/>; null if they cannot change.</summary>
+    public UsersFileReloader? Reloader { get; private init; }
+
+    public bool IsEnabled => Users.Passwords.Count > 0 || Kerberos is not null;
 
     /// <summary>Whether the JAAS file has passwords beside a Krb5LoginModule.</summary>
-    public bool IgnoresPasswords => Passwords.Count == 0 && Jaas?[JaasFile.Server].Any(static module => module.HasUsers) == true;
+    public bool IgnoresPasswords =>
+        Users.Passwords.Count == 0 && Jaas?[JaasFile.Server].Any(static module => module.HasUsers) == true;
 
     /// <exception cref="OptionException">An option or a file is invalid.</exception>
     public static SaslOptions Read(IConfiguration values)
@@ -22,13 +26,15 @@ internal sealed record SaslOptions(IReadOnlyDictionary<string, string> Passwords
         if (KnownOptions.SaslUsersFile.Text(values) is not { } path)
         {
             var users = (values[ZooCfgOptions.SaslUsers] ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(static line => line.Split(':', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);
-            return new SaslOptions(users, ReadKerberos(values, keytab, principal), null);
+                .Select(static line => line.Split(':', 2)).ToLookup(static pair => pair[0], static pair => pair[1]);
+            return new SaslOptions(new SaslUsers(users), ReadKerberos(values, keytab, principal), null);
         }
         try
         {
-            var (passwords, jaas) = SaslUsersFile.ParseWithJaas(TextFile.Read(path));
-            if (jaas?[JaasFile.Server].FirstOrDefault(static module => module.IsKerberos) is { } module)
+            string text = TextFile.Read(path, out bool isPipe);
+            var (passwords, jaas) = SaslUsersFile.ParseWithJaas(text);
+            var module = jaas?[JaasFile.Server].FirstOrDefault(static module => module.IsKerberos);
+            if (module is not null)
             {
                 (keytab, principal) = (keytab ?? module.Keytab, principal ?? module["principal"]);
                 if (string.IsNullOrEmpty(keytab) || string.IsNullOrEmpty(principal))
@@ -39,7 +45,12 @@ internal sealed record SaslOptions(IReadOnlyDictionary<string, string> Passwords
             {
                 SaslUsersFile.ExpectUsers(passwords, jaas);
             }
-            return new SaslOptions(passwords, ReadKerberos(values, keytab, principal), jaas);
+            var users = new SaslUsers(passwords);
+            return new SaslOptions(users, ReadKerberos(values, keytab, principal), jaas)
+            {
+                // A file that configures Kerberos has no passwords that could change.
+                Reloader = isPipe || module is not null ? null : new UsersFileReloader(Path.GetFullPath(path), text, users),
+            };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {

@@ -1,38 +1,28 @@
+using Coordination.Gateway.Authentication;
+
 namespace Coordination.Hosting.Options;
 
 /// <summary>Parses the SASL users: a <see cref="JaasFile"/>, or lines <c>user:password</c>. Empty lines and lines that begin with
 /// <c>#</c> are ignored.</summary>
 internal static class SaslUsersFile
 {
-    /// <returns>The passwords by user.</returns>
+    /// <summary>Parses the users of a console. Each has only one password, because its digest identity depends on it.</summary>
+    /// <returns>The password of each user.</returns>
     /// <exception cref="FormatException">The text is invalid, or contains no users.</exception>
     public static IReadOnlyDictionary<string, string> Parse(string text)
     {
-        var (passwords, jaas) = ParseWithJaas(text);
+        var (passwords, jaas) = Parse(text, allowsSecondPassword: false);
         ExpectUsers(passwords, jaas);
-        return passwords;
+        return passwords.ToDictionary(static user => user.Key, static user => user.Single());
     }
 
     /// <returns>The passwords by user, and the JAAS file if the text is one.</returns>
     /// <exception cref="FormatException">The text is invalid.</exception>
-    public static (IReadOnlyDictionary<string, string> Passwords, JaasFile? Jaas) ParseWithJaas(string text)
-    {
-        text = text.ReplaceLineEndings("\n");
-        if (!JaasFile.IsJaas(text))
-            return (ReadLines(text), null);
-        var jaas = JaasFile.Parse(text);
-        var passwords = new Dictionary<string, string>();
-        // With Kerberos, ZooKeeper ignores the passwords. One that was left over must not grant access.
-        if (jaas[JaasFile.Server].Any(static module => module.IsKerberos))
-            return (passwords, jaas);
-        // As in ZooKeeper, modules of any name have users, and the last entry of a user counts.
-        foreach (var (user, password) in jaas[JaasFile.Server].SelectMany(static module => module.Users))
-            passwords[user] = password;
-        return (passwords, jaas);
-    }
+    public static (ILookup<string, string> Passwords, JaasFile? Jaas) ParseWithJaas(string text) =>
+        Parse(text, allowsSecondPassword: true);
 
     /// <exception cref="FormatException">There are no users.</exception>
-    public static void ExpectUsers(IReadOnlyDictionary<string, string> passwords, JaasFile? jaas)
+    public static void ExpectUsers(ILookup<string, string> passwords, JaasFile? jaas)
     {
         if (jaas?.HasSection(JaasFile.Server) == false)
             throw new FormatException($"the section {JaasFile.Server} is missing");
@@ -42,9 +32,29 @@ internal static class SaslUsersFile
             throw new FormatException("the file contains no users");
     }
 
-    private static Dictionary<string, string> ReadLines(string text)
+    private static (ILookup<string, string> Passwords, JaasFile? Jaas) Parse(string text, bool allowsSecondPassword)
     {
+        text = text.ReplaceLineEndings("\n");
+        var jaas = JaasFile.IsJaas(text) ? JaasFile.Parse(text) : null;
+        var entries = jaas is null ? ReadLines(text, allowsSecondPassword) : ReadModules(jaas[JaasFile.Server]);
+        return (entries.ToLookup(static entry => entry.User, static entry => entry.Password), jaas);
+    }
+
+    private static IEnumerable<(string User, string Password)> ReadModules(IReadOnlyList<JaasModule> modules)
+    {
+        // With Kerberos, ZooKeeper ignores the passwords. One that was left over must not grant access.
+        if (modules.Any(static module => module.IsKerberos))
+            return [];
+        // As in ZooKeeper, modules of any name have users, and the last entry of a user counts.
         var passwords = new Dictionary<string, string>();
+        foreach (var (user, password) in modules.SelectMany(static module => module.Users))
+            passwords[user] = password;
+        return passwords.Select(static entry => (entry.Key, entry.Value));
+    }
+
+    private static IEnumerable<(string User, string Password)> ReadLines(string text, bool allowsSecondPassword)
+    {
+        var passwords = new Dictionary<string, List<string>>();
         string[] lines = text.Split('\n');
         for (int i = 0; i < lines.Length; i++)
         {
@@ -65,9 +75,18 @@ internal static class SaslUsersFile
                     $"line {i + 1}: the user or the password begins or ends with a space: remove the space, or quote the "
                     + "password in a JAAS file");
             }
-            if (!passwords.TryAdd(user, password))
+            if (passwords.TryAdd(user, [password]))
+                continue;
+            if (!allowsSecondPassword)
                 throw new FormatException($"line {i + 1}: duplicate user {user}");
+            var own = passwords[user];
+            own.Add(password);
+            if (own.Count > SaslUsers.MaxPasswords)
+                throw new FormatException($"line {i + 1}: the user {user} has more than two lines: remove the oldest password");
+            // A script whose variable is not set would otherwise open the account to every client.
+            if (own.Contains(""))
+                throw new FormatException($"line {i + 1}: one of the two passwords of the user {user} is empty");
         }
-        return passwords;
+        return passwords.SelectMany(static user => user.Value.Select(password => (user.Key, password)));
     }
 }

@@ -126,7 +126,7 @@ internal static class ServiceSettings
                 SkipsAcls = options[KnownOptions.SkipAcl],
                 ExistsChecksAcl = options[KnownOptions.ExistsChecksAcl],
                 EnforcedSchemes = options.EnforcedAuthSchemes,
-                SaslPasswords = options.SaslPasswords,
+                SaslUsers = options.Sasl.Users,
                 IgnoresPasswords = options.Sasl.IgnoresPasswords,
                 Kerberos = options.Sasl.Kerberos,
                 AllowsFailedSasl = options[KnownOptions.AllowSaslFailedClients],

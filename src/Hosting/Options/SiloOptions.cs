@@ -68,8 +68,8 @@ internal sealed record SiloOptions(IConfiguration Values)
 
     public SaslOptions Sasl { get; init; } = SaslOptions.Read(Values);
 
-    /// <summary>The passwords of the SASL users, by user.</summary>
-    public IReadOnlyDictionary<string, string> SaslPasswords => Sasl.Passwords;
+    /// <summary>The present passwords of the SASL users, by user.</summary>
+    public ILookup<string, string> SaslPasswords => Sasl.Users.Passwords;
 
     /// <summary>TLS for ZooKeeper clients; null if no port accepts it.</summary>
     public TlsOptions? Tls { get; init; } = TlsOptionsReader.Read(Values);

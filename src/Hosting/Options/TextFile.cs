@@ -10,9 +10,18 @@ internal static class TextFile
     public const string SaveAsUtf8 = "a character that is not UTF-8: save the file as UTF-8";
 
     /// <exception cref="FormatException">The file is binary, or UTF-16 without a byte order mark.</exception>
-    public static string Read(string path)
+    public static string Read(string path) => Read(path, out _);
+
+    /// <param name="path">The file.</param>
+    /// <param name="isPipe">Whether the file can be read only once.</param>
+    /// <inheritdoc cref="Read(string)"/>
+    public static string Read(string path, out bool isPipe)
     {
-        string text = File.ReadAllText(path);
+        // Takes no lock that would make another program fail to write or replace the file.
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var reader = new StreamReader(file);
+        isPipe = !file.CanSeek;
+        string text = reader.ReadToEnd();
         return text.Contains('\0') ? throw new FormatException("it contains NUL bytes: save the file as UTF-8") : text;
     }
 

@@ -12,8 +12,9 @@ internal interface IUserDirectory
     /// <summary>Returns the user; null if the name or the password is wrong.</summary>
     ValueTask<ConsoleUser?> VerifyAsync(string name, string password, CancellationToken cancellationToken);
 
-    /// <summary>Returns a user who has logged in before; null if the user no longer exists.</summary>
-    ConsoleUser? Find(string scheme, string name);
+    /// <summary>Returns a user who has logged in before, once for each valid password; nothing if the user no longer
+    /// exists.</summary>
+    IEnumerable<ConsoleUser> Find(string scheme, string name);
 
     /// <summary>Returns the user of the connection's client certificate; null if there is none.</summary>
     ConsoleUser? FindByCertificate(HttpContext http);

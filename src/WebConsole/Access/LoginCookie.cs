@@ -30,9 +30,8 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
         && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long end)
         && end > DateTimeOffset.UtcNow.ToUnixTimeSeconds()
         && Base64Url.IsValid(name)
-        && users.Find(scheme, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name))) is { } user
-        && IUserDirectory.AreEqual(value, ValueOf(user, end))
-            ? user
+            ? users.Find(scheme, Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name)))
+                .FirstOrDefault(user => IUserDirectory.AreEqual(value, ValueOf(user, end)))
             : null;
 
     private string ValueOf(ConsoleUser user, long end)

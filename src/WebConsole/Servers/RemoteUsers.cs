@@ -37,7 +37,7 @@ internal sealed class RemoteUsers(
     {
         foreach (string scheme in (string[])[Operator, Digest, Sasl])
         {
-            if (Find(scheme, name) is { } known && IUserDirectory.AreEqual(known.Password, password))
+            if (Find(scheme, name).FirstOrDefault(user => IUserDirectory.AreEqual(user.Password, password)) is { } known)
                 return known;
         }
         foreach (var user in (ConsoleUser[])[Create(Sasl, name, password), Create(Digest, name, password)])
@@ -48,10 +48,11 @@ internal sealed class RemoteUsers(
         return null;
     }
 
-    public ConsoleUser? Find(string scheme, string name) =>
-        (scheme, name) == (Operator, OperatorName) ? Create(scheme, name, operatorPassword)
-        : scheme == Digest && passwords.TryGetValue(name, out string? password) ? Create(scheme, name, password)
-        : _verified.GetValueOrDefault((scheme, name));
+    public IEnumerable<ConsoleUser> Find(string scheme, string name) =>
+        (scheme, name) == (Operator, OperatorName) ? [Create(scheme, name, operatorPassword)]
+        : scheme == Digest && passwords.TryGetValue(name, out string? password) ? [Create(scheme, name, password)]
+        : _verified.TryGetValue((scheme, name), out var verified) ? [verified]
+        : [];
 
     public ConsoleUser? FindByCertificate(HttpContext http) => null;
 

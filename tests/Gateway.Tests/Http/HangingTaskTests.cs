@@ -24,7 +24,7 @@ public sealed class HangingTaskTests : IDisposable
         "reading of the certificates of the secure client port", "removal of containers and expired znodes",
         "sampling of the figures", "search for hanging tasks", "search for jobs, queues and counters", "session expiry",
         "update of the restrictions", "backup", "backup of changes", "backup program", "backup program for changes",
-        "checkpoint", "activation of the grains of sessions",
+        "checkpoint", "activation of the grains of sessions", "reading of the users file",
     ];
 
     private static readonly string[] s_ofClusters =
@@ -184,6 +184,7 @@ public sealed class HangingTaskTests : IDisposable
         using var certificate = authority.Sign("CN=localhost");
         string keyStore = _folder.Combine("server.p12");
         File.WriteAllBytes(keyStore, certificate.Export(X509ContentType.Pkcs12));
+        File.WriteAllText(_folder.Combine("users"), "anna:secret\n");
         string[] ofMode = mode switch
         {
             "Postgres" => ["--database", database!.ConnectionString, "--forward-writes", "true"],
@@ -196,7 +197,7 @@ public sealed class HangingTaskTests : IDisposable
             .. ofMode, "--http-port", $"{_http.BaseAddress!.Port}", "--client-port", $"{_clientPort.Port}",
             "--silo-port", $"{FreePort.Take()}", "--gateway-port", $"{FreePort.Take()}", "--silo-lease", "30000",
             "--secure-client-port", $"{FreePort.Take()}", "--tls-key-store", keyStore, "--tls-client-auth", "none",
-            "--container-check-interval", "500", "--four-letter-words", "diag",
+            "--container-check-interval", "500", "--four-letter-words", "diag", "--sasl-users-file", _folder.Combine("users"),
             "--backup-dir", _folder.Combine("backups"), "--backup-changes", "1s", "--backup-program", Environment.ProcessPath!,
             .. zooCfg is null ? [] : (string[])["--zoo-cfg", zooCfg],
         ];

@@ -77,7 +77,7 @@ public sealed class ZooKeeperImageTests
         Assert.Equal(
             (3, 3000, 2), (options[KnownOptions.TickTime].Seconds, options.JuteMaxBuffer, options[KnownOptions.MaxConnections]));
         Assert.Equal((true, false), (options[KnownOptions.EnforceQuota], options[KnownOptions.ReconfigEnabled]));
-        Assert.Equal("one", options.SaslPasswords["anna"]);
+        Assert.Equal(["one"], options.SaslPasswords["anna"]);
         Assert.Equal(Path.Join(container.Expand("~/other"), "coordination"), options.DataDir);
         Assert.DoesNotContain(sources.Warnings, static line => !line.Contains("do not need"));
     }
@@ -92,7 +92,9 @@ public sealed class ZooKeeperImageTests
         container.Write("~/trust.jks");
         container.Write("~/password", "secret\n");
         var options = container.ReadOptions(Replace);
-        Assert.Equal(new Dictionary<string, string> { ["anna"] = "one:1", ["Anna"] = "two" }, options.SaslPasswords);
+        Assert.Equal(
+            new Dictionary<string, string> { ["anna"] = "one:1", ["Anna"] = "two" },
+            options.SaslPasswords.ToDictionary(static user => user.Key, static user => user.Single()));
         Assert.Equal((3181, "secret"), (options.SecureClientEndPoint.Port, options.Tls!.Password));
         Assert.Equal(container.Expand("~/trust.jks"), options.Tls.Trust);
     }

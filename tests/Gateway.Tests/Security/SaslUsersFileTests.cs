@@ -73,5 +73,9 @@ public sealed class SaslUsersFileTests
         Assert.Equal("{x}", Parse("anna:{x}\n")["anna"]);
     }
 
+    [Fact]
+    public void User_of_the_console_has_only_one_password() =>
+        Assert.Equal("line 2: duplicate user anna", Assert.Throws<FormatException>(() => Parse("anna:a\nanna:b\n")).Message);
+
     private static IReadOnlyDictionary<string, string> Parse(string text) => SaslUsersFile.Parse(text);
 }

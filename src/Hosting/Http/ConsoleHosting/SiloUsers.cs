@@ -21,23 +21,23 @@ internal sealed class SiloUsers(SiloOptions options) : IUserDirectory
     {
         string digest = DigestOf(name, password).Id;
         return new(
-            Find(AuthenticationScheme.Super, name) is { } super && IUserDirectory.AreEqual(super.Password, digest) ? super
-            : Find(AuthenticationScheme.Digest, name) is { } user && IUserDirectory.AreEqual(user.Password, password) ? user
-            : Find(AuthenticationScheme.Sasl, name) is { } sasl && IUserDirectory.AreEqual(sasl.Password, password) ? sasl
-            : null);
+            Match(AuthenticationScheme.Super, digest) ?? Match(AuthenticationScheme.Digest, password)
+            ?? Match(AuthenticationScheme.Sasl, password));
+
+        ConsoleUser? Match(string scheme, string secret) =>
+            Find(scheme, name).FirstOrDefault(user => IUserDirectory.AreEqual(user.Password, secret));
     }
 
-    public ConsoleUser? Find(string scheme, string name) => scheme switch
+    public IEnumerable<ConsoleUser> Find(string scheme, string name) => scheme switch
     {
         AuthenticationScheme.Super when options.SuperDigest is { } digest && digest.Split(':')[0] == name =>
-            Create(scheme, name, digest, [new Identity(AuthenticationScheme.Digest, digest), _super]),
+            [Create(scheme, name, digest, [new Identity(AuthenticationScheme.Digest, digest), _super])],
         AuthenticationScheme.Digest when options.Console.Passwords.TryGetValue(name, out string? password) =>
-            Create(scheme, name, password, [DigestOf(name, password)]),
-        AuthenticationScheme.Sasl when options.SaslPasswords.TryGetValue(name, out string? password) =>
-            Create(
-                scheme, name, password,
-                options[KnownOptions.SuperUser].Contains(name) ? [new(scheme, name), _super] : [new(scheme, name)]),
-        _ => null,
+            [Create(scheme, name, password, [DigestOf(name, password)])],
+        AuthenticationScheme.Sasl => options.SaslPasswords[name].Select(password => Create(
+            scheme, name, password,
+            options[KnownOptions.SuperUser].Contains(name) ? [new(scheme, name), _super] : [new(scheme, name)])),
+        _ => [],
     };
 
     public ConsoleUser? FindByCertificate(HttpContext http) =>
