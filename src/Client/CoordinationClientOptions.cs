@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using Coordination.Client.Connecting;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -63,7 +64,18 @@ public sealed record CoordinationClientOptions
     public IReadOnlyList<Credential> Credentials { get; init; } = [];
 
     /// <summary>The user for a SASL login; null for none.</summary>
-    public SaslCredential? Sasl { get; init; }
+    /// <remarks>If the first login is rejected, the client ends with an <see cref="AuthenticationFailedException"/>. It retries
+    /// later logins like connection attempts. A client that a host has created from the section <c>Coordination:Client</c> reads
+    /// the user and the password there again for each login.</remarks>
+    public SaslCredential? Sasl
+    {
+        get;
+        init
+        {
+            field = value;
+            SaslSource = null;
+        }
+    }
 
     /// <summary>The identity for a SASL login with Kerberos, instead of <see cref="Sasl"/>; null for none.</summary>
     /// <remarks>If the first login fails, the client ends with an <see cref="AuthenticationFailedException"/>, unless the KDC
@@ -103,6 +115,10 @@ public sealed record CoordinationClientOptions
 
     /// <summary>The clock for timeouts, delays and timers.</summary>
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>Provides the later values of <see cref="Sasl"/>; null if it does not change. Setting <see cref="Sasl"/> removes
+    /// it.</summary>
+    internal ISaslSource? SaslSource { get; init; }
 
     /// <summary>Returns the addresses of a name. It may block.</summary>
     internal Func<string, IPAddress[]> Resolver { get; init; } = Dns.GetHostAddresses;

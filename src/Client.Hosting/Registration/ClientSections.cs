@@ -22,13 +22,28 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
         return name is null ? new(common) : new(common, common.GetSection(name));
     }
 
+    /// <summary>Applies the sections, and then the application's callback. The login follows later changes of both.</summary>
+    internal CoordinationClientOptions Apply(
+        CoordinationClientOptions defaults, Func<CoordinationClientOptions, CoordinationClientOptions>? configure)
+    {
+        var bound = Bind(defaults);
+        var options = configure?.Invoke(bound) ?? bound;
+        if (options.Sasl is not { } login)
+            return options;
+        return options with
+        {
+            SaslSource = login == bound.Sasl
+                ? new ConfiguredLogin(login, sections)
+                : new CallbackLogin(login, () => Apply(defaults, configure).Sasl),
+        };
+    }
+
     // The source generator for binding cannot set the init-only properties of an existing object.
     [DynamicDependency(Bound, typeof(CoordinationClientOptions)), DynamicDependency(Bound, typeof(SaslCredential))]
     [DynamicDependency(Bound, typeof(KerberosCredential)), DynamicDependency(Bound, typeof(SslClientAuthenticationOptions))]
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The bound types are kept.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Simple values and these types need no new generic types.")]
-    internal CoordinationClientOptions Apply(
-        CoordinationClientOptions defaults, Func<CoordinationClientOptions, CoordinationClientOptions>? configure)
+    private CoordinationClientOptions Bind(CoordinationClientOptions defaults)
     {
         var options = defaults with { };
         var acl = defaults.DefaultAcl;
@@ -38,8 +53,7 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
             section.Bind(options);
         }
         // The servers have a section of their own, ConnectionStrings.
-        options = options with { ConnectionString = defaults.ConnectionString, DefaultAcl = acl };
-        return configure?.Invoke(options) ?? options;
+        return options with { ConnectionString = defaults.ConnectionString, DefaultAcl = acl };
     }
 
     /// <summary>Adds the health check of a client, unless the final configuration disables it, or its name is taken.</summary>

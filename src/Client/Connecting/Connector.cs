@@ -86,9 +86,12 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
         Func<Task>? logIn = login is null ? null : () => _logins.CompleteAsync(transport, login, cancellationToken);
         var unclosed = isNew ? null : sessions.Expiration.TakeUnclosed();
         var session = isNew ? null : unclosed ?? requests.Session;
+        // Each attempt with a rejected password has extended the session on the servers, and closing it needs a login, too. So the
+        // last attempt asks for the shortest timeout, which the server raises to its minimum, and which releases the locks soon.
+        int timeout = unclosed is not null && _logins.IsPasswordRejected ? 1 : (int)_options.SessionTimeout.TotalMilliseconds;
         long sentAt = context.Time.GetTimestamp();
         var request = new ConnectRequest(
-            context.LastZxid.Value, (int)_options.SessionTimeout.TotalMilliseconds, session?.Id ?? 0,
+            context.LastZxid.Value, timeout, session?.Id ?? 0,
             session?.Password.ToArray() ?? new byte[ConnectResponse.PasswordLength], canBeReadOnly);
         bool isClosed = false;
         try

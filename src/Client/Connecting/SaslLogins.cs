@@ -3,8 +3,9 @@ using Coordination.Client.Connecting.Gss;
 namespace Coordination.Client.Connecting;
 
 /// <summary>Begins the SASL logins of a client, and decides which failures end the client.</summary>
-/// <remarks>A wrong password stays wrong. But after a first success with Kerberos, a failure has a cause that can pass, such as an
-/// expired ticket, a changed key or a wrong clock. It then counts as a failed connection attempt, and the client retries.</remarks>
+/// <remarks>A failure of the first login is most likely a mistake in the configuration. After a first success, a failure has a
+/// cause that can pass, such as a silo with an outdated users file, a changed password, an expired ticket or a wrong clock. It then
+/// counts as a failed connection attempt, and the client retries.</remarks>
 internal sealed class SaslLogins(CoordinationClientOptions options)
 {
     private const string Operation = "kerberos";
@@ -12,13 +13,16 @@ internal sealed class SaslLogins(CoordinationClientOptions options)
     private bool _hasSucceeded;
     private bool _wasRejected;
 
+    /// <summary>Whether a server has rejected the password since the last successful login.</summary>
+    internal bool IsPasswordRejected { get; private set; }
+
     /// <returns>Null if the client does not log in.</returns>
     /// <exception cref="AuthenticationFailedException">The client has never had a ticket.</exception>
     /// <exception cref="IOException">The client has no ticket now.</exception>
     internal async Task<ISaslLogin?> BeginAsync(ServerAddress server, CancellationToken cancellationToken)
     {
         if (options.Kerberos is not { } kerberos)
-            return options.Sasl is null ? null : new DigestMd5Login(options.Sasl);
+            return options.Sasl is null ? null : new DigestMd5Login(options.SaslSource?.Read() ?? options.Sasl);
         try
         {
             return await KerberosTickets.Of(kerberos).BeginLoginAsync(kerberos.ServicePrincipal, server.Host, cancellationToken)
@@ -34,13 +38,14 @@ internal sealed class SaslLogins(CoordinationClientOptions options)
     }
 
     /// <exception cref="AuthenticationFailedException">The server has rejected the credential.</exception>
-    /// <exception cref="IOException">The server has rejected this ticket, but may accept a later one.</exception>
+    /// <exception cref="IOException">The server has rejected this login, but a later one may succeed.</exception>
     internal async Task CompleteAsync(ITransportConnection transport, ISaslLogin login, CancellationToken cancellationToken)
     {
         try
         {
             await Handshake.LogInAsync(transport, login, cancellationToken).ConfigureAwait(false);
             _hasSucceeded = true;
+            IsPasswordRejected = false;
         }
         catch (AuthenticationFailedException failure) when (options.Kerberos is { } kerberos)
         {
@@ -52,6 +57,14 @@ internal sealed class SaslLogins(CoordinationClientOptions options)
             throw retries
                 ? new IOException($"the login with Kerberos has failed: {reason}")
                 : new AuthenticationFailedException(Operation, reason);
+        }
+        catch (AuthenticationFailedException failure)
+        {
+            options.SaslSource?.Rejected();
+            IsPasswordRejected = true;
+            if (_hasSucceeded)
+                throw new IOException($"the SASL login has failed: {failure.Found}");
+            throw;
         }
     }
 }

@@ -10,7 +10,7 @@ internal sealed class ClientPool : IAsyncDisposable
 
     private static readonly TimeSpan _maxIdleTime = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<(string? User, IPAddress Address), PooledClient> _clients = [];
+    private readonly Dictionary<(string? User, string? Password, IPAddress Address), PooledClient> _clients = [];
     private readonly IConsoleServer _server;
     private readonly Timer _timer;
     private bool _isDisposed;
@@ -24,7 +24,8 @@ internal sealed class ClientPool : IAsyncDisposable
     /// <exception cref="ConsoleException">Too many users have requests in progress.</exception>
     public ClientLease Lease(Visitor visitor)
     {
-        var key = (visitor.User?.ToString(), visitor.Remote.Address);
+        // A client with a former password retries its login without end, so a new password needs another client.
+        var key = (visitor.User?.ToString(), visitor.User?.Password, visitor.Remote.Address);
         lock (_clients)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -88,7 +89,7 @@ internal sealed class ClientPool : IAsyncDisposable
         }
     }
 
-    private Task Close((string?, IPAddress) key)
+    private Task Close((string?, string?, IPAddress) key)
     {
         _clients.Remove(key, out var pooled);
         return Task.Run(async () => await pooled!.Client.DisposeAsync());
