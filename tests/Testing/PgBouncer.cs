@@ -5,7 +5,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>A PgBouncer in session mode, in front of a PostgreSQL server.</summary>
+/// <summary>A PgBouncer in front of a PostgreSQL server.</summary>
 public sealed class PgBouncer : IAsyncDisposable
 {
     private const string Program = "/usr/sbin/pgbouncer";
@@ -24,14 +24,19 @@ public sealed class PgBouncer : IAsyncDisposable
     public string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=coordination;Database=postgres";
 
     /// <summary>Starts PgBouncer and waits until it accepts connections.</summary>
-    public static async Task<PgBouncer> StartAsync(PostgresServer server)
+    /// <param name="server">The server behind it.</param>
+    /// <param name="mode">Its <c>pool_mode</c>.</param>
+    /// <param name="poolSize">The most sessions that it opens.</param>
+    /// <param name="rotates">Whether it uses its idle sessions in turn, instead of the last one.</param>
+    public static async Task<PgBouncer> StartAsync(
+        PostgresServer server, string mode = "session", int poolSize = 50, bool rotates = false)
     {
         if (!File.Exists(Program))
             throw new MissingProgramException("PgBouncer", "pgbouncer");
         var started = new PgBouncer();
         try
         {
-            await started.StartProcessAsync(server);
+            await started.StartProcessAsync(server, mode, poolSize, rotates);
             return started;
         }
         catch
@@ -54,7 +59,7 @@ public sealed class PgBouncer : IAsyncDisposable
         _directory.Dispose();
     }
 
-    private async Task StartProcessAsync(PostgresServer server)
+    private async Task StartProcessAsync(PostgresServer server, string mode, int poolSize, bool rotates)
     {
         ServerUser.Open(_directory);
         string configuration = _directory.Combine("pgbouncer.ini");
@@ -68,8 +73,9 @@ public sealed class PgBouncer : IAsyncDisposable
             listen_port = {_port}
             unix_socket_dir =
             auth_type = any
-            pool_mode = session
-            default_pool_size = 50
+            pool_mode = {mode}
+            default_pool_size = {poolSize}
+            server_round_robin = {(rotates ? 1 : 0)}
 
             """));
         _process = new Process { StartInfo = ServerUser.StartInfo(Program, [configuration]) };

@@ -49,6 +49,9 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>The least time that data takes in each direction.</summary>
     public TimeSpan Delay { get; init; }
 
+    /// <summary>How long each new connection waits before it is forwarded.</summary>
+    public TimeSpan ConnectDelay { get; set; }
+
     /// <summary>The bandwidth of each connection in each direction; 0 for no limit.</summary>
     public int BytesPerSecond { get; init; }
 
@@ -158,6 +161,7 @@ public sealed class TcpProxy : IAsyncDisposable
             if (!TryEnter(client, server))
                 return;
             client.NoDelay = true;
+            await Task.Delay(ConnectDelay, _stopping.Token);
             await WaitUntilOpenForRequestsAsync();
             await server.ConnectAsync(target, _stopping.Token);
             var there = ForwardAsync(client, server, WaitUntilOpenForRequestsAsync, isFromClient: true);

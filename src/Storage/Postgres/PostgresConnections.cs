@@ -1,4 +1,3 @@
-using System.Globalization;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
@@ -13,12 +12,11 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>The timeout of statements that take milliseconds if the server responds.</summary>
     public const int QuickSeconds = 3;
 
-    private const int ConnectSeconds = 5;
-    private const int CommandSeconds = 10;
+    // Less than the time of a heartbeat with the default lease, so that each heartbeat meets a new attempt.
+    private const int HeartbeatLoginSeconds = 2;
     private const int AppendSeconds = 5;
     private const int PoolSize = 2;
     private const int MaxPrepared = 32;
-    private const int KeepAliveSeconds = 5;
 
     /// <summary>The lock timeout of quick statements.</summary>
     public static readonly TimeSpan MaxQuickLockWait = TimeSpan.FromSeconds(2);
@@ -37,23 +35,22 @@ internal sealed class PostgresConnections : IAsyncDisposable
         _servers = servers;
         var settings = new SessionSettings(cluster, options, _maxLockWait);
         var quickSettings = new SessionSettings(cluster, options, MaxQuickLockWait);
-        Pool = servers.CreatePool(PoolSize, _maxPoolWait, settings, static server => server.MaxAutoPrepare = MaxPrepared);
-        Tail = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server => server.MaxAutoPrepare = MaxPrepared);
+        Pool = servers.CreatePool(PoolSize, _maxPoolWait, settings, Prepare);
+        Tail = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, Prepare);
         // Orleans' tables contain nothing that was acknowledged to a client. If they waited for a standby that is away, each write
         // would occupy a connection.
         var orleansSettings = new SessionSettings(cluster, options, _maxLockWait, waitsForStandby: false) { MustBeWritable = true };
-        Orleans = servers.CreatePool(PoolSize, _maxPoolWait, orleansSettings, static server => server.MaxAutoPrepare = MaxPrepared);
-        Silos = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, static server =>
+        Orleans = servers.CreatePool(PoolSize, _maxPoolWait, orleansSettings, Prepare);
+        Silos = new PostgresPool([servers.CreateSource(quickSettings, HeartbeatLoginSeconds, static server =>
         {
-            server.MaxAutoPrepare = MaxPrepared;
-            server.Timeout = QuickSeconds;
+            Prepare(server);
             server.CommandTimeout = QuickSeconds;
-        });
-        Dedicated = servers.CreateSource(quickSettings, static server =>
+        })], _maxQuickPoolWait);
+        Dedicated = servers.CreateSource(quickSettings, ConnectionSettings.ConnectSeconds, static server =>
         {
             server.Pooling = false;
             server.CommandTimeout = AppendSeconds;
-            server.ReadBufferSize = BufferSize;
+            ConnectionSettings.SetDefault(server, "Read Buffer Size", BufferSize);
         });
     }
 
@@ -76,30 +73,23 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>The server, the database and the schema, for the operator.</summary>
     public required string Description { get; init; }
 
-    /// <summary>Creates the sources of connections, with the form of the password that the server accepts.</summary>
+    /// <summary>Creates the sources of connections, with the form of the password that the server accepts, and checks that each
+    /// connection gets a session of its own.</summary>
     /// <remarks>Only SCRAM normalizes passwords, and only those without certain characters. So the password as it is comes
     /// first.</remarks>
-    /// <exception cref="DatabaseException">The connection string is invalid.</exception>
+    /// <exception cref="DatabaseException">The connection string is invalid, or the database cannot be used.</exception>
     public static async Task<PostgresConnections> ToAsync(
         string connectionString, string cluster, CancellationToken cancellationToken)
     {
-        var connections = To(connectionString, cluster);
-        if (ScramPassword.TryNormalize(connectionString) is not { } normalized)
-            return connections;
-        await using (connections)
+        try
         {
-            try
-            {
-                await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
-            }
-            catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
-            {
-                // The caller meets any other failure again, and reports it.
-                if (ScramPassword.IsWrong(failure))
-                    return To(normalized, cluster);
-            }
+            return await CheckAsync(To(connectionString, cluster), cancellationToken);
         }
-        return To(connectionString, cluster);
+        catch (DatabaseException failure) when (
+            ScramPassword.IsWrong(failure.GetBaseException()) && ScramPassword.TryNormalize(connectionString) is { } normalized)
+        {
+            return await CheckAsync(To(normalized, cluster), cancellationToken);
+        }
     }
 
     /// <summary>Creates the sources of connections. Does not connect.</summary>
@@ -108,27 +98,8 @@ internal sealed class PostgresConnections : IAsyncDisposable
     {
         try
         {
-            var settings = new NpgsqlConnectionStringBuilder(connectionString);
-            string description = string.Create(
-                CultureInfo.InvariantCulture, $"{settings.Host}:{settings.Port}/{settings.Database} schema {cluster}");
-            settings.ApplicationName ??= "coordination";
-            // Npgsql tries Kerberos for each connection, and its library aborts a process that exits at the same time.
-            if (!settings.ShouldSerialize("GSS Encryption Mode"))
-                settings.GssEncryptionMode = GssEncryptionMode.Disable;
-            settings.Timeout = ConnectSeconds;
-            settings.CommandTimeout = CommandSeconds;
-            settings.TcpKeepAlive = true;
-            settings.TcpKeepAliveTime = KeepAliveSeconds;
-            settings.TcpKeepAliveInterval = KeepAliveSeconds;
-            settings.Pooling = true;
-            settings.MinPoolSize = 0;
-            settings.MaxPoolSize = 1;
-            // Npgsql replaces a connection after an hour. The server may reject the new one.
-            if (!settings.ShouldSerialize("Connection Lifetime"))
-                settings.ConnectionLifetime = 0;
-            // A reset would discard the SessionSettings.
-            settings.NoResetOnClose = true;
-            settings.SearchPath = null;
+            var settings = ConnectionSettings.Complete(connectionString);
+            string description = $"{ConnectionSettings.Describe(settings)} schema {cluster}";
             return new PostgresConnections(new PostgresServers(settings), settings.Options, cluster) { Description = description };
         }
         catch (Exception failure) when (failure is ArgumentException or FormatException or NotSupportedException)
@@ -137,5 +108,33 @@ internal sealed class PostgresConnections : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="PostgresServers.StopLogins"/>
+    public void StopLogins() => _servers.StopLogins();
+
     public ValueTask DisposeAsync() => _servers.DisposeAsync();
+
+    private static void Prepare(NpgsqlConnectionStringBuilder server) =>
+        ConnectionSettings.SetDefault(server, "Max Auto Prepare", MaxPrepared);
+
+    // Disposes of the connections if the check fails.
+    private static async Task<PostgresConnections> CheckAsync(PostgresConnections connections, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var plain = connections._servers.CreateSource(settings: null, ConnectionSettings.ConnectSeconds, static server =>
+            {
+                server.Pooling = false;
+                server.MaxAutoPrepare = 0;
+            });
+            await PoolerCheck.RunAsync(plain, cancellationToken);
+            return connections;
+        }
+        catch (Exception failure)
+        {
+            await connections.DisposeAsync();
+            if (PostgresFailures.IsUnavailable(failure))
+                throw new DatabaseException($"{connections.Description} cannot be used: {PostgresFailures.TextOf(failure)}", failure);
+            throw;
+        }
+    }
 }

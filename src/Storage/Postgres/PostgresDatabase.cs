@@ -102,7 +102,9 @@ internal sealed class PostgresDatabase : IDataStore
         await using var connections = await PostgresConnections.ToAsync(connectionString, cluster, cancellationToken);
         try
         {
-            await using var command = connections.Pool.CreateCommand("SELECT to_regclass($1) IS NOT NULL");
+            await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
+            await SchemaAccess.ExpectVisibleAsync(connection, cluster, cancellationToken);
+            await using var command = new NpgsqlCommand("SELECT to_regclass($1) IS NOT NULL", connection);
             command.Parameters.Add(new NpgsqlParameter<string> { TypedValue = $"{PostgresSchema.Quote(cluster)}.log" });
             return (bool)(await command.ExecuteScalarAsync(cancellationToken))!;
         }
@@ -190,6 +192,7 @@ internal sealed class PostgresDatabase : IDataStore
 
     public async ValueTask DisposeAsync()
     {
+        _connections.StopLogins();
         await _notices.DisposeAsync();
         await _log.DisposeAsync();
         await _connections.DisposeAsync();

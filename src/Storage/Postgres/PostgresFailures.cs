@@ -1,3 +1,5 @@
+using System.Security.Authentication;
+using System.Security.Cryptography;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
@@ -8,9 +10,14 @@ internal static class PostgresFailures
     private const string IdleInTransactionSessionTimeout = "25P03";
 
     /// <summary>Returns the message in one line, without the details for developers that Npgsql adds.</summary>
-    public static string TextOf(Exception failure) => failure is PostgresException { MessageText: var text, SqlState: var state }
-        ? $"{text} ({state})"
-        : failure.Message.ReplaceLineEndings(" ");
+    public static string TextOf(Exception failure) => failure switch
+    {
+        PostgresException error => $"{error.MessageText} ({error.SqlState}){CauseOf(error)}",
+        // Npgsql's message says only that the TLS handshake has failed.
+        NpgsqlException { InnerException: AuthenticationException or CryptographicException or FileNotFoundException } =>
+            $"{failure.Message}: {failure.InnerException.Message}".ReplaceLineEndings(" "),
+        _ => failure.Message.ReplaceLineEndings(" "),
+    };
 
     /// <summary>Whether the server has reported that the statement had no effect.</summary>
     /// <remarks>Only errors that leave the connection open refer to the statement. A server that shuts down, or a connection
@@ -49,6 +56,18 @@ internal static class PostgresFailures
         PostgresException { SqlState: PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted } =>
             new LogCorruptException($"{what}: {TextOf(failure)}", failure),
         _ => new LogUnavailableException($"{what}: {TextOf(failure)}", failure),
+    };
+
+    // PostgreSQL reports several mistakes in the setup of a role with the same words.
+    private static string CauseOf(PostgresException error) => error.SqlState switch
+    {
+        PostgresErrorCodes.InvalidPassword => ": the password is wrong or has expired, or the role does not exist",
+        PostgresErrorCodes.InsufficientPrivilege when error.Routine == "CheckMyDatabase" => ": the role needs CONNECT on it",
+        PostgresErrorCodes.TooManyConnections =>
+            $": max_connections and each CONNECTION LIMIT must allow {PostgresConnections.Max} connections for each silo",
+        PostgresErrorCodes.ReadOnlySqlTransaction =>
+            ": the server is a standby, or default_transaction_read_only is on for the server, the database or the role",
+        _ => "",
     };
 
     // If a connection ends within a message, Npgsql can throw these.

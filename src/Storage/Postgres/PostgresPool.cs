@@ -20,37 +20,24 @@ internal sealed class PostgresPool(IReadOnlyList<PostgresSource> slots, TimeSpan
 
     public override string ConnectionString => slots[0].ConnectionString;
 
-    /// <inheritdoc cref="PostgresSource.KnowsPrimary"/>
-    public bool KnowsPrimary => slots[0].KnowsPrimary;
-
     /// <inheritdoc cref="PostgresSource.Renew"/>
     public void Renew() => slots[0].Renew();
 
+    /// <remarks>A login continues after its caller has given up, and a later caller gets the connection. Otherwise a login that
+    /// takes longer than a heartbeat would never succeed.</remarks>
     public new async ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellationToken = default)
     {
         for (int attempt = 1; ; attempt++)
         {
             var slot = await TakeAsync(cancellationToken);
+            bool hasOtherSlot = attempt < slots.Count;
             try
             {
-                var connection = await slot.OpenConnectionAsync(cancellationToken);
-                // Npgsql reports this once, whether the connection breaks or is disposed.
-                connection.StateChange += (_, change) =>
-                {
-                    if (change.CurrentState == ConnectionState.Closed)
-                        Return(slot);
-                };
-                return connection;
+                return await LoginRace.WaitAsync(OpenAsync(slot, hasOtherSlot), cancellationToken);
             }
-            catch (Exception failure) when (attempt < slots.Count && PostgresFailures.IsRejection(failure))
+            catch (Exception failure) when (hasOtherSlot && PostgresFailures.IsRejection(failure))
             {
                 // Another slot may have a connection.
-                _ = ReturnLaterAsync(slot);
-            }
-            catch
-            {
-                Return(slot);
-                throw;
             }
         }
     }
@@ -93,6 +80,29 @@ internal sealed class PostgresPool(IReadOnlyList<PostgresSource> slots, TimeSpan
         if (!await _turns.WaitAsync(maxWait, cancellationToken))
             throw new NpgsqlException($"the silo's connections for this task have been in use for {maxWait.TotalSeconds:0} s");
         return _free.TryPop(out var slot) ? slot : throw new InvalidOperationException("a turn has no free slot");
+    }
+
+    private async ValueTask<NpgsqlConnection> OpenAsync(PostgresSource slot, bool hasOtherSlot)
+    {
+        try
+        {
+            var connection = await slot.OpenConnectionAsync(CancellationToken.None);
+            // Npgsql reports this once, whether the connection breaks or is disposed.
+            connection.StateChange += (_, change) =>
+            {
+                if (change.CurrentState == ConnectionState.Closed)
+                    Return(slot);
+            };
+            return connection;
+        }
+        catch (Exception failure)
+        {
+            if (hasOtherSlot && PostgresFailures.IsRejection(failure))
+                _ = ReturnLaterAsync(slot);
+            else
+                Return(slot);
+            throw;
+        }
     }
 
     private void Return(PostgresSource slot)

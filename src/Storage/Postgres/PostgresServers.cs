@@ -11,36 +11,41 @@ internal sealed class PostgresServers : IAsyncDisposable
     private readonly List<NpgsqlConnectionStringBuilder> _servers;
     private readonly List<NpgsqlDataSource> _sources = [];
     private readonly PrimaryFinder _finder;
+    private readonly CancellationTokenSource _closing = new();
     private long _lastOpened;
 
     /// <param name="settings">The common settings of all connections. The host can be a list.</param>
     /// <exception cref="ArgumentException">A setting is invalid.</exception>
     public PostgresServers(NpgsqlConnectionStringBuilder settings)
     {
-        _servers = [.. (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Select(host => Select(settings, host))];
+        _servers = [.. ConnectionSettings.SplitHosts(settings)
+            .Select(host => new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })];
         _finder = new PrimaryFinder(
-            [.. _servers.Select(static server => Build(server, settings: null, static server =>
+            BuildAll(settings: null, PostgresConnections.QuickSeconds, static server =>
             {
                 server.Pooling = false;
-                server.Timeout = PostgresConnections.QuickSeconds;
                 server.CommandTimeout = PostgresConnections.QuickSeconds;
-            }))]);
+            }),
+            Closing);
     }
 
+    /// <summary>Is cancelled by <see cref="StopLogins"/>.</summary>
+    public CancellationToken Closing => _closing.Token;
+
     /// <summary>Creates a source of connections to the primary.</summary>
-    /// <param name="settings">Sets up each connection.</param>
+    /// <param name="settings">Sets up each connection; null to leave the session as it is.</param>
+    /// <param name="quickSeconds">The timeout of the short attempts of a <see cref="LoginRace"/>.</param>
     /// <param name="configure">Changes the settings of the connection string.</param>
-    public PostgresSource CreateSource(SessionSettings settings, Action<NpgsqlConnectionStringBuilder> configure)
-    {
-        NpgsqlDataSource[] sources = [.. _servers.Select(server => Build(server, settings, configure))];
-        _sources.AddRange(sources);
-        return new PostgresSource(sources, _finder, this);
-    }
+    public PostgresSource CreateSource(SessionSettings? settings, int quickSeconds, Action<NpgsqlConnectionStringBuilder> configure) =>
+        new(BuildAll(settings, quickSeconds, configure), _finder, this);
 
     /// <summary>Creates a pool, each of whose connections has its own source.</summary>
     public PostgresPool CreatePool(
         int size, TimeSpan maxWait, SessionSettings settings, Action<NpgsqlConnectionStringBuilder> configure) =>
-        new([.. Enumerable.Range(0, size).Select(_ => CreateSource(settings, configure))], maxWait);
+        new([.. Enumerable.Range(0, size).Select(_ => CreateSource(settings, ConnectionSettings.ConnectSeconds, configure))], maxWait);
+
+    /// <summary>Fails all callers that wait for a login, now and later, so that a long timeout does not delay a stop.</summary>
+    public void StopLogins() => _closing.Cancel();
 
     /// <summary>Called when a source has returned a connection, a new one or one that it had kept.</summary>
     public void OnOpened() => Volatile.Write(ref _lastOpened, Stopwatch.GetTimestamp());
@@ -56,6 +61,7 @@ internal sealed class PostgresServers : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        StopLogins();
         foreach (var source in _sources)
             await source.DisposeAsync();
     }
@@ -70,16 +76,20 @@ internal sealed class PostgresServers : IAsyncDisposable
             source.Clear();
     }
 
-    private static NpgsqlConnectionStringBuilder Select(NpgsqlConnectionStringBuilder settings, string host)
-    {
-        var server = new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host };
-        // The log always needs the primary.
-        server.Remove("Target Session Attributes");
-        server.Remove("Load Balance Hosts");
-        return server;
-    }
+    private ServerSources[] BuildAll(SessionSettings? settings, int quickSeconds, Action<NpgsqlConnectionStringBuilder> configure) =>
+    [
+        .. _servers.Select(server =>
+        {
+            var patient = Build(server, settings, configure);
+            // A timeout of 0 is infinite.
+            if (server.Timeout > 0 && server.Timeout <= quickSeconds)
+                return new ServerSources(patient, patient, Timeout.InfiniteTimeSpan);
+            var hurried = new NpgsqlConnectionStringBuilder(server.ConnectionString) { Timeout = quickSeconds };
+            return new ServerSources(patient, Build(hurried, settings, configure), TimeSpan.FromSeconds(quickSeconds));
+        }),
+    ];
 
-    private static NpgsqlDataSource Build(
+    private NpgsqlDataSource Build(
         NpgsqlConnectionStringBuilder server, SessionSettings? settings, Action<NpgsqlConnectionStringBuilder> configure)
     {
         var builder = new NpgsqlDataSourceBuilder(server.ConnectionString);
@@ -89,6 +99,8 @@ internal sealed class PostgresServers : IAsyncDisposable
         builder.ConfigureTypeLoading(static types => types.EnableTypeLoading(false));
         if (settings is not null)
             builder.UsePhysicalConnectionInitializer(settings.Apply, settings.ApplyAsync);
-        return builder.Build();
+        var source = builder.Build();
+        _sources.Add(source);
+        return source;
     }
 }

@@ -119,20 +119,22 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
 
     private async Task<T> RunAsync<T>(Func<NpgsqlConnection, Task<T>> run, CancellationToken cancellationToken)
     {
-        bool knewPrimary = source.KnowsPrimary;
+        bool wasOpen = false;
         try
         {
-            await using var connection = await source.OpenConnectionAsync(cancellationToken);
+            var opening = source.OpenConnectionAsync(cancellationToken);
+            wasOpen = opening.IsCompletedSuccessfully;
+            await using var connection = await opening;
             // A heartbeat that is on no standby can be lost in a failover.
             using var warnings = new CommitWarnings(connection);
             var answer = await run(connection);
             warnings.ThrowIfAny();
             return answer;
         }
-        catch (OperationCanceledException) when (knewPrimary)
+        catch (OperationCanceledException) when (wasOpen)
         {
-            // The heartbeat timed out, so the server may not respond. That does not follow if a search has taken a part of its
-            // time: beside a frozen server, each heartbeat would search again, and time out for the same reason.
+            // The heartbeat timed out, so the server may not respond. That does not follow if a search or a login has taken a part
+            // of its time: each heartbeat would then discard their result, and time out for the same reason.
             source.Renew();
             throw;
         }

@@ -7,7 +7,8 @@ namespace Coordination.Storage.Postgres;
 /// <remarks>Npgsql tries one server after the other, so a server that does not respond delays each new connection by its whole
 /// timeout. This class queries all servers at the same time.</remarks>
 /// <param name="servers">Open connections to each server, without a pool.</param>
-internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
+/// <param name="closing">Ends a search.</param>
+internal sealed class PrimaryFinder(IReadOnlyList<ServerSources> servers, CancellationToken closing)
 {
     private const string Question = "SELECT pg_is_in_recovery()";
     // A promotion begins a new timeline. Its number is the beginning of the name of each WAL file.
@@ -19,13 +20,11 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
 
     private readonly Lock _gate = new();
     private Task<int>? _search;
+    private Task<int>? _check;
     private int _generation;
 
     /// <summary>The number of calls of <see cref="Forget"/>.</summary>
     public int Generation => Volatile.Read(ref _generation);
-
-    /// <summary>Whether <see cref="FindAsync"/> returns at once.</summary>
-    public bool HasResult => servers.Count == 1 || Volatile.Read(ref _search) is { IsCompletedSuccessfully: true };
 
     /// <summary>Returns the index of the primary, and remembers it.</summary>
     /// <exception cref="NpgsqlException">No server is a primary.</exception>
@@ -41,6 +40,20 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
         }
     }
 
+    /// <summary>Searches again, because a login is slow. Other callers keep the earlier result meanwhile: the search can be as slow,
+    /// while their open connections work.</summary>
+    public Task<int> CheckAsync()
+    {
+        if (servers.Count == 1)
+            return Task.FromResult(0);
+        lock (_gate)
+        {
+            if (_check is null or { IsCompleted: true })
+                _check = Task.Run(ReplaceResultAsync, CancellationToken.None);
+            return _check;
+        }
+    }
+
     /// <summary>Discards the result, because a connection to the primary has failed.</summary>
     public void Forget()
     {
@@ -52,14 +65,44 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
         }
     }
 
-    // While a server does not respond, it queries the standbys again: one of them may be promoted.
+    private async Task<int> ReplaceResultAsync()
+    {
+        int generation = Generation;
+        int primary = await SearchAsync();
+        lock (_gate)
+        {
+            // A search that began after a failure knows more.
+            if (generation == Generation)
+                _search = Task.FromResult(primary);
+        }
+        return primary;
+    }
+
     private async Task<int> SearchAsync()
     {
-        var answers = servers.Select(AskAsync).ToArray();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(closing);
+        try
+        {
+            return await SearchAsync(ended.Token);
+        }
+        finally
+        {
+            await ended.CancelAsync();
+        }
+    }
+
+    // While a server does not respond, it queries the standbys again: one of them may be promoted.
+    private async Task<int> SearchAsync(CancellationToken cancellationToken)
+    {
+        var firstAnswers = servers.Select(server => AskAsync(server, cancellationToken)).ToArray();
+        var answers = firstAnswers.ToArray();
         long? found = null;
         while (true)
         {
-            await Task.WhenAny(Task.WhenAll(answers), Task.Delay(_period));
+            await Task.WhenAny(Task.WhenAll(answers), Task.Delay(_period, cancellationToken));
+            cancellationToken.ThrowIfCancellationRequested();
+            // Repeated questions to slow servers may never be complete at the same time.
+            bool haveAllAnswered = firstAnswers.All(answer => answer.IsCompleted);
             bool isComplete = answers.All(answer => answer.IsCompleted);
             var timelines = answers.Select(answer => answer.IsCompletedSuccessfully ? answer.Result : null).ToList();
             if (timelines.Max() is { } newest)
@@ -68,16 +111,16 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
                 if (isComplete || Stopwatch.GetElapsedTime(found.Value) >= _grace)
                     return timelines.IndexOf(newest);
             }
-            else if (isComplete)
+            else if (haveAllAnswered)
             {
-                throw NotFound(answers);
+                throw NotFound(firstAnswers);
             }
             else
             {
                 for (int i = 0; i < answers.Length; i++)
                 {
-                    if (answers[i].IsCompleted)
-                        answers[i] = AskAsync(servers[i]);
+                    if (answers[i] is { IsCompleted: true } and not { IsCompletedSuccessfully: true, Result: not null })
+                        answers[i] = AskAsync(servers[i], cancellationToken);
                 }
             }
         }
@@ -93,18 +136,20 @@ internal sealed class PrimaryFinder(IReadOnlyList<NpgsqlDataSource> servers)
     }
 
     // The timeline of a primary, in hexadecimal digits; null for a standby.
-    private static async Task<string?> AskAsync(NpgsqlDataSource server)
+    private static async Task<string?> AskAsync(ServerSources server, CancellationToken cancellationToken)
     {
-        await using var connection = await server.OpenConnectionAsync();
+        var login = await LoginRace.RunAsync(
+            Login.OpenAsync(server.Patient), server, () => Login.OpenAsync(server.Quick), cancellationToken);
+        await using var connection = login.Connection;
         await using (var question = new NpgsqlCommand(Question, connection))
         {
-            if (await question.ExecuteScalarAsync() is true)
+            if (await question.ExecuteScalarAsync(CancellationToken.None) is true)
                 return null;
         }
         await using var timeline = new NpgsqlCommand(TimelineQuestion, connection);
         try
         {
-            return await timeline.ExecuteScalarAsync() as string ?? "";
+            return await timeline.ExecuteScalarAsync(CancellationToken.None) as string ?? "";
         }
         catch (PostgresException)
         {

@@ -40,8 +40,17 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
         await ExecuteAsync($"SELECT pg_advisory_xact_lock({AdvisoryLock})", table: null, cancellationToken);
         var (there, missing) = await FindMissingAsync(cancellationToken);
         await SetLockTimeoutAsync(tableLockTimeout, cancellationToken);
-        foreach (var (table, text) in missing)
-            await ExecuteAsync(text, table, cancellationToken);
+        try
+        {
+            foreach (var (table, text) in missing)
+                await ExecuteAsync(text, table, cancellationToken);
+        }
+        catch (PostgresException failure) when (there is not null && failure.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new DatabaseException(
+                $"the user {connection.UserName} cannot upgrade the tables in the schema {cluster}: {failure.MessageText}. "
+                + "It must own the tables, and needs the privilege CREATE on the schema", failure);
+        }
         if (there is null)
             await firstRows.InsertAsync(connection, cancellationToken);
         var (_, made) = await ReadStateAsync(cancellationToken);
@@ -76,6 +85,7 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
         var content = await SchemaContent.ReadAsync(connection, cluster, cancellationToken);
         if (IsCluster(content))
         {
+            await SchemaAccess.ExpectWritableAsync(connection, cluster, cancellationToken);
             (int format, incarnation) = await ReadStateAsync(cancellationToken);
             missing.AddRange(PostgresSchemaSteps.All.Skip(format));
             if (format < PostgresSchema.Version)
@@ -114,7 +124,7 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
         throw new DatabaseException(isThere
             ? $"the user {user} cannot create tables in the schema {cluster}: it needs the privileges USAGE and CREATE on it"
             : $"there is no schema {cluster}, and the user {user} cannot create it: create it, with the privileges USAGE and CREATE "
-                + "on it for this user");
+                + "on it for this user, or name an existing schema with --cluster, in the same upper and lower case");
     }
 
     private bool IsCluster(SchemaContent content)

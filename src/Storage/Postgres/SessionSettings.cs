@@ -20,7 +20,18 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
 
     private const string ReadOnlyQuery = "SHOW transaction_read_only";
 
-    private readonly string _options = options ?? "";
+    private readonly StartupOptions _options = new(options);
+
+    /// <summary>The parameters that the operator cannot change, besides the search path.</summary>
+    public static IReadOnlyList<(string Name, string Value)> Required { get; } =
+    [
+        // CommitWarnings needs the warnings.
+        ("client_min_messages", "warning"),
+        ("default_transaction_isolation", "read committed"),
+        ("default_transaction_deferrable", "off"),
+        // PausedSessions has backslashes in a literal.
+        ("standard_conforming_strings", "on"),
+    ];
 
     /// <summary>Whether a session that begins read-only fails to open.</summary>
     /// <remarks>Such a session stays read-only when the default of its database or role is reset. The silo replaces a connection
@@ -59,12 +70,8 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         // The first statement, so that the timeout does not apply to the others.
         AddLimit("statement_timeout", "0");
         Add($"SET search_path = {PostgresSchema.Quote(cluster)}");
-        // CommitWarnings needs the warnings.
-        Add("SET client_min_messages = warning");
-        Add("SET default_transaction_isolation = 'read committed'");
-        Add("SET default_transaction_deferrable = off");
-        // PausedSessions has backslashes in a literal.
-        Add("SET standard_conforming_strings = on");
+        foreach (var (name, value) in Required)
+            Add($"SET {name} = '{value}'");
         if (!waitsForStandby)
             Add("SET synchronous_commit = local");
         AddLimit("lock_timeout", string.Create(CultureInfo.InvariantCulture, $"{(int)maxLockWait.TotalMilliseconds}"));
@@ -97,5 +104,5 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         }
     }
 
-    private bool IsSetByOperator(string name) => _options.Contains($"{name}=", StringComparison.OrdinalIgnoreCase);
+    private bool IsSetByOperator(string name) => _options[name] is not null;
 }
