@@ -63,7 +63,8 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
         }
         return setup.Options[KnownOptions.Ensemble] is not null ? new EnsembleMode(setup)
             : setup.Options[KnownOptions.Database] is { } database
-                ? new PostgresMode(setup, ConnectionStringCheck.ExpectValid(database))
+                ? new PostgresMode(setup, ConnectionStringCheck.ExpectValid(
+                    database, setup.Options.Cluster, warning => setup.Report($"warning: {warning}")))
             : new StandaloneMode(setup);
     }
 

@@ -22,8 +22,8 @@ public sealed class SecretTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("postgresql://app:MARK@127.0.0.1:1/db?sslmode=require", "URLs are not supported")]
-    [InlineData("jdbc:postgresql://127.0.0.1:1/db?password=MARK", "URLs are not supported")]
+    [InlineData("postgresql://app:a/MARK@127.0.0.1:1/db?sslmode=require", "Percent-encode it")]
+    [InlineData("jdbc:postgresql://127.0.0.1:1/db?password=MARK", "must begin with postgresql://")]
     [InlineData("Host=postgres://app:MARK@127.0.0.1", "Host")]
     [InlineData("Host=app:MARK@127.0.0.1", "Host must have")]
     [InlineData("host=127.0.0.1 port=1 password=MARK", "semicolon is missing after the value of Host")]
@@ -137,7 +137,8 @@ public sealed class SecretTests : IDisposable
         await using var database = hasDatabase ? await PostgresServer.StartAsync() : null;
         string hash = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes($"super:{Mark}")));
         string store = database is not null
-            ? $"--database|{database.ConnectionString};Password=MARK;SSL Password=MARK"
+            ? $"--database|postgresql://coordination:MARK@127.0.0.1:{database.Port}/postgres"
+                + "?sslpassword=MARK&load_balance_hosts=random"
             : $"--ensemble|1=127.0.0.1:{FreePort.Take()}|--server-id|1|--ensemble-secret-file|{Write("secret", "MARK MARK")}";
         int port = FreePort.Take();
         Write("file", "MARK");
@@ -157,6 +158,8 @@ public sealed class SecretTests : IDisposable
                 + "|--http-tls-password-file|FILE|--http-tls-trust|STORE|--http-tls-trust-password-file|FILE").Split('|'),
         });
         await silo.ExpectOutputAsync("Started version");
+        if (hasDatabase)
+            await silo.ExpectOutputAsync("warning: ignoring Load Balance Hosts in the database's connection string");
         var output = new StringBuilder();
         await RunAsync(0, "create|/a|--sasl|ann:MARK|--digest|super:MARK");
         await RunAsync(5, "ls|--sasl|ann:MARK!");

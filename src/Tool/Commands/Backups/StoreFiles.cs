@@ -17,7 +17,7 @@ internal static class StoreFiles
         if (location.Database is { } database)
         {
             return await StoreReader.OpenDatabaseAsync(
-                ConnectionStringCheck.ExpectValid(database), location.Cluster, cancellationToken);
+                ConnectionStringCheck.ExpectValid(database, location.Cluster, Messages.Warning), location.Cluster, cancellationToken);
         }
         var folders = FolderSet.Open(location.Folders, location.NeedsCheckpoint, OnDamage, cancellationToken);
         WarnOfMinority(folders, warn);
@@ -49,9 +49,14 @@ internal static class StoreFiles
         using var progress = new Progress(unit);
         var counted = content with { Changes = CountAsync() };
         if (target.Database is { } database)
-            await DatabaseRestore.RunAsync(ConnectionStringCheck.ExpectValid(database), target.Cluster, counted, cancellationToken);
+        {
+            string connectionString = ConnectionStringCheck.ExpectValid(database, target.Cluster, Messages.Warning);
+            await DatabaseRestore.RunAsync(connectionString, target.Cluster, counted, cancellationToken);
+        }
         else
+        {
             await FolderRestore.RunAsync(target.Folder!, counted, cancellationToken);
+        }
 
         async IAsyncEnumerable<CheckpointDelta> CountAsync()
         {
