@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
+using Coordination.Storage.Postgres;
 using Npgsql;
 
 namespace Coordination.Storage;
@@ -128,7 +129,7 @@ internal static partial class LibpqParameters
         int[] ports = [.. values.GetValueOrDefault("port", "").Split(',').Select(ParsePort)];
         if (hosts.Contains(""))
             throw new FormatException("a host is missing. For a Unix socket, name its folder, as in ?host=/var/run/postgresql");
-        if (!hosts.All(static host => IsSocket(host) || HostName().IsMatch(host) || IsIPv6(host)))
+        if (!hosts.All(static host => ConnectionSettings.IsSocket(host) || HostName().IsMatch(host) || IsIPv6(host)))
             throw new FormatException("a host is neither a name, an IP address nor the folder of a Unix socket");
         if (ports.Length != 1 && ports.Length != hosts.Length)
             throw new FormatException("it must have one port, or one port for each host");
@@ -138,7 +139,7 @@ internal static partial class LibpqParameters
             settings.Port = ports[0];
             return;
         }
-        if (hosts.Any(IsSocket))
+        if (hosts.Any(ConnectionSettings.IsSocket))
             throw new FormatException("a list with a Unix socket must have the same port for all hosts");
         settings.Host = string.Join(',', hosts.Zip(ports, static (host, port) =>
             string.Create(CultureInfo.InvariantCulture, $"{(IsIPv6(host) ? $"[{host}]" : host)}:{port}")));
@@ -186,8 +187,6 @@ internal static partial class LibpqParameters
             ? port
             : throw new FormatException("a port is not a number from 1 to 65535, or the @ after the password is missing");
     }
-
-    private static bool IsSocket(string host) => host.StartsWith('@') || Path.IsPathRooted(host);
 
     private static bool IsIPv6(string host) => host.Contains(':') && !host.Contains('[') && IPAddress.TryParse(host, out _);
 

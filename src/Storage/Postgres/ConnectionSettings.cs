@@ -103,12 +103,31 @@ internal static class ConnectionSettings
         return $"{string.Join(',', servers)}/{settings.Database ?? settings.Username}";
     }
 
-    public static string[] SplitHosts(NpgsqlConnectionStringBuilder settings) =>
+    /// <summary>Returns the settings of each server in the list of hosts.</summary>
+    public static IEnumerable<NpgsqlConnectionStringBuilder> SplitServers(NpgsqlConnectionStringBuilder settings)
+    {
+        foreach (string host in SplitHosts(settings))
+        {
+            var server = new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host };
+            // A Unix socket rejects the options of TCP.
+            if (IsSocket(host))
+            {
+                server.TcpKeepAlive = false;
+                server.TcpKeepAliveTime = 0;
+                server.TcpKeepAliveInterval = 0;
+            }
+            yield return server;
+        }
+    }
+
+    public static bool IsSocket(string host) => host.StartsWith('@') || Path.IsPathRooted(host);
+
+    private static string[] SplitHosts(NpgsqlConnectionStringBuilder settings) =>
         (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries);
 
     private static string WithPort(string host, int port)
     {
-        bool isSocket = host.StartsWith('@') || Path.IsPathRooted(host);
+        bool isSocket = IsSocket(host);
         if (!isSocket && !host.StartsWith('[') && host.AsSpan().Count(':') > 1)
             host = $"[{host}]";
         bool hasPort = !isSocket && host.LastIndexOf(':') > host.LastIndexOf(']');

@@ -18,8 +18,7 @@ internal sealed class PostgresServers : IAsyncDisposable
     /// <exception cref="ArgumentException">A setting is invalid.</exception>
     public PostgresServers(NpgsqlConnectionStringBuilder settings)
     {
-        _servers = [.. ConnectionSettings.SplitHosts(settings)
-            .Select(host => new NpgsqlConnectionStringBuilder(settings.ConnectionString) { Host = host })];
+        _servers = [.. ConnectionSettings.SplitServers(settings)];
         _finder = new PrimaryFinder(
             BuildAll(settings: null, PostgresConnections.QuickSeconds, static server =>
             {

@@ -61,6 +61,15 @@ public sealed class PostgresSessionTests(PostgresFixture fixture)
             direct, $"SELECT count(*) FROM pg_tables WHERE schemaname = '{_cluster}' AND tablename = 'log'"));
     }
 
+    [Fact]
+    public async Task Unix_socket_is_supported()
+    {
+        string folder = Uri.EscapeDataString(await fixture.Server.QueryAsync("SHOW unix_socket_directories"));
+        await using var database = await OpenAsync(
+            ConnectionStringCheck.ExpectValid($"postgresql://coordination@{folder}:{fixture.Server.Port}/postgres"));
+        await ExpectUsableAsync(database);
+    }
+
     private static async Task ExpectUsableAsync(PostgresDatabase database)
     {
         var tail = await database.Log.AppendAsync(default, "one", "two");
