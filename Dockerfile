@@ -18,5 +18,5 @@ VOLUME /data
 # Kerberos logins need a replay cache. Its default folder, /var/tmp, is read-only in the pods of the chart.
 ENV SILO_IMAGE_VOLUME=/data SILO_HEALTH_FILE=/tmp/coordination-http KRB5RCACHEDIR=/tmp
 EXPOSE 2181
-HEALTHCHECK --interval=5s --timeout=3s --start-period=60s CMD ["sh", "/healthcheck.sh"]
+HEALTHCHECK --interval=5s --timeout=3s --start-period=120s CMD ["sh", "/healthcheck.sh"]
 ENTRYPOINT ["sh", "/entrypoint.sh"]

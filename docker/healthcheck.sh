@@ -1,6 +1,6 @@
 #!/bin/sh
-# Succeeds if the silo of this container is ready. Written for BusyBox's wget, which ignores no_proxy.
-# With --or-draining, it also succeeds for a draining silo, which still serves and votes.
+# Succeeds if the silo of this container is ready, and has started Orleans. Written for BusyBox's wget, which ignores no_proxy.
+# With --or-draining, it succeeds for every silo that serves and votes: also while it drains, or while it starts Orleans.
 
 # shellcheck source=/dev/null
 [ -z "${SILO_INNER_NETWORK:-}" ] || . /compose.sh
@@ -25,7 +25,11 @@ esac
 get() { wget -q -Y off --no-check-certificate -O - "$scheme://$address$1"; }
 
 for scheme in $schemes; do
-  get /healthz/ready >/dev/null && exit 0
+  if text=$(get /healthz/ready); then
+    [ "${1:-}" = --or-draining ] && exit 0
+    echo "$text" | grep '^starting:' && exit 1
+    exit 0
+  fi
   # This wget does not print the text of a 503, which names the cause.
   [ "${1:-}" = --or-draining ] && [ "$(get /metrics | grep -cxE '(draining|serving_clients) 1')" = 2 ] && exit 0
 done

@@ -66,6 +66,8 @@ spec:
   serviceName: coordination-silos
   replicas: 3
   podManagementPolicy: Parallel
+  # A silo is ready some seconds before it serves Orleans clients.
+  minReadySeconds: 10
   selector:
     matchLabels: *labels
   template:
@@ -75,8 +77,8 @@ spec:
       automountServiceAccountToken: false
       # Variables such as COORDINATION_PORT would resemble options.
       enableServiceLinks: false
-      # A silo waits up to 20 seconds for a database that is silent.
-      terminationGracePeriodSeconds: 30
+      # After its pause of 10 seconds, a silo waits up to 20 seconds for a database that is silent.
+      terminationGracePeriodSeconds: 40
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -143,6 +145,18 @@ spec:
               port: http
             periodSeconds: 5
             timeoutSeconds: 3
+          # A silo that serves first pauses, because with Parallel, older versions of Kubernetes update without minReadySeconds.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - timeout
+                  - "15"
+                  - sh
+                  - -c
+                  - |
+                    sh /healthcheck.sh --or-draining || exit 0
+                    sleep 10
           resources:
             requests:
               cpu: 500m

@@ -25,7 +25,7 @@ public interface IConnectionGrain : IGrainWithGuidKey
     /// <summary>Waits for bytes from the server, for some seconds. The client must always have one such call in flight: without it,
     /// the connection is closed after some time. Up to 16 can wait.</summary>
     /// <param name="number">The number of this call, from 1 on. The response to a repeated call is empty. With 0, the
-    /// call only shows that the silo responds.</param>
+    /// call only shows that the silo responds. A stopping silo rejects it with a <see cref="ZnodeException"/>.</param>
     /// <returns>What is available for the client; empty after a timeout.</returns>
     [AlwaysInterleave]
     [ResponseTimeout("00:00:20")]

@@ -1,5 +1,6 @@
 using Coordination.Grains.Connections;
 using Coordination.Grains.Messages;
+using Microsoft.Extensions.Hosting;
 using Orleans;
 using Orleans.Placement;
 using Orleans.Runtime;
@@ -10,7 +11,7 @@ namespace Coordination.Grains;
 /// <remarks>Placed on the silo that receives the first call of the client. The gateway there serves it like any other
 /// connection.</remarks>
 [PreferLocalPlacement, CollectionAgeLimit(Minutes = 2)]
-internal sealed class ConnectionGrain(IConnectionServer server) : Grain, IConnectionGrain
+internal sealed class ConnectionGrain(IConnectionServer server, IHostApplicationLifetime lifetime) : Grain, IConnectionGrain
 {
     private const int MaxSilentTicks = 5;
 
@@ -26,8 +27,7 @@ internal sealed class ConnectionGrain(IConnectionServer server) : Grain, IConnec
         return RespondAsync(_pipe?.SendAsync(chunk));
     }
 
-    public Task<ConnectionChunk> ReceiveAsync(long number) =>
-        number == 0 ? Task.FromResult(ConnectionChunk.Nothing) : RespondAsync(_pipe?.ReceiveAsync(number));
+    public Task<ConnectionChunk> ReceiveAsync(long number) => number == 0 ? ProbeAsync() : RespondAsync(_pipe?.ReceiveAsync(number));
 
     public async Task CloseAsync()
     {
@@ -42,6 +42,12 @@ internal sealed class ConnectionGrain(IConnectionServer server) : Grain, IConnec
         _pipe?.Abort();
         return Task.CompletedTask;
     }
+
+    // A client attaches its session at the first silo that answers this call. A stopping silo would leave that attachment
+    // unanswered, and so use up a part of the session's timeout. After an exception, every client probes another grain at once.
+    private Task<ConnectionChunk> ProbeAsync() => lifetime.ApplicationStopping.IsCancellationRequested
+        ? throw new ZnodeException(ErrorCode.ConnectionLoss, "connection", "the silo is stopping")
+        : Task.FromResult(ConnectionChunk.Nothing);
 
     private void Open()
     {

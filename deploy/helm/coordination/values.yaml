@@ -123,8 +123,8 @@ spread:
   zones: preferred
   nodes: preferred
 
-# A rolling update stops the next pod when this one has been ready at least so long. Its clients have reconnected by then.
-# Not all versions of Kubernetes wait, so each pod of a cluster also serves so long before it stops.
+# A rolling update stops the next pod when this one has been ready at least so long. It has started Orleans by then, and its
+# clients have reconnected. Not all versions of Kubernetes wait, so each pod of a cluster also serves so long before it stops.
 minReadySeconds: 10
 # How long a silo may load its data before Kubernetes restarts it.
 startSeconds: 600

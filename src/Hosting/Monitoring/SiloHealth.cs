@@ -1,5 +1,6 @@
 using System.Globalization;
 using Coordination.Gateway.Serving;
+using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Modes;
 using Coordination.Server.Background;
 using Coordination.Server.Sessions;
@@ -16,7 +17,7 @@ internal sealed record HealthSnapshot(
 /// <summary>Reads the health of a silo.</summary>
 internal sealed class SiloHealth(
     CommitLoop commits, ILog log, WritePipeline pipeline, ServingState serving, SessionTracker tracker, BackgroundTasks tasks,
-    SiloMode mode, ModeHealth modeHealth)
+    SiloMode mode, ModeHealth modeHealth, OrleansSupervisor orleans)
 {
     public HealthSnapshot Read() => new(
         commits.Completion.IsCompleted, modeHealth.Obstacle, serving.Mode, serving.IsDraining,
@@ -35,14 +36,28 @@ internal sealed class SiloHealth(
         { Mode: ServingMode.ReadOnly } => (false, $"{mode.ReadOnlyCause.ForHealthCheck}; serving read-only clients only"),
         { Mode: ServingMode.None } => (false, "the lease expired or the log cannot be read; serving no clients"),
         { IsDraining: true } => (false, "draining: clients are still served; 'coordination drain --end' makes the silo ready"),
-        { IsLogWritable: false } => (true, "degraded: the log cannot be written, probably because the disk is full; writes fail"),
-        { HasRoomOnDisk: false } => (true, "degraded: the disk is full; creates and growing sets can fail"),
-        { HasRoomToGrow: false } => (true, "degraded: memory use is above --memory-hard-limit; creates and growing sets fail"),
-        _ => (true, string.Join(
-            '\n', ReadConditions().Where(static task => task.IsStuck).Select(Describe).DefaultIfEmpty("ready"))),
+        var state => (true, string.Join('\n', DescribeProblems(state).Concat(DescribeOrleans()).DefaultIfEmpty("ready"))),
     };
 
     private static string Describe(BackgroundTask task) => string.Create(
         CultureInfo.InvariantCulture,
         $"degraded: {task.Name} has been failing for {task.FailingFor.TotalSeconds:0} s: {task.Problem}");
+
+    private IEnumerable<string> DescribeProblems(HealthSnapshot state) => state switch
+    {
+        { IsLogWritable: false } => ["degraded: the log cannot be written, probably because the disk is full; writes fail"],
+        { HasRoomOnDisk: false } => ["degraded: the disk is full; creates and growing sets can fail"],
+        { HasRoomToGrow: false } => ["degraded: memory use is above --memory-hard-limit; creates and growing sets fail"],
+        _ => ReadConditions().Where(static task => task.IsStuck).Select(Describe),
+    };
+
+    // ZooKeeper clients must not wait for Orleans, so only the text tells a rolling restart to wait. The image's health check fails
+    // for "starting", which lasts at most a minute: an Orleans that cannot start must not keep a container unhealthy.
+    private IEnumerable<string> DescribeOrleans()
+    {
+        if (!mode.Setup.RunsOrleans || orleans.Running is not null)
+            return [];
+        string state = orleans.FirstStart.IsCompleted ? "degraded" : "starting";
+        return [$"{state}: Orleans is starting; only ZooKeeper clients are served"];
+    }
 }

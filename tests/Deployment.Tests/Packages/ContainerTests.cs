@@ -1,6 +1,11 @@
 using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
+using Coordination.Hosting;
+using Coordination.Hosting.Modes;
+using Coordination.Hosting.Options;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Deployment.Tests.Packages;
 
@@ -21,6 +26,30 @@ public sealed class ContainerTests
             await CheckHealthAsync(FreePort.Take(), ("SILO_HEALTH_FILE", folder.Combine("http")));
         }
         await Assert.ThrowsAsync<InvalidOperationException>(() => CheckHealthAsync(port));
+    }
+
+    [LinuxFact]
+    public async Task Health_check_waits_for_Orleans_unless_it_asks_whether_the_silo_serves()
+    {
+        using var folder = new TemporaryDirectory();
+        int port = FreePort.Take();
+        string[] arguments =
+        [
+            "--data-dir", folder.Path, "--client-port", $"{FreePort.Take()}", "--http-port", $"{port}",
+            "--gateway-port", $"{FreePort.Take()}",
+        ];
+        var options = SiloOptionsReader.Read(OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration);
+        var orleans = new SlowStart();
+        var setup = new SiloSetup(options) { ConfigureOrleans = services => services.AddHostedService(_ => orleans) };
+        var starting = RunningSilo.StartAsync(setup, SiloMode.Select, CancellationToken.None);
+        await Wait.UntilAsync(() => orleans.HasBegun);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CheckHealthAsync(port));
+        await CheckHealthAsync(port, argument: "--or-draining", []);
+
+        orleans.Done.SetResult();
+        await using var silo = await starting;
+        await CheckHealthAsync(port);
     }
 
     [LinuxFact]
@@ -48,6 +77,15 @@ public sealed class ContainerTests
     [InlineData("deploy/kubernetes/one-silo.yaml")]
     public void File_advertises_no_address(string file) =>
         Assert.DoesNotContain("ADVERTISED_CLIENT_ADDRESS", Read(file), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("deploy/kubernetes/cluster.yaml")]
+    [InlineData("deploy/kubernetes/ensemble.yaml")]
+    public void Rolling_update_gives_Orleans_time_to_start(string file)
+    {
+        Assert.Contains("\n  minReadySeconds: 10\n", Read(file), StringComparison.Ordinal);
+        Assert.Contains(" sleep 10\n", Read(file), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Files_name_the_version_of_the_product()
@@ -77,14 +115,34 @@ public sealed class ContainerTests
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
 
-    private static async Task CheckHealthAsync(int port, params (string Name, string Value)[] variables)
+    private static Task CheckHealthAsync(int port, params (string Name, string Value)[] variables) =>
+        CheckHealthAsync(port, argument: "", variables);
+
+    private static async Task CheckHealthAsync(int port, string argument, (string Name, string Value)[] variables)
     {
         // The image has BusyBox's shell and wget.
-        var start = new ProcessStartInfo(
-            "busybox", ["sh", "-c", """wget() { busybox wget "$@"; }; . "$0" """, $"{RepositoryRoot.Path}/docker/healthcheck.sh"]);
+        string script = $"{RepositoryRoot.Path}/docker/healthcheck.sh";
+        var start = new ProcessStartInfo("busybox", ["sh", "-c", """wget() { busybox wget "$@"; }; . "$0" """, script, argument]);
         start.Environment["COORDINATION_HTTP_PORT"] = $"{port}";
         foreach (var (name, value) in variables)
             start.Environment[name] = value;
         await ClientProgram.RunAsync(start, "busybox", Wait.Timeout);
+    }
+
+    private sealed class SlowStart : IHostedService
+    {
+        private volatile bool _hasBegun;
+
+        public bool HasBegun => _hasBegun;
+
+        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            _hasBegun = true;
+            return Done.Task.WaitAsync(cancellationToken);
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }
