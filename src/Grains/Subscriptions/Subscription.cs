@@ -24,6 +24,10 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private ZnodeEvent? _gap;
     private MemoryAccount? _memory;
     private long _lastZxid = start;
+    // Events up to this zxid are not sent: they precede the subscription, or the report of its session's end covers them.
+    private long _sendsAfter = start;
+    // The zxid of the last event that was withheld while the subscription was suspended; 0 for none.
+    private long _withheldThrough;
     private bool _isSending;
     private bool _hasEnded;
 
@@ -37,11 +41,24 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
 
     public long RenewedAt { get; set; }
 
+    /// <summary>Whether its session has ended. It then sends only one last event of the type None.</summary>
+    public bool IsSuspended { get; private set; }
+
+    /// <summary>Whether it is suspended, and the observer has received the last event.</summary>
+    public bool HasReportedEnd => IsSuspended && !_isSending;
+
     /// <summary>Sends an event, unless it is older than the subscription, or the observer may not read the znode.</summary>
     public void Send(SharedEvent shared)
     {
         long zxid = shared.Event.Zxid;
-        if (zxid <= Start || (shared.Acl is { } acl && !AccessRules.Allows(acl, Permissions.Read, Subscriber.Identities)))
+        if (zxid <= _sendsAfter)
+            return;
+        if (IsSuspended)
+        {
+            _withheldThrough = zxid;
+            return;
+        }
+        if (shared.Acl is { } acl && !AccessRules.Allows(acl, Permissions.Read, Subscriber.Identities))
             return;
         _lastZxid = zxid;
         if (_waiting.IsFull)
@@ -60,12 +77,28 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     /// <param name="through">The zxid of the last missing event, if this subscription has not seen it.</param>
     public void ReportGap(long through = 0)
     {
-        Clear();
-        if (_hasEnded)
-            return;
-        _lastZxid = Math.Max(_lastZxid, through);
-        _gap = new ZnodeEvent(WatchEventType.None, path, _lastZxid);
-        BeginSending();
+        if (IsSuspended)
+            _withheldThrough = Math.Max(_withheldThrough, through);
+        else
+            SendGap(through);
+    }
+
+    /// <summary>Reports the end of the session as a gap, and withholds all later events.</summary>
+    /// <param name="zxid">A zxid at which the session had ended.</param>
+    public void Suspend(long zxid)
+    {
+        IsSuspended = true;
+        _sendsAfter = zxid;
+        SendGap(zxid);
+    }
+
+    /// <summary>Continues after a renewal with another session.</summary>
+    public void Resume()
+    {
+        IsSuspended = false;
+        if (_withheldThrough > 0)
+            SendGap(_withheldThrough);
+        _withheldThrough = 0;
     }
 
     public void End()
@@ -80,11 +113,21 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     void IMemoryHolder.Disconnect(DisconnectCause cause, long bytes)
     {
         _waiting.Drop();
-        Task.Factory.StartNew(() => ReportGap(), CancellationToken.None, TaskCreationOptions.None, _scheduler);
+        Task.Factory.StartNew(() => SendGap(through: 0), CancellationToken.None, TaskCreationOptions.None, _scheduler);
     }
 
     private static ZnodeEvent EventOf(WatchEvent watchEvent) =>
         new(watchEvent.Type, Encoding.UTF8.GetString(watchEvent.Path), watchEvent.Zxid);
+
+    private void SendGap(long through)
+    {
+        Clear();
+        if (_hasEnded)
+            return;
+        _lastZxid = Math.Max(_lastZxid, through);
+        _gap = new ZnodeEvent(WatchEventType.None, path, _lastZxid);
+        BeginSending();
+    }
 
     private void BeginSending()
     {
@@ -128,7 +171,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
             }
             await Task.Delay(delay, host.Time);
             delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_maxDelay.Ticks));
-            ReportGap();
+            SendGap(through: 0);
         }
         // The budget keeps each open account, and a grain can leave without ending its subscriptions.
         CloseAccount();

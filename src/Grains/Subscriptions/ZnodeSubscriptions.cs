@@ -46,6 +46,7 @@ internal sealed class ZnodeSubscriptions
         var subscription = await _host.Reader.LookAsync(_path, seen, state => subscriber.HasEnded(state)
             ? throw new ZnodeException(ErrorCode.SessionExpired, _path, "the ticket's session has ended")
             : Add(observer, subscriber, isRestored: false));
+        subscription.Resume();
         await SaveAsync(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero);
         if (_record is not { IsIndexFull: true })
             return subscription.Start;
@@ -65,7 +66,7 @@ internal sealed class ZnodeSubscriptions
         await SaveAsync();
     }
 
-    /// <summary>Removes the subscriptions that were not renewed, or whose session has ended.</summary>
+    /// <summary>Removes the subscriptions that were not renewed, and ends those whose session has ended.</summary>
     public void Sweep()
     {
         RemoveEnded();
@@ -138,16 +139,28 @@ internal sealed class ZnodeSubscriptions
             watch.Watcher!.End();
     }
 
+    // A session usually ends because its client is unreachable. So its subscription stays, and stays stored, until the observer has
+    // received the report of that end, or until the renewal is overdue.
     private void RemoveEnded()
     {
         List<Subscription> ended;
+        long zxid;
         using (_host.Replica.Lock.EnterRead())
         {
-            ended = [.. _all.Values.Where(one => one.Subscriber.HasEnded(_host.Replica.State)
-                || _host.Time.GetElapsedTime(one.RenewedAt) > _host.Options.SubscriptionDuration)];
+            ended = [.. _all.Values.Where(one => one.Subscriber.HasEnded(_host.Replica.State) || IsOverdue(one))];
+            zxid = _host.Replica.State.LastZxid;
         }
-        ended.ForEach(Remove);
+        foreach (var subscription in ended)
+        {
+            if (subscription.HasReportedEnd || IsOverdue(subscription))
+                Remove(subscription);
+            else if (!subscription.IsSuspended)
+                subscription.Suspend(zxid);
+        }
     }
+
+    private bool IsOverdue(Subscription subscription) =>
+        _host.Time.GetElapsedTime(subscription.RenewedAt) > _host.Options.SubscriptionDuration;
 
     private void Publish(bool isRecursive, ZnodeWatcher watcher)
     {
@@ -171,13 +184,14 @@ internal sealed class ZnodeSubscriptions
         // A silo that is behind would take a new session for one that has ended.
         long last = await _host.Reader.ReadLastZxidAsync(_path);
         var stored = Subscriber.Decode(record);
-        var restored = await _host.Reader.LookAsync(_path, last, state => stored
-            .Where(one => !_isClosed && !_withdrawn.Contains(one.Observer) && !one.HasEnded(state)
+        var restored = await _host.Reader.LookAsync(_path, last, _ => stored
+            .Where(one => !_isClosed && !_withdrawn.Contains(one.Observer)
                 && _host.Verifier.IsAuthenticated(one.Identities) && _storedLength + one.Encode().Length <= SealedRecords.MaxLength)
             .Select(one => _all.GetValueOrDefault((one.Observer, one.IsRecursive))
                 ?? Add(_host.Grains.GetGrain<IZnodeObserver>(one.Observer), one, isRestored: true))
             .ToList());
         _withdrawn.Clear();
+        RemoveEnded();
         restored.ForEach(static subscription => subscription.ReportGap());
     }
 

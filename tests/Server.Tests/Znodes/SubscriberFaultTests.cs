@@ -77,7 +77,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Subscription_ends_with_its_session()
+    public async Task Subscription_ends_with_its_session_and_reports_that()
     {
         var ticket = await _silo.OpenSessionAsync(1);
         var other = new ZnodeListener();
@@ -87,11 +87,51 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         await _silo.OpenSessionAsync(1);
 
         await SetAsync();
+        await SetAsync();
 
-        await other.Events.ExactlyAsync(1);
-        await _listener.Events.ExactlyAsync(0);
+        await other.Events.ExactlyAsync(2);
+        var last = (await _listener.Events.ExactlyAsync(1))[0];
+        Assert.Equal((WatchEventType.None, Path), (last.Type, last.Path));
         await _silo.Session(1).CloseAsync(_silo.Replica.State.Sessions[1].AttachZxid);
         await ZnodeAssert.FailsAsync(ErrorCode.SessionExpired, () => Watched.SubscribeAsync(Refer(_listener), ticket));
+    }
+
+    [Fact]
+    public async Task End_of_the_session_is_reported_without_a_change_and_until_it_arrives()
+    {
+        int calls = 0;
+        var unreachable = new ZnodeListener { OnEvent = _ => ++calls < 3 ? throw new OrleansException() : Task.CompletedTask };
+        var ticket = await _silo.OpenSessionAsync(1);
+        await Watched.SubscribeAsync(Refer(unreachable), ticket);
+
+        await _silo.Session(1).CloseAsync(ticket.AttachZxid);
+
+        await Wait.UntilAsync(() => _silo.Replica.State.Watches.Count == 0);
+        Assert.Equal(WatchEventType.None, (await unreachable.Events.ExactlyAsync(1))[0].Type);
+    }
+
+    [Fact]
+    public async Task Renewal_with_the_next_session_reports_the_events_in_between()
+    {
+        var stuck = new TaskCompletionSource();
+        var slow = new ZnodeListener { OnEvent = _ => stuck.Task };
+        var (reference, other) = (Refer(slow), new ZnodeListener());
+        var ticket = await _silo.OpenSessionAsync(1);
+        await Watched.SubscribeAsync(reference, ticket);
+        await Watched.SubscribeAsync(Refer(other));
+        await _silo.Session(1).CloseAsync(ticket.AttachZxid);
+        await SetAsync();
+        await other.Events.ExactlyAsync(1);
+        long missed = await SetAsync();
+        await other.Events.ExactlyAsync(2);
+
+        await Watched.SubscribeAsync(reference, await _silo.OpenSessionAsync(2));
+        stuck.SetResult();
+        long next = await SetAsync();
+
+        Assert.Equal(
+            [new(WatchEventType.None, Path, missed), new(WatchEventType.NodeDataChanged, Path, next)],
+            (await slow.Events.ExactlyAsync(3))[1..]);
     }
 
     [Fact]
@@ -138,7 +178,8 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
 
         Assert.Equal(new ZnodeEvent(WatchEventType.NodeDataChanged, Path, zxid), (await _listener.Events.ExactlyAsync(2))[1]);
         Assert.Equal(WatchEventType.None, (await anonymous.Events.ExactlyAsync(1))[0].Type);
-        Assert.Empty(ended.Events.All.Concat(unsubscribed.Events.All));
+        Assert.Equal(WatchEventType.None, (await ended.Events.ExactlyAsync(1))[0].Type);
+        Assert.Empty(unsubscribed.Events.All);
     }
 
     [Fact]
