@@ -9,8 +9,8 @@ public static class CoordinationHealthChecksBuilderExtensions
     private const string DefaultName = "coordination";
 
     /// <summary>Adds a health check for the client of the application: healthy while the session is connected, degraded while the
-    /// connection is lost or read-only, and unhealthy without a session. It is also degraded while jobs wait for live
-    /// configuration.</summary>
+    /// connection is lost or read-only, and unhealthy without a session. It is also degraded while live configuration has
+    /// no connection or jobs wait for it, and unhealthy if the session of live configuration has ended for good.</summary>
     /// <param name="builder">The application's health checks.</param>
     /// <param name="name">The name of the health check, which must be unique; null for <c>coordination</c>.</param>
     /// <param name="failureStatus">The status without a session; null for <see cref="HealthStatus.Unhealthy"/>. A lost connection is
@@ -24,8 +24,7 @@ public static class CoordinationHealthChecksBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new HealthCheckRegistration(
             name ?? DefaultName,
-            static provider => new SessionHealthCheck(
-                provider.GetRequiredService<ICoordinationClient>(), provider.GetServices<JobSection>()),
+            static provider => new SessionHealthCheck(provider.GetRequiredService<ICoordinationClient>(), provider),
             failureStatus, tags, timeout));
     }
 
@@ -43,7 +42,9 @@ public static class CoordinationHealthChecksBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(serviceKey);
         return builder.Add(new HealthCheckRegistration(
-            name, provider => new SessionHealthCheck(provider.GetRequiredKeyedService<ICoordinationClient>(serviceKey)),
+            name,
+            provider => new SessionHealthCheck(
+                provider.GetRequiredKeyedService<ICoordinationClient>(serviceKey), application: null),
             failureStatus, tags, timeout));
     }
 }

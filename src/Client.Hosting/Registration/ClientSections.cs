@@ -64,7 +64,7 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
         string name = key is null ? HealthCheck : $"{HealthCheck}_{key}";
         var own = new HealthCheckRegistration(
             name,
-            provider => new SessionHealthCheck(ClientOf(provider, key), key is null ? provider.GetServices<JobSection>() : null),
+            provider => new SessionHealthCheck(ClientOf(provider, key), key is null ? provider : null),
             null, null);
         services.AddHealthChecks();
         services.Configure<HealthCheckServiceOptions>(options => options.Registrations.Add(own));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Client.Hosting;
@@ -10,6 +11,7 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
 
     private readonly CoordinationConfigurationSource _source;
     private volatile SettingsLoop _loop;
+    private volatile ISettingsConnection _connection;
     private int _loads;
 
     internal CoordinationConfigurationProvider(CoordinationConfigurationSource source)
@@ -21,6 +23,8 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
     }
 
     internal ConfigurationLog Log { get; }
+
+    internal ISettingsConnection Connection => _connection;
 
     internal bool HasOwnClient => _source.Target is not null;
 
@@ -86,7 +90,12 @@ internal sealed class CoordinationConfigurationProvider : ConfigurationProvider,
         Reload();
     }
 
-    private SettingsLoop Start() => new(Connect(), _source.Path, Log, Reload);
+    [MemberNotNull(nameof(_connection))]
+    private SettingsLoop Start()
+    {
+        _connection = Connect();
+        return new SettingsLoop(_connection, _source.Path, Log, Reload);
+    }
 
     private ISettingsConnection Connect() => NeedsClient
         ? new MissingConnection(Log)

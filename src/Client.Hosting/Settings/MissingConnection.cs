@@ -11,6 +11,8 @@ internal sealed class MissingConnection(ConfigurationLog log) : ISettingsConnect
 
     public string? Problem => Cause;
 
+    public ICoordinationClient? Client => null;
+
     internal static string Describe(string path) => $"cannot read the configuration at {path}: {Cause}";
 
     public async Task<ICoordinationClient> StartAsync(CancellationToken cancellationToken)

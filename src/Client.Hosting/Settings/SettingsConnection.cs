@@ -6,6 +6,9 @@ internal interface ISettingsConnection : IAsyncDisposable
     /// <summary>Why it is not connected; null if nothing is wrong.</summary>
     string? Problem { get; }
 
+    /// <summary>Null until <see cref="StartAsync"/> has created it.</summary>
+    ICoordinationClient? Client { get; }
+
     /// <summary>Called once. The client need not be connected yet.</summary>
     Task<ICoordinationClient> StartAsync(CancellationToken cancellationToken);
 }
@@ -16,6 +19,8 @@ internal sealed class SettingsConnection(ICoordinationClient client, bool ownsCl
     public string? Problem => client.State == SessionState.Connected
         ? null
         : (client as CoordinationClient)?.ConnectFailure ?? "No server has responded yet";
+
+    public ICoordinationClient Client => client;
 
     public Task<ICoordinationClient> StartAsync(CancellationToken cancellationToken) => Task.FromResult(client);
 

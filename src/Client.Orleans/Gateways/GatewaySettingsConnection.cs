@@ -17,6 +17,8 @@ internal sealed class GatewaySettingsConnection(ServiceProvider services) : ISet
     // A healthy start of Orleans can take seconds, so only a failed attempt counts.
     public string? Problem => _client is { } client ? client.ConnectFailure : _wait.Problems;
 
+    public ICoordinationClient? Client => _client;
+
     public async Task<ICoordinationClient> StartAsync(CancellationToken cancellationToken)
     {
         foreach (var part in _parts)

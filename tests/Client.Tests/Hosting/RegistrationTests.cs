@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Client.Hosting;
 using Coordination.Client.Tests.Security;
 using Coordination.Protocol;
@@ -73,6 +74,33 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         Assert.Empty(await CheckHealthAsync(host));
         await Wait.UntilAsync(() => Settings["timeout"] == "30");
         await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Health_check_reports_live_configuration_that_cannot_log_in(bool isOrleans)
+    {
+        var target = IPEndPoint.Parse(isOrleans ? server.Silo.GatewayConnectionString : server.Silo.ConnectionString);
+        await using var network = new TcpProxy(target);
+        network.Refuse();
+        var wrong = server.Billing("") with { Sasl = new("billing", "outdated"), ConnectionString = $"{network.EndPoint}" };
+        _builder.Services.AddCoordination(_billing);
+        Settings["ConnectionStrings:silos"] = $"{network.EndPoint}";
+        if (isOrleans)
+            _builder.AddCoordinationOrleansClient("silos", options => options with { Sasl = wrong.Sasl });
+        else
+            _builder.AddCoordinationClient("silos", _ => wrong);
+        Settings.AddCoordination("/conf", TimeSpan.Zero);
+        using var host = _builder.Build();
+
+        var waiting = Assert.Single(await CheckHealthAsync(host));
+        Assert.Equal(HealthStatus.Degraded, waiting.Status);
+        Assert.Contains("The configuration at /conf is not updated now", waiting.Description);
+        network.Restore();
+
+        await Wait.UntilAsync(async () => (await CheckHealthAsync(host)).Single().Status == HealthStatus.Unhealthy);
+        Assert.Contains("The configuration at /conf is no longer updated", (await CheckHealthAsync(host)).Single().Description);
     }
 
     [Fact]
