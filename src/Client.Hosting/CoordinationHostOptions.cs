@@ -1,11 +1,18 @@
 namespace Coordination.Client.Hosting;
 
-/// <summary>Configures all recurring jobs and queue workers of an application. Set it with <c>services.Configure</c>.</summary>
+/// <summary>Configures the start of an application, and all its recurring jobs and queue workers. Set it with
+/// <c>services.Configure</c>.</summary>
 /// <remarks>By default, work is cancelled five seconds before the host's ShutdownTimeout, or after half of a timeout below 10 s.
 /// Leaders, partitions, providers and programs without an IHostApplicationLifetime never wait for the application's
 /// start.</remarks>
 public sealed class CoordinationHostOptions
 {
+    /// <summary>Whether the start of a host with <c>AddCoordinationOrleansClient</c> waits for a silo. True by default.</summary>
+    /// <remarks>If it is false, the client connects in the background without a time limit, as a client over TCP does. Until then,
+    /// the health check is unhealthy, requests of the session wait, and <c>IClusterClient.GetGrain</c> throws. If the silos belong
+    /// to another cluster, the application stops with the exit code 1.</remarks>
+    public bool WaitForSilo { get; set; } = true;
+
     /// <summary>Whether jobs and queue workers take work only after all hosted services have started. True by default. Set it to
     /// false if the start of a service waits for their work.</summary>
     public bool WaitForApplicationStarted { get; set; } = true;

@@ -1,3 +1,4 @@
+using Coordination.Client.Gateways;
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -30,28 +31,34 @@ internal sealed class OrleansClientStop(IServiceProvider services) : ILifecycleP
 
     public bool Contains(ICoordinationClient client)
     {
+        if (services.GetService<SeparateOrleansClient>()?.Sessions.Contains(client) == true)
+            return true;
         lock (_clients)
             return _clients.Contains(client);
     }
 
-    private void Add(CoordinationClientOptions options, ICoordinationClient client)
-    {
-        if (options.Transport is not GrainTransport { Factory: { } factory }
-            || (factory != services.GetService<IClusterClient>() && factory != services.GetService<IGrainFactory>()))
-        {
-            return;
-        }
-        lock (_clients)
-            _clients.Add(client);
-    }
-
     // Each client waits at most for its CloseTimeout.
-    private async Task CloseAllAsync(CancellationToken cancellationToken)
+    public async Task CloseAllAsync(CancellationToken cancellationToken)
     {
         ICoordinationClient[] clients;
         lock (_clients)
             clients = [.. _clients];
         await Task.WhenAll(clients.Select(static client => client.DisposeAsync().AsTask())).WaitAsync(cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void Add(CoordinationClientOptions options, ICoordinationClient client)
+    {
+        if (options.Transport is not GrainTransport { Factory: { } factory })
+            return;
+        if (services.GetService<SeparateOrleansClient>() is { } separate && factory == separate.Grains)
+        {
+            separate.Sessions.Add(options, client);
+        }
+        else if (factory == services.GetService<IClusterClient>() || factory == services.GetService<IGrainFactory>())
+        {
+            lock (_clients)
+                _clients.Add(client);
+        }
     }
 }

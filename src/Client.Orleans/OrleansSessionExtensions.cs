@@ -1,3 +1,4 @@
+using Coordination.Client.Gateways;
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -29,7 +30,7 @@ public static class OrleansSessionExtensions
         DeferredSettings.Register(services);
         services.TryAddSingleton(provider =>
         {
-            var grains = provider.GetRequiredService<IGrainFactory>();
+            var grains = provider.GetService<SeparateOrleansClient>()?.Grains ?? provider.GetRequiredService<IGrainFactory>();
             var options = new CoordinationClientOptions
             {
                 ConnectionString = "/",

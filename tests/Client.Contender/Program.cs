@@ -1,6 +1,12 @@
 using Coordination.Client;
 using Coordination.Client.Contender;
 
+if (args is [WaitingHost.Argument, var gateways, var waitsForSilo])
+{
+    await WaitingHost.RunAsync(gateways, bool.Parse(waitsForSilo));
+    return;
+}
+
 // Contends for a lock and a leadership in a process that a test can suspend, until it receives stop. IContenderChannel describes
 // the messages.
 using var lines = new ConsoleChannel();

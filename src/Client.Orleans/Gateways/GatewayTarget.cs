@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Runtime;
@@ -13,10 +14,14 @@ namespace Coordination.Client.Gateways;
 internal sealed class GatewayTarget(string text, GatewayConnectionString parsed, CoordinationClientOptions options)
     : ClientTarget(text, options)
 {
-    private GatewayConnectionString Parsed => parsed;
+    internal GatewayConnectionString Parsed => parsed;
 
     /// <summary>Adds an Orleans client, which reads its target when the services first need it.</summary>
-    internal static void AddOrleansClient(IServiceCollection services, Func<GatewayTarget> read)
+    /// <param name="services">The container of the Orleans client.</param>
+    /// <param name="read">Reads the target.</param>
+    /// <param name="hasTimeLimit">Whether the start fails if no silo responds in time.</param>
+    internal static void AddOrleansClient(
+        IServiceCollection services, Func<GatewayTarget> read, Func<IServiceProvider, bool> hasTimeLimit)
     {
         services.AddSingleton(_ => read());
         // Orleans would use the application's clock. A test that advances it would time out the calls that carry the session.
@@ -33,11 +38,9 @@ internal sealed class GatewayTarget(string text, GatewayConnectionString parsed,
             if (target.Parsed.Tls is { } tls)
                 connections.ConfigureConnection(tls.Install);
         });
-        services.AddSingleton<IClientConnectionRetryFilter>(static provider =>
-        {
-            var target = provider.GetRequiredService<GatewayTarget>();
-            return target.CreateWait(provider, target.Options.InitialConnectTimeout);
-        });
+        services.AddSingleton(
+            provider => provider.GetRequiredService<GatewayTarget>().CreateWait(provider, hasTimeLimit(provider)));
+        services.AddSingleton<IClientConnectionRetryFilter>(static provider => provider.GetRequiredService<GatewayWait>());
         // Orleans warns at each call during an outage, which the discovery reports once. Later rules override this one.
         services.Configure<LoggerFilterOptions>(static logging =>
             logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans.Messaging.GatewayManager", LogLevel.Error, null)));
@@ -46,15 +49,15 @@ internal sealed class GatewayTarget(string text, GatewayConnectionString parsed,
     internal override ISettingsConnection Open()
     {
         var services = new ServiceCollection().AddLogging();
-        AddOrleansClient(services, () => this);
         // The application can start without its settings, and must still receive them after a long outage.
-        services.AddSingleton(provider => CreateWait(provider, Timeout.InfiniteTimeSpan));
-        services.AddSingleton<IClientConnectionRetryFilter>(static provider => provider.GetRequiredService<GatewayWait>());
+        AddOrleansClient(services, () => this, hasTimeLimit: static _ => false);
         services.AddSession((_, _) => Options);
         return new GatewaySettingsConnection(services.BuildServiceProvider());
     }
 
-    private GatewayWait CreateWait(IServiceProvider services, TimeSpan timeout) => new(
-        services.GetRequiredService<GatewayDiscovery>().Routes, parsed.Cluster, timeout,
+    private GatewayWait CreateWait(IServiceProvider services, bool hasTimeLimit) => new(
+        services.GetRequiredService<GatewayDiscovery>().Routes, parsed.Cluster,
+        services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
+        hasTimeLimit ? Options.InitialConnectTimeout : Timeout.InfiniteTimeSpan,
         services.GetRequiredService<ILogger<GatewayDiscovery>>());
 }

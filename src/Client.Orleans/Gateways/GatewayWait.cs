@@ -6,13 +6,18 @@ using Orleans.Runtime.Messaging;
 namespace Coordination.Client.Gateways;
 
 /// <summary>Lets the start of the Orleans client wait for a silo, and explains why none accepts it.</summary>
-internal sealed partial class GatewayWait(GatewayRoutes routes, string cluster, TimeSpan timeout, ILogger logger)
-    : IClientConnectionRetryFilter
+/// <param name="routes">The addresses and their connections.</param>
+/// <param name="configuredCluster">The cluster of the connection string.</param>
+/// <param name="cluster">Orleans' ClusterId. An application may set it in code, as long as the silos have that name.</param>
+/// <param name="timeout">The limit of the wait.</param>
+/// <param name="logger">Receives each new cause.</param>
+internal sealed partial class GatewayWait(
+    GatewayRoutes routes, string configuredCluster, string cluster, TimeSpan timeout, ILogger logger) : IClientConnectionRetryFilter
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private long? _began;
-    private string? _reported;
+    private volatile string? _reported;
 
     /// <summary>Why the last attempt has failed; null before the first failure.</summary>
     public string? Problems => _reported;
@@ -35,6 +40,8 @@ internal sealed partial class GatewayWait(GatewayRoutes routes, string cluster, 
     {
         var seeds = routes.ReadSeeds();
         string problems = string.Join(". ", seeds.Select(seed => $"{seed.Address}: {seed.Address.Problem ?? Explain(seed.Link)}"));
+        if (cluster != configuredCluster && seeds.Any(seed => IsForeign(seed.Link)))
+            throw ReplacedSettingsCheck.Failure($"its ClusterId with '{cluster}'");
         bool isLate = timeout != Timeout.InfiniteTimeSpan && Stopwatch.GetElapsedTime(_began!.Value) >= timeout;
         if (isLate || seeds.All(seed => IsForeign(seed.Link)))
             throw new ConnectionFailedException($"Cannot connect to a silo. {problems}", exception);

@@ -9,7 +9,7 @@ public sealed partial class ExampleTests(Servers servers) : ClientTest(servers)
 {
     private static readonly string[] s_pages =
     [
-        .. "adapters client hosting jobs locks partitions protecting providers queues recipes watching".Split(' ')
+        .. "adapters client hosting jobs locks orleans partitions protecting providers queues recipes watching".Split(' ')
             .Select(static name => $"{name}.md"),
         "../reference/connecting.md", "../reference/grains.md",
     ];
