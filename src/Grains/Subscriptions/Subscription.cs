@@ -17,6 +17,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_graceAfterChange = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_lateEnd = TimeSpan.FromSeconds(2);
 
     private readonly TaskScheduler _scheduler = TaskScheduler.Current;
     private readonly EventQueue _waiting = new();
@@ -28,6 +29,8 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private long _sendsAfter = start;
     // The zxid of the last event that was withheld while the subscription was suspended; 0 for none.
     private long _withheldThrough;
+    // When it was suspended; null once the observer has received the report of that.
+    private long? _unreportedSince;
     private bool _isSending;
     private bool _hasEnded;
 
@@ -41,7 +44,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
 
     public long RenewedAt { get; set; }
 
-    /// <summary>Whether its session has ended. It then sends only one last event of the type None.</summary>
+    /// <summary>Whether its session has ended. It then sends only the report of that, an event of the type None.</summary>
     public bool IsSuspended { get; private set; }
 
     /// <summary>Whether it is suspended, and the observer has received the last event.</summary>
@@ -89,6 +92,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     {
         IsSuspended = true;
         _sendsAfter = zxid;
+        _unreportedSince = host.Time.GetTimestamp();
         SendGap(zxid);
     }
 
@@ -96,6 +100,7 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     public void Resume()
     {
         IsSuspended = false;
+        _unreportedSince = null;
         if (_withheldThrough > 0)
             SendGap(_withheldThrough);
         _withheldThrough = 0;
@@ -167,6 +172,8 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
             if (await TrySendAsync(next))
             {
                 delay = s_firstDelay;
+                if (_unreportedSince is { } since && _gap is null)
+                    await RepeatEndIfLateAsync(since);
                 continue;
             }
             await Task.Delay(delay, host.Time);
@@ -176,6 +183,18 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
         // The budget keeps each open account, and a grain can leave without ending its subscriptions.
         CloseAccount();
         _isSending = false;
+    }
+
+    // A client that was paused receives the report before it has noticed the end of its session. Whatever its observer reads or
+    // subscribes then fails with that session. So the report is sent a second time, when the client can have the next session.
+    private async Task RepeatEndIfLateAsync(long since)
+    {
+        _unreportedSince = null;
+        if (host.Time.GetElapsedTime(since) < s_lateEnd)
+            return;
+        await Task.Delay(s_lateEnd, host.Time);
+        if (IsSuspended)
+            SendGap(through: 0);
     }
 
     // Returns false if the event may not have arrived.

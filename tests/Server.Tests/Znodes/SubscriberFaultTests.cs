@@ -90,8 +90,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         await SetAsync();
 
         await other.Events.ExactlyAsync(2);
-        var last = (await _listener.Events.ExactlyAsync(1))[0];
-        Assert.Equal((WatchEventType.None, Path), (last.Type, last.Path));
+        await ExpectOnlyEndAsync(_listener);
         await _silo.Session(1).CloseAsync(_silo.Replica.State.Sessions[1].AttachZxid);
         await ZnodeAssert.FailsAsync(ErrorCode.SessionExpired, () => Watched.SubscribeAsync(Refer(_listener), ticket));
     }
@@ -107,7 +106,22 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         await _silo.Session(1).CloseAsync(ticket.AttachZxid);
 
         await Wait.UntilAsync(() => _silo.Replica.State.Watches.Count == 0);
-        Assert.Equal(WatchEventType.None, (await unreachable.Events.ExactlyAsync(1))[0].Type);
+        await ExpectOnlyEndAsync(unreachable);
+    }
+
+    [Fact]
+    public async Task End_that_has_waited_for_a_paused_client_is_reported_again()
+    {
+        var paused = new ZnodeListener { OnEvent = _ => Task.Delay(TimeSpan.FromSeconds(2.5)) };
+        var ticket = await _silo.OpenSessionAsync(1);
+        await Watched.SubscribeAsync(Refer(paused), ticket);
+        await _silo.Session(1).CloseAsync(ticket.AttachZxid);
+
+        await SetAsync();
+
+        await Wait.UntilAsync(() => _silo.Replica.State.Watches.Count == 0);
+        await paused.Events.ExactlyAsync(2);
+        await ExpectOnlyEndAsync(paused);
     }
 
     [Fact]
@@ -178,7 +192,7 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
 
         Assert.Equal(new ZnodeEvent(WatchEventType.NodeDataChanged, Path, zxid), (await _listener.Events.ExactlyAsync(2))[1]);
         Assert.Equal(WatchEventType.None, (await anonymous.Events.ExactlyAsync(1))[0].Type);
-        Assert.Equal(WatchEventType.None, (await ended.Events.ExactlyAsync(1))[0].Type);
+        await ExpectOnlyEndAsync(ended);
         Assert.Empty(unsubscribed.Events.All);
     }
 
@@ -346,6 +360,15 @@ public sealed class SubscriberFaultTests : IAsyncLifetime
         await Watched.UnsubscribeAsync(reference);
 
         await Wait.UntilAsync(async () => await CountActivationsAsync() == 0);
+    }
+
+    // A slow machine can cause the second report.
+    private static async Task ExpectOnlyEndAsync(ZnodeListener listener)
+    {
+        await Wait.UntilAsync(() => listener.Events.All.Length > 0);
+        await Task.Delay(Wait.Short);
+        Assert.InRange(listener.Events.All.Length, 1, 2);
+        Assert.All(listener.Events.All, static one => Assert.Equal((WatchEventType.None, Path), (one.Type, one.Path)));
     }
 
     private async Task StartAsync(SiloSettings settings) =>
