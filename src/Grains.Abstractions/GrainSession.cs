@@ -175,6 +175,7 @@ public sealed class GrainSession
     {
         var (ticket, route) = (Ticket, _route);
         SessionProof.Send(ticket.Password);
+        SeenZxid.Send(ticket.Seen);
         long? seen = route is null ? null : await route.PingAsync(ticket).ConfigureAwait(false);
         bool isOwned = route is null ? await Grain.PingAsync(ticket.AttachZxid).ConfigureAwait(false) : seen is null;
         return isOwned || Ticket.AttachZxid != ticket.AttachZxid
@@ -235,6 +236,7 @@ public sealed class GrainSession
         async Task<bool> AdoptAsync()
         {
             byte[] password = Ticket.Password;
+            SeenZxid.Send(Ticket.Seen);
             var call = route?.AttachAsync(Ticket.SessionId, password, opening) ?? Grain.AttachAsync(password, opening);
             if (await call.ConfigureAwait(false) is not { } attached)
                 return false;

@@ -17,7 +17,7 @@ namespace Coordination.Grains;
 [PreferLocalPlacement, Reentrant]
 internal sealed partial class SessionGrain(
     SessionWriter writer, SessionBackstop backstop, GrainOptions options, TicketVerifier verifier, SessionAdmission admission,
-    SessionCallRoom room, ActivationMemory activations, TimeProvider time, ILogger<SessionGrain> logger)
+    SessionCallRoom room, ActivationMemory activations, LostSessions lost, TimeProvider time, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
     // The requests of SessionKeeper. They are sent as the names of reminders, because the grain can be on a silo of an earlier
@@ -80,6 +80,7 @@ internal sealed partial class SessionGrain(
     public async Task<SessionTicket?> AttachAsync(byte[] password, SessionOpening opening)
     {
         verifier.ThrowIfBlocked(Id);
+        await lost.CheckBeforeAttachAsync(Id, password, SeenZxid.Received);
         var ticket = await writer.AttachAsync(Id, password, opening);
         if (ticket is null)
             return null;
@@ -91,6 +92,7 @@ internal sealed partial class SessionGrain(
     public async Task<bool> PingAsync(long attachZxid)
     {
         verifier.ThrowIfBlocked(Id);
+        await lost.ExpireIfAffectedAsync(Id, SessionProof.Received, SeenZxid.Received);
         // False makes the client attach the session again, which proves its password.
         if (backstop.FindOwned(Id, attachZxid) is not { } session || !await IsProvedAsync(attachZxid))
             return false;

@@ -9,7 +9,8 @@ namespace Coordination.Grains;
 /// <inheritdoc cref="ISessionRouteGrain"/>
 [StatelessWorker(1), CollectionAgeLimit(Minutes = 2)]
 internal sealed class SessionRouteGrain(
-    SessionWriter writer, SessionBackstop backstop, TicketVerifier verifier, Replica replica, SessionCallRoom room)
+    SessionWriter writer, SessionBackstop backstop, TicketVerifier verifier, Replica replica, SessionCallRoom room,
+    LostSessions lost)
     : Grain, ISessionRouteGrain, IIncomingGrainCallFilter
 {
     public Task Invoke(IIncomingGrainCallContext context) =>
@@ -18,16 +19,18 @@ internal sealed class SessionRouteGrain(
     public async Task<long?> PingAsync(SessionTicket ticket)
     {
         verifier.ThrowIfBlocked(ticket.SessionId);
+        await lost.ExpireIfAffectedAsync(ticket.SessionId, ticket.Password, ticket.Seen);
         if (backstop.FindOwned(ticket.SessionId, ticket.AttachZxid) is not { } session || !await IsProvedAsync(ticket))
             return Math.Max(replica.LastZxid, ticket.AttachZxid);
         backstop.Touch(session);
         return null;
     }
 
-    public Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening)
+    public async Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening)
     {
         verifier.ThrowIfBlocked(sessionId);
-        return writer.AttachAsync(sessionId, password, opening);
+        await lost.CheckBeforeAttachAsync(sessionId, password, SeenZxid.Received);
+        return await writer.AttachAsync(sessionId, password, opening);
     }
 
     public async Task CloseAsync(SessionTicket ticket)

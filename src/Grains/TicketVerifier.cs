@@ -14,7 +14,7 @@ namespace Coordination.Grains;
 /// tickets are accepted while a silo that does not sign tickets is in the cluster. Afterwards <see cref="SessionGrain"/> makes
 /// their clients attach the session again, which replaces the ticket.</remarks>
 internal sealed class TicketVerifier(
-    TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options,
+    TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options, LostSessions lost,
     ICallRestrictions? restrictions = null)
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
@@ -82,6 +82,8 @@ internal sealed class TicketVerifier(
     private async ValueTask<Caller> VerifyTicketAsync(string path, SessionTicket ticket)
     {
         bool isSigned = signer.Verify(ticket, out var identities);
+        // The response would raise the client's zxid above the lost one.
+        await lost.ExpireIfAffectedAsync(ticket.SessionId, ticket.Password, ticket.Seen);
         if (await FindAsync(path, ticket.SessionId, ticket.AttachZxid) is not { } session)
         {
             // Identities are proved for a session, and end with it.

@@ -1,5 +1,4 @@
 using Coordination.Engine.Checkpoint;
-using Coordination.Server.Backups;
 using Coordination.Hosting.Options;
 using Coordination.Storage;
 using Coordination.Storage.Values;
@@ -64,7 +63,7 @@ internal static class SiloStore
                 throw new LogUnavailableException("--first-zxid cannot be applied: another silo holds the append lock");
             await Task.Delay(attempt * _retryDelay, cancellationToken);
             // If another silo appends first, its row counts. An append blocks, so it leaves the thread that polls the sockets.
-            await Task.Run(() => store.Log.AppendAsync(NewLog.SkipTo(default, zxid, DateTimeOffset.UtcNow), default).AsTask());
+            await Task.Run(() => store.Log.AppendAsync(EpochRow.SkipTo(default, zxid, DateTimeOffset.UtcNow), default).AsTask());
             tail = await store.Log.ReadTailAsync(cancellationToken);
         }
         await CheckFirstZxidAsync(store, zxid, cancellationToken);

@@ -33,6 +33,7 @@ internal static class ServerServices
         services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
         services.AddSingleton(static provider => provider.GetRequiredService<MemoryBudget>().LogReads);
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
+        services.AddSingleton<LostSessions>();
         services.AddSingleton<GrainReadiness>().AddSingleton<ExtensionsPublisher>().AddSingleton<ConfigPublisher>();
         services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>().AddSingleton<ActivityRecorder>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DiskSpaceMonitor>(provider, () => store.MeasureDisk()));

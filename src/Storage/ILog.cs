@@ -38,6 +38,9 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <summary>The way to the single writer of the log; null if silos always append their own rows.</summary>
     ILeaderLink? LeaderLink => null;
 
+    /// <summary>The failovers of the log's database; null for a log that has none.</summary>
+    IFailoverHistory? Failovers => null;
+
     /// <summary>Keeps room on the disk of the log; null for a database.</summary>
     DiskMargin? Margin => null;
 

@@ -86,11 +86,8 @@ public sealed class RestoreTests(ITestOutputHelper output)
                 },
                 database);
             await CreateAsync(cluster, "/kept");
-            await WaitForStandbyAsync(database, standby);
+            await standby.CatchUpWithAsync(database);
             await standby.StopFollowingAsync();
-            await Wait.UntilAsync(
-                () => DatabaseQuery.QueryAsync<bool>(standby, "SELECT NOT EXISTS (SELECT FROM pg_stat_wal_receiver)"),
-                s_maxWait, () => "the standby follows");
             await CreateAsync(cluster, "/lost");
             await database.KillAsync();
             await standby.PromoteAsync();
@@ -114,14 +111,6 @@ public sealed class RestoreTests(ITestOutputHelper output)
             await reader.SyncAsync("/");
             Assert.True((await reader.ExistsAsync(path)).IsOk);
         }
-    }
-
-    private static async Task WaitForStandbyAsync(PostgresServer primary, PostgresServer standby)
-    {
-        string position = await DatabaseQuery.QueryAsync<string>(primary, "SELECT pg_current_wal_lsn()::text");
-        await Wait.UntilAsync(
-            () => DatabaseQuery.QueryAsync<bool>(standby, $"SELECT pg_last_wal_replay_lsn() >= '{position}'"),
-            s_maxWait, () => $"the standby has not come to {position}");
     }
 
     private async Task ExpectAllEndAndRestartAsync(PostgresCluster cluster)

@@ -99,7 +99,18 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Stops the replication to this standby.</summary>
-    public Task StopFollowingAsync() => SetAsync("primary_conninfo", "");
+    public async Task StopFollowingAsync()
+    {
+        await SetAsync("primary_conninfo", "");
+        await Wait.UntilAsync(async () => await QueryAsync("SELECT count(*) FROM pg_stat_wal_receiver") == "0");
+    }
+
+    /// <summary>Waits until this standby has applied everything that its primary has written so far.</summary>
+    public async Task CatchUpWithAsync(PostgresServer primary)
+    {
+        string written = await primary.QueryAsync("SELECT pg_current_wal_lsn()");
+        await Wait.UntilAsync(async () => await QueryAsync($"SELECT pg_last_wal_replay_lsn() >= '{written}'") == "t");
+    }
 
     /// <summary>Makes every commit wait for a standby.</summary>
     /// <param name="standby">The name of the standby; empty for none.</param>

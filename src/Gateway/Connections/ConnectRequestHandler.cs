@@ -14,7 +14,7 @@ namespace Coordination.Gateway.Connections;
 internal sealed class ConnectRequestHandler(
     Replica replica, LogTailReader tail, SessionCalls sessions, SessionIds sessionIds, ReadOnlySessions readOnlySessions,
     ServingState serving, ConnectionThrottle throttle, ClientConnectionFactory connections, GatewayOptions options,
-    ConnectRejections rejections, ServerStatistics statistics, GatewayLog log, SharedCapacity capacity)
+    ConnectRejections rejections, ServerStatistics statistics, GatewayLog log, SharedCapacity capacity, LostSessions lost)
 {
     /// <summary>Runs until the connection ends, or the silo stops.</summary>
     public async Task HandleAsync(ConnectingClient client, CancellationToken stopping)
@@ -143,7 +143,10 @@ internal sealed class ConnectRequestHandler(
         var (request, closed) = (client.Request, client.Connection.ConnectionClosed);
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
-            return await sessions.AttachAsync(request.SessionId, request.Password, opening, closed);
+        {
+            await lost.CheckBeforeAttachAsync(request.SessionId, request.Password, request.LastZxidSeen);
+            return await sessions.AttachAsync(request.SessionId, request.Password, opening, request.LastZxidSeen, closed);
+        }
         var identities = client.GetIdentities(options.Authentication).Concat(client.Peer).ToArray();
         string principal = Principal.Of(identities);
         // It may be the superuser, who has not logged in yet. Otherwise it reconnects in a loop, and leaves a session each time.

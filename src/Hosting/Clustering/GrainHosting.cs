@@ -39,7 +39,7 @@ internal static class GrainHosting
         typeof(LogTailReader), typeof(SiloWriter), typeof(ClusterView), typeof(ServingPermission), typeof(SessionTracker),
         typeof(SessionWriter), typeof(TicketSigner), typeof(GrainOptions), typeof(GatewayOptions), typeof(GatewayLog),
         typeof(ZooKeeperConnectionHandler), typeof(ActivityRecorder), typeof(SessionAdmission), typeof(MemoryBudget),
-        typeof(MemoryMonitor), typeof(GrainEndpoint), typeof(TermDriver), typeof(SharedCapacity),
+        typeof(MemoryMonitor), typeof(GrainEndpoint), typeof(TermDriver), typeof(SharedCapacity), typeof(LostSessions),
     ];
 
     /// <summary>Adds what the silo needs to run Orleans, whose own services are in another container.</summary>

@@ -60,7 +60,7 @@ internal sealed class FollowedLog(ILog log, Replica replica, WritePipeline pipel
     public async Task EndAsync(DateTimeOffset now)
     {
         await FlushAsync();
-        var row = NewLog.SkipTo(replica.Tail, Zxid.FirstOf(NextEpoch(now)), now);
+        var row = EpochRow.SkipTo(replica.Tail, Zxid.FirstOf(NextEpoch(now)), now);
         await AppendAsync(row);
         pipeline.Applier.ApplyRow(row);
         long next = row.LastZxid + 1;

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
-using Coordination.Engine.Log;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 
@@ -31,7 +30,7 @@ internal static class NewLog
         int epoch = Zxid.EpochOf(zxid);
         // A random checksum, because each new log begins another history.
         var trimmed = new LogTail(1, zxid - 1, new UInt128(RandomNumber(), RandomNumber()));
-        var first = SkipTo(trimmed, zxid, now);
+        var first = EpochRow.SkipTo(trimmed, zxid, now);
         return (new LogStart(trimmed, first), new CheckpointState(first.Position, zxid, first.Checksum, epoch, formatLevel));
     }
 
@@ -69,14 +68,4 @@ internal static class NewLog
     private static long Clock(DateTimeOffset time) => Math.Max(0, (long)(time - _clockStart).TotalSeconds);
 
     private static ulong RandomNumber() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-
-    /// <summary>Creates a row that changes nothing but the zxid and the epoch.</summary>
-    public static LogRow SkipTo(LogTail tail, long zxid, DateTimeOffset now)
-    {
-        using var batch = new BatchWriter();
-        batch.BeginEntry(new EntryHeader(zxid, now.ToUnixTimeMilliseconds(), 0, 0));
-        batch.WriteEpoch(Zxid.EpochOf(zxid), Guid.Empty);
-        batch.EndEntry(zxid);
-        return tail.Next(zxid, zxid, batch.Body.ToArray());
-    }
 }

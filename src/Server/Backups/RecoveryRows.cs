@@ -17,7 +17,7 @@ internal static class RecoveryRows
     {
         var state = replica.State;
         List<ChangeResult> results = [];
-        List<LogRow> rows = [NewLog.SkipTo(replica.Tail, Zxid.FirstOf(epoch), now)];
+        List<LogRow> rows = [EpochRow.SkipTo(replica.Tail, Zxid.FirstOf(epoch), now)];
         ReplicaLoader.Apply(state, rows[0], results);
         if (!endsSessions)
             return rows;

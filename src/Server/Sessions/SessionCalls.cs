@@ -51,12 +51,15 @@ internal sealed partial class SessionCalls(
     /// <summary>Attaches a session to the caller.</summary>
     /// <param name="closed">Cancelled when the caller's connection is closed. The client may have attached the session elsewhere
     /// since, so no further attempt is made.</param>
+    /// <param name="seen">The last zxid that the client has seen. The grain checks it again, because this silo may not know yet
+    /// that a failover has lost it.</param>
     /// <returns>Null if there is no such session, or the password is wrong.</returns>
     /// <exception cref="ZnodeException">The write failed.</exception>
     /// <exception cref="TimeoutException">The log did not respond.</exception>
     public async Task<SessionTicket?> AttachAsync(
-        long id, byte[] password, SessionOpening opening, CancellationToken closed = default)
+        long id, byte[] password, SessionOpening opening, long seen = 0, CancellationToken closed = default)
     {
+        SeenZxid.Send(seen);
         var ticket = await AttachByGrainAsync(id, password, opening, closed);
         if (ticket is not null)
             await CatchUpAsync(ticket);

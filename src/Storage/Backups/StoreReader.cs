@@ -35,7 +35,7 @@ internal sealed class StoreReader : IAsyncDisposable
             await connections.DisposeAsync();
             throw new DatabaseException($"{connections.Description} has no data of a coordination service");
         }
-        var log = new PostgresLog(connections, Guid.Empty, cluster);
+        var log = new PostgresLog(connections, Guid.Empty, cluster) { IsReadOnly = true };
         return new StoreReader(log, () => new PostgresCheckpoint(connections)) { _opened = { log, connections } };
     }
 

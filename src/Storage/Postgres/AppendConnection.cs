@@ -77,6 +77,11 @@ internal sealed class AppendConnection : IDisposable
         var connection = source.OpenConnection();
         try
         {
+            if (!PostgresTimeline.TryAdopt(connection))
+            {
+                source.Renew();
+                throw new NpgsqlException("the server is a read-only standby");
+            }
             using (var settings = new NpgsqlCommand(
                 $"SET idle_in_transaction_session_timeout = {limits.IdleTimeoutMilliseconds}", connection))
             {

@@ -9,12 +9,19 @@ internal static class LogQueries
     private const int ChunkBytes = 1 << 20;
     // The length of a row above 2 kB is read without its body, so this takes well under a second.
     private const int MeasuredRows = 4096;
+    private const string TailText = "SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1";
 
     public static async ValueTask<LogTail> ReadTailAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand(
-            "SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1", connection);
+        await using var command = new NpgsqlCommand(TailText, connection);
         return await ReadOneAsync(command, cancellationToken) ?? default;
+    }
+
+    public static LogTail ReadTail(NpgsqlConnection connection)
+    {
+        using var command = new NpgsqlCommand(TailText, connection) { CommandTimeout = PostgresConnections.QuickSeconds };
+        using var reader = command.ExecuteReader();
+        return reader.Read() ? TailOf(reader) : default;
     }
 
     /// <summary>Reads the last trimmed row; the default value if there is none.</summary>
@@ -182,10 +189,11 @@ internal static class LogQueries
     {
         command.CommandTimeout = PostgresConnections.QuickSeconds;
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        return await reader.ReadAsync(cancellationToken)
-            ? new LogTail(reader.GetInt64(0), reader.GetInt64(1), PostgresValues.ReadChecksum(reader, 2))
-            : null;
+        return await reader.ReadAsync(cancellationToken) ? TailOf(reader) : null;
     }
+
+    private static LogTail TailOf(NpgsqlDataReader reader) =>
+        new(reader.GetInt64(0), reader.GetInt64(1), PostgresValues.ReadChecksum(reader, 2));
 
     private static LogCorruptException Missing(long position) => new($"the row at position {position} is missing");
 

@@ -80,6 +80,7 @@ internal sealed class PostgresDatabase : IDataStore
             await using var connection = await database._connections.Pool.OpenConnectionAsync(cancellationToken);
             await LogQueries.CheckPrefixAsync(
                 connection, new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken);
+            await Task.Run(() => PostgresTimeline.TryAdopt(connection), CancellationToken.None);
             return database;
         }
         catch (Exception failure) when (failure is NpgsqlException or LogUnavailableException)

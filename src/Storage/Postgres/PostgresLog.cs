@@ -6,13 +6,15 @@ namespace Coordination.Storage.Postgres;
 /// <summary>The log in a PostgreSQL database, which several silos share.</summary>
 /// <remarks>An append is one round trip over a dedicated connection, and blocks the caller's thread. Other operations use
 /// connections of the pool.</remarks>
-internal sealed class PostgresLog : ILog
+internal sealed class PostgresLog : ILog, IFailoverHistory
 {
     private const int TrimmedRows = 256;
     private const int TrimmedBytes = 1 << 20;
 
     private readonly PostgresConnections _connections;
     private readonly PostgresAppender _appender;
+    // The last session that has checked the timeline for a read of the tail. The pool of one connection guards it.
+    private (string? Host, int Port, int Process) _checkedSession;
 
     public PostgresLog(PostgresConnections connections, Guid incarnation, string cluster)
     {
@@ -28,6 +30,16 @@ internal sealed class PostgresLog : ILog
 
     public IAppendLock AppendLock { get; }
 
+    public IFailoverHistory Failovers => this;
+
+    /// <summary>Whether the log belongs to a command that must not change the database.</summary>
+    public bool IsReadOnly { get; init; }
+
+    public ValueTask<IReadOnlyList<FailoverGap>> ReadGapsAsync(CancellationToken cancellationToken) => _connections.Tail.RunAsync(
+        "cannot read the failovers of the database",
+        connection => PostgresTimeline.ReadGapsAsync(connection, cancellationToken),
+        cancellationToken);
+
     public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         "cannot read the first position of the log",
         async connection => (await LogQueries.ReadLastTrimmedAsync(connection, cancellationToken)).Position + 1,
@@ -35,7 +47,11 @@ internal sealed class PostgresLog : ILog
 
     public ValueTask<LogTail> ReadTailAsync(CancellationToken cancellationToken) => _connections.Tail.RunAsync(
         "cannot read the tail of the log",
-        connection => LogQueries.ReadTailAsync(connection, cancellationToken),
+        async connection =>
+        {
+            await AdoptTimelineAsync(connection);
+            return await LogQueries.ReadTailAsync(connection, cancellationToken);
+        },
         cancellationToken);
 
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) => _connections.Pool.RunAsync(
@@ -162,6 +178,14 @@ internal sealed class PostgresLog : ILog
     {
         _appender.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    // Appends check the timeline themselves. But an idle silo would keep rejecting the clients that have seen a lost zxid.
+    private async ValueTask AdoptTimelineAsync(NpgsqlConnection connection)
+    {
+        var session = (connection.Host, connection.Port, connection.ProcessID);
+        if (!IsReadOnly && session != _checkedSession && await Task.Run(() => PostgresTimeline.TryAdopt(connection)))
+            _checkedSession = session;
     }
 
     private static async ValueTask<bool> IsCommittedAsync(NpgsqlConnection connection, LogRow row)

@@ -115,6 +115,9 @@ internal static class PostgresSchemaSteps
             """),
         // The default of --forward-writes. Only a new cluster gets true, so that an upgrade raises no format level by itself.
         new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
+        // See PostgresTimeline. The timeline is 0 until a silo stores it. The array has the two zxids of each FailoverGap.
+        new("log_state", "timeline", "ALTER TABLE log_state ADD COLUMN timeline bigint NOT NULL DEFAULT 0"),
+        new("log_state", "failover_gaps", "ALTER TABLE log_state ADD COLUMN failover_gaps bigint[] NOT NULL DEFAULT '{}'"),
     ];
 
     /// <summary>The steps, each with the table that it locks. The version of a schema is the number of its steps.</summary>

@@ -125,7 +125,7 @@ public sealed class OutdatedCopyTests : IDisposable
     public async Task Silo_that_began_empty_is_rejected_although_it_has_written_later()
     {
         await using (var folder = DataFolder.Open(Data, Genesis.State, Genesis.Znodes()))
-            Assert.True(await folder.Log.AppendAsync(NewLog.SkipTo(default, Zxid.FirstOf(1), DateTimeOffset.MaxValue), default));
+            Assert.True(await folder.Log.AppendAsync(EpochRow.SkipTo(default, Zxid.FirstOf(1), DateTimeOffset.MaxValue), default));
         await ExpectRejectedAsync("that the silo's data lacks");
         await PrepareAsync(s_accept);
     }

@@ -156,7 +156,7 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));
         services.AddSingleton(settings.Grains);
         services.AddSingleton(MemoryLimits.Default with { FixedClients = settings.ConnectionMemory }).AddSingleton<MemoryBudget>();
-        services.AddSingleton<SessionWriter>();
+        services.AddSingleton<SessionWriter>().AddSingleton<LostSessions>();
         services.AddSingleton<SlowedClients>().AddSingleton<WriteAdmission>().AddSingleton<SessionAdmission>();
         services.AddSingleton(static provider => new GrainReadiness { Grains = provider.GetRequiredService<IGrainFactory>() });
         services.AddSingleton<SessionCalls>();

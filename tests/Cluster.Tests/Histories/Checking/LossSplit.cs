@@ -38,6 +38,7 @@ internal static class LossSplit
             {
                 ExpirationReportedAt = session.ExpirationReportedAt < loss.ReplacedAt ? null : session.ExpirationReportedAt,
                 IsAbandoned = session.IsAbandoned || closed.Contains(session.Id),
+                HasSeenLoss = session.Connections.Any(connection => FirstLost(connection, loss) is not null),
             };
             foreach (var connection in session.Connections)
             {

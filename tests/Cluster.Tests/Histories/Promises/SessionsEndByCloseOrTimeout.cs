@@ -5,8 +5,8 @@ using Coordination.Engine.Log;
 
 namespace Coordination.Cluster.Tests.Histories.Promises;
 
-/// <summary>A session ends only if its client closes it or sends nothing during its timeout. Servers report
-/// a session as expired only if it has ended. The session of a client that has left expires.</summary>
+/// <summary>A session ends only if its client closes it, sends nothing during its timeout, or has seen a lost write. Servers
+/// report a session as expired only if it has ended. The session of a client that has left expires.</summary>
 internal sealed class SessionsEndByCloseOrTimeout : IPromise
 {
     // The log has times in milliseconds of the wall clock, which may be adjusted during the run.
@@ -28,7 +28,7 @@ internal sealed class SessionsEndByCloseOrTimeout : IPromise
                 continue;
             }
             double at = history.OfUnixTime(closings[0].Header.Time);
-            if (!IsCloseRequested(session, at) && SilenceBefore(session, at) is var silence
+            if (!session.HasSeenLoss && !IsCloseRequested(session, at) && SilenceBefore(session, at) is var silence
                 && silence < session.Timeout.TotalMilliseconds - Rounding)
             {
                 yield return $"0x{session.Id:x}, closed at 0x{closings[0].Header.Zxid:x} ({at:0} ms): its client sent a message "

@@ -20,6 +20,9 @@ internal sealed class SessionHistory(long id, TimeSpan timeout)
     /// <summary>Whether the client left without closing the session.</summary>
     public bool IsAbandoned { get; set; }
 
+    /// <summary>Whether its client has received data that was lost with the database.</summary>
+    public bool HasSeenLoss { get; init; }
+
     public IEnumerable<Operation> Operations => Connections.SelectMany(connection => connection.Operations);
 
     /// <summary>The times when the server received messages from the client.</summary>
