@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Coordination.Engine;
 using Coordination.Engine.Following;
+using Coordination.Engine.Log;
 using Coordination.Server.History;
 using Coordination.Server.Memory;
 using Coordination.Storage;
@@ -25,8 +27,8 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
     /// <param name="lease">Reserves the memory of the replay.</param>
     /// <returns>Parts of the stream. The list of a part is emptied for the next one. The first gap is reported in its place, and
     /// all others together at the end, because clients read their znodes again after each report.</returns>
-    /// <exception cref="LogHistoryChangedException">The log does not go back that far, or rows that are only read for previous
-    /// values were trimmed meanwhile. <see cref="ReachesBackAsync"/> distinguishes the two.</exception>
+    /// <exception cref="LogHistoryChangedException">The log does not go back that far or never had the zxid, or rows that are only
+    /// read for previous values were trimmed meanwhile. <see cref="ReachesBackAsync"/> is true only in the last case.</exception>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async IAsyncEnumerable<ReplayPart> ReadAsync(
         PastScope scope, long after, long through, LogReadRoom.Lease lease,
@@ -66,14 +68,23 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
 
     public void Dispose() => _reads.Dispose();
 
-    /// <summary>Whether the log contains all updates after a zxid.</summary>
+    /// <summary>Whether a zxid belongs to this log, and the log contains all updates after it.</summary>
     /// <exception cref="LogUnavailableException">The log cannot be read now.</exception>
     public async ValueTask<bool> ReachesBackAsync(long after, CancellationToken cancellationToken)
     {
         for (int searches = 0; searches < MaxSearches; searches++)
         {
-            if (await ReadBeginningAsync(cancellationToken) is { } kept)
-                return kept.LastZxid <= after;
+            if (await ReadBeginningAsync(cancellationToken) is not { } kept)
+                continue;
+            if (kept.LastZxid > after)
+                return false;
+            if (IsInLastEpoch(after))
+                return true;
+            if (await FindAsync(kept, after, cancellationToken) is { } last
+                && await IsSkippedAsync(last, after, cancellationToken) is { } isSkipped)
+            {
+                return !isSkipped;
+            }
         }
         throw new LogUnavailableException("cannot find the beginning of the log, which is being trimmed");
     }
@@ -130,10 +141,46 @@ internal sealed class UpdateHistory(ILog log, Replica replica) : IDisposable
                 throw new LogHistoryChangedException($"the log no longer contains all changes after zxid 0x{after:x}");
             if (await FindAsync(kept, after, cancellationToken) is not { } last)
                 continue;
+            if (await IsSkippedAsync(last, after, cancellationToken) is not { } isSkipped)
+                continue;
+            if (isSkipped)
+                throw new LogHistoryChangedException($"the log has never had zxid 0x{after:x}");
             long before = Math.Max(kept.Position, last.Position - PrecedingRows);
             return (await log.ReadTailAtAsync(before, cancellationToken) ?? last, last);
         }
         throw new LogUnavailableException($"cannot find zxid 0x{after:x} in the log, which is being trimmed");
+    }
+
+    private bool IsInLastEpoch(long zxid) => Zxid.EpochOf(zxid) == Zxid.EpochOf(replica.LastZxid);
+
+    // Whether a zxid lies between the end of one epoch and the start of the next, so that it comes from a history that was lost.
+    // Null if the rows were trimmed meanwhile. The epoch 0, and the zxid just before an entry, only name a place in the log.
+    private async ValueTask<bool?> IsSkippedAsync(LogTail preceding, long zxid, CancellationToken cancellationToken)
+    {
+        if (preceding.LastZxid == zxid || Zxid.EpochOf(zxid) == 0 || IsInLastEpoch(zxid))
+            return false;
+        try
+        {
+            await foreach (var row in log.ReadAsync(preceding, cancellationToken))
+                return IsSkipped(row, zxid);
+            return false;
+        }
+        catch (LogHistoryChangedException)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsSkipped(in LogRow row, long zxid)
+    {
+        var entries = new BatchReader(row.Body);
+        while (entries.TryRead(out var entry))
+        {
+            long next = entry.Header.Zxid;
+            if (next >= zxid)
+                return next > zxid + 1 && Zxid.EpochOf(next) > Zxid.EpochOf(zxid);
+        }
+        return false;
     }
 
     // Returns the last row that ends at the zxid or before it.

@@ -40,5 +40,7 @@ public sealed class DatabaseRecoveryTests
         Assert.Equal(["kept", "zookeeper"], (await next.GetChildrenAsync("/")).Value.Order());
         // Each of the two runs and the start add an epoch anyway. A service may have lost many more.
         Assert.InRange(next.LastZxidSeen >> 32, (later.LastZxidSeen >> 32) + 100, int.MaxValue);
+        await next.WatchTreeFromAsync(1, "/", later.LastZxidSeen);
+        Assert.Equal(ToldUpdateKind.HistoryLost, (await Wait.ForAsync(next.Updates.ReadAsync().AsTask())).Kind);
     }
 }

@@ -15,6 +15,8 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
 
     // The last complete read shows all changes up to From, and none after Until. Null before the first.
     private (long From, long Until)? _read;
+    // The session in which the last read began.
+    private ClientSession? _readSession;
     // The stream has reported all changes up to this zxid.
     private long _through = ICoordinationClient.FromNow;
     // When the last read has ended; null if the present stream has started after it.
@@ -87,21 +89,28 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
     }
 
     // A restored server can have lower zxids, so a lost history counts whatever its zxid is. A new ACL can reveal a znode whose
-    // changes the stream has left out.
-    private bool NeedsRead(ChangeBatch batch) => _read is not { } read || batch.Changes.Any(change => change.Kind switch
+    // changes the stream has left out. A new session may have other data even if the stream reports no loss: a read can have seen
+    // more than the stream, and a server on a copy of its files issues the lost zxids again.
+    private bool NeedsRead(ChangeBatch batch) =>
+        _read is not { } read || client.Session != _readSession || batch.Changes.Any(change => NeedsRead(change, read.From));
+
+    private static bool NeedsRead(ZnodeChange change, long readFrom) => change.Kind switch
     {
         ZnodeChangeKind.HistoryLost => true,
-        _ when change.Zxid <= read.From => false,
+        _ when change.Zxid <= readFrom => false,
         ZnodeChangeKind.AclSet => true,
         ZnodeChangeKind.Deleted => false,
         _ => !change.IsDataKnown,
-    });
+    };
 
     private async Task ReadAllAsync(CancellationToken cancellationToken)
     {
-        long from = client.LastZxidSeen;
+        var (session, from) = (client.Session, client.LastZxidSeen);
         await tree.ReadAllAsync(cancellationToken).ConfigureAwait(false);
-        _read = (from, client.LastZxidSeen);
+        _readSession = session;
+        long until = client.LastZxidSeen;
+        // Until the first response in a new session, the client has the zxid of the old one, which can be higher.
+        _read = (from <= until ? from : 0, until);
         _readAt = client.TimeProvider.GetTimestamp();
     }
 

@@ -39,6 +39,12 @@ public sealed class ZnodeCache : IAsyncDisposable
     /// delay the cache; their exceptions are only logged.</summary>
     public event Action<CacheChange>? Changed;
 
+    /// <summary>Raised before the cache reads everything again.</summary>
+    internal event Action? Reloading;
+
+    /// <summary>Raised when the cache has read everything again, before <see cref="IsStale"/> becomes false.</summary>
+    internal event Action? Reloaded;
+
     /// <summary>The root of the cached znodes.</summary>
     public string Path { get; }
 
@@ -103,6 +109,12 @@ public sealed class ZnodeCache : IAsyncDisposable
             await _watch.DisposeAsync().ConfigureAwait(false);
         await _following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <summary>Whether two reads show the same write. A server on a copy of its files can issue a zxid again.</summary>
+    internal static bool AreSame(Znode? one, Znode? other) => one is { } first && other is { } second
+        ? first.Stat.Mzxid == second.Stat.Mzxid && first.Stat.Czxid == second.Stat.Czxid
+            && first.Data.Span.SequenceEqual(second.Data.Span)
+        : one is null && other is null;
 
     private static string Prefix(string path) => path == "/" ? path : path + "/";
 
@@ -196,6 +208,7 @@ public sealed class ZnodeCache : IAsyncDisposable
 
     private async Task ReloadAsync()
     {
+        Reloading?.Invoke();
         var found = new HashSet<string>(StringComparer.Ordinal);
         List<string> level = [Path];
         for (int depth = 0; level.Count > 0; depth++)
@@ -209,6 +222,7 @@ public sealed class ZnodeCache : IAsyncDisposable
             if (!found.Contains(known))
                 Update(known, null);
         }
+        Notify(Path, Reloaded, static handler => handler());
         lock (_gate)
             _isStale = _mustReload;
     }
@@ -275,13 +289,19 @@ public sealed class ZnodeCache : IAsyncDisposable
             _known[path] = znode;
         else
             _known.TryRemove(path, out _);
-        if (before?.Stat.Mzxid == now?.Stat.Mzxid && before?.Stat.Czxid == now?.Stat.Czxid)
+        if (AreSame(before, now))
             return;
-        foreach (var handler in Delegate.EnumerateInvocationList(Changed))
+        Notify(path, Changed, handler => handler(new CacheChange(path, before, now)));
+    }
+
+    private void Notify<T>(string path, T? handlers, Action<T> call)
+        where T : Delegate
+    {
+        foreach (var handler in Delegate.EnumerateInvocationList(handlers))
         {
             try
             {
-                handler(new CacheChange(path, before, now));
+                call(handler);
             }
             catch (Exception exception)
             {

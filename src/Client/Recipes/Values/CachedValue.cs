@@ -10,6 +10,8 @@ public sealed class CachedValue : IAsyncDisposable
     private readonly Lock _gate = new();
     private ZnodeCache? _cache;
     private Znode? _known;
+    // Whether _known was set before the cache's current or last reload began.
+    private bool _precedesReload;
 
     private CachedValue(ICoordinationClient client, string path, Action<Znode?>? changed)
     {
@@ -43,6 +45,8 @@ public sealed class CachedValue : IAsyncDisposable
         var value = new CachedValue(client, path, changed);
         value._cache = await ZnodeCache.StartAsync(client, path, CacheScope.Node, value.OnChange, cancellationToken)
             .ConfigureAwait(false);
+        value._cache.Reloading += value.OnReloading;
+        value._cache.Reloaded += value.OnReloaded;
         return value;
     }
 
@@ -92,7 +96,27 @@ public sealed class CachedValue : IAsyncDisposable
             if (_known is { } known && known.Stat.Mzxid >= znode.Stat.Mzxid)
                 return;
             _known = znode;
+            _precedesReload = false;
         }
         _changed?.Invoke(znode);
+    }
+
+    private void OnReloading()
+    {
+        lock (_gate)
+            _precedesReload = true;
+    }
+
+    // A read includes all earlier writes. So if it shows an older value than the known one, the servers have lost a write.
+    private void OnReloaded()
+    {
+        Znode? read = _cache!.TryGet(out var znode) ? znode : null;
+        lock (_gate)
+        {
+            if (!_precedesReload || ZnodeCache.AreSame(_known, read))
+                return;
+            _known = read;
+        }
+        _changed?.Invoke(read);
     }
 }
