@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Coordination.Storage.Values;
 
 namespace Coordination.Storage;
@@ -11,6 +10,8 @@ namespace Coordination.Storage;
 /// <para>The figures of a file system can be wrong. So a probe, which is a real file, must confirm a shortage before a write is
 /// rejected. And a write that fails for lack of space causes a cleanup whatever the figures say, for which the margin file has kept
 /// room.</para>
+/// <para>The appender, the disk monitor and the cleanup share one <see cref="MarginState"/>. They use the disk without a lock, and
+/// then replace the state with the result of a transition.</para>
 /// </remarks>
 internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
 {
@@ -25,52 +26,42 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     // Between the cleanups for which no append waits, and after a probe that has failed.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(2);
 
+    // Guards the replacement of _state and _due, and is never held during I/O.
+    private readonly Lock _lock = new();
+    private volatile MarginState _state = new();
+    // Invariant: under the lock, it is completed exactly in the phase Due.
     private volatile TaskCompletionSource _due = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile StrongBox<DiskSpace> _latest = new();
-    private volatile Proof? _proof;
-    private volatile Cleanup? _lastCleanup;
-    private volatile bool _isFull;
-    private volatile bool _hasFailed;
-    // Whether a probe has found no room although the file system reports some. A later probe ends that.
-    private volatile bool _assumesQuota;
-    private volatile bool _isTrimmingAll;
-    private int _begunCleanups;
-    private long? _failedProbe;
     // Only the thread that appends uses it.
     private long _allowance;
-    // The limit of the latest measurement, which also notices other programs' files.
-    private long _maxAllowance = long.MaxValue;
 
     /// <summary>Whether the tree must not grow.</summary>
-    public bool IsFull => _isFull;
+    public bool IsFull => _state.IsFull;
 
     /// <summary>Completes when <see cref="CleanUpAsync"/> should be called. That call replaces the task.</summary>
     public Task CleanupDue => _due.Task;
 
     /// <summary>Whether a cleanup or an append needs the checkpoint now, so that it must not wait for anything.</summary>
-    public bool IsUrgent => CleanupDue.IsCompleted || IsCleaning;
+    public bool IsUrgent => _state.Phase != CleanupPhase.Idle;
 
     /// <summary>Whether the current trim also needs the rows that are kept for other servers.</summary>
-    public bool IsTrimmingAll => _isTrimmingAll;
+    public bool IsTrimmingAll => _state.Phase == CleanupPhase.TrimmingAll;
 
     /// <summary>The bytes of log from which the checkpoint must not wait, so that appends need not.</summary>
-    public long MaxLag => Volatile.Read(ref _maxAllowance);
+    public long MaxLag => _state.MaxLag;
 
     /// <inheritdoc cref="MarginRules.FindStepBytes"/>
-    public long StepBytes => MarginRules.FindStepBytes(_latest.Value);
-
-    private bool IsCleaning => Volatile.Read(ref _begunCleanups) > (_lastCleanup?.Number ?? 0);
+    public long StepBytes => MarginRules.FindStepBytes(_state.Space);
 
     /// <summary>Measures the disk, and requests a cleanup if the margin is in use or a write has failed.</summary>
     /// <inheritdoc cref="IFolderSpace.Measure" path="/exception"/>
     public DiskSpace Measure()
     {
-        var space = Refresh();
-        if (_hasFailed || _isFull || (space.IsKnown && space.Available < space.Margin))
+        var state = Refresh();
+        if (MarginRules.NeedsCleanup(state))
             RequestUnlessRecent();
-        else if (_proof is null && MarginRules.NeedsMarginFile(space))
+        else if (state.Evidence is not SpaceEvidence.Proof && MarginRules.NeedsMarginFile(state.Space))
             KeepMarginFile();
-        return space with { IsFull = _isFull };
+        return state.Space with { IsFull = state.IsFull };
     }
 
     /// <summary>Waits until the disk has room for an append, or a cleanup has done what it can. One thread calls it.</summary>
@@ -91,8 +82,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     {
         if (failure is not LogUnavailableException { IsDiskFull: true } && !FileErrors.IsDiskFull(failure))
             return;
-        _proof = null;
-        _hasFailed = true;
+        Change(MarginRules.AfterFailedWrite);
         RequestUnlessRecent();
     }
 
@@ -107,9 +97,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     /// <returns>Whether the checkpoint has advanced as far as it could.</returns>
     public async Task<bool> CleanUpAsync(ILogCleaner cleaner, CancellationToken cancellationToken)
     {
-        int number = Interlocked.Increment(ref _begunCleanups);
-        if (CleanupDue.IsCompleted)
-            _due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Change(MarginRules.BeforeCleanup);
         bool hasAdvanced = false;
         try
         {
@@ -119,14 +107,28 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
                 ReturnUnused();
             hasAdvanced = await cleaner.TryAdvanceCheckpointAsync(cancellationToken);
             await FreeSpaceAsync(cleaner, cancellationToken);
-            if (BecomesFull())
-                _isFull = !TryProveRoom();
+            if (BecomesFull() && !TryProveRoom())
+                Change(MarginRules.AfterFutileCleanup);
             return hasAdvanced;
         }
         finally
         {
-            _isTrimmingAll = false;
-            _lastCleanup = new Cleanup(number, hasAdvanced, time.GetTimestamp());
+            long now = time.GetTimestamp();
+            Change(state => MarginRules.AfterCleanup(state, hasAdvanced, now));
+        }
+    }
+
+    private MarginState Change(Func<MarginState, MarginState> transition)
+    {
+        lock (_lock)
+        {
+            var next = transition(_state);
+            _state = next;
+            if (next.Phase == CleanupPhase.Due)
+                _due.TrySetResult();
+            else if (_due.Task.IsCompleted)
+                _due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return next;
         }
     }
 
@@ -134,8 +136,8 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     {
         long began = time.GetTimestamp();
         // A cleanup that is running may not include the last rows.
-        int earlier = Volatile.Read(ref _begunCleanups);
-        var seen = (folder.CheckpointPosition, _lastCleanup);
+        int earlier = _state.BegunCleanups;
+        var seen = (folder.CheckpointPosition, _state.LastCleanup);
         long allowance = MeasureAllowance();
         while (allowance < bytes)
         {
@@ -143,10 +145,9 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
             bool isCleaned = cleanup?.Number > earlier && (position >= committed || !cleanup.HasAdvanced);
             if (isCleaned || time.GetElapsedTime(began) >= timeout || cancellationToken.IsCancellationRequested)
                 return Math.Max(bytes, StepBytes);
-            if (!IsCleaning && _lastCleanup == cleanup)
-                _due.TrySetResult();
+            Change(state => MarginRules.AfterRequest(state, cleanup));
             cancellationToken.WaitHandle.WaitOne(_poll);
-            if ((folder.CheckpointPosition, _lastCleanup) is var current && current != seen)
+            if ((folder.CheckpointPosition, _state.LastCleanup) is var current && current != seen)
             {
                 seen = current;
                 allowance = MeasureAllowance();
@@ -159,7 +160,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     {
         try
         {
-            var space = Refresh();
+            var space = Refresh().Space;
             // The lag is a part of the log, so a large disk needs no count of it.
             long allowance = MarginRules.FindAllowance(space, lag: space.LogFile + MarginRules.MaxStepBytes);
             return allowance > 4 * MarginRules.MaxStepBytes ? allowance : MarginRules.FindAllowance(space, folder.MeasureLag());
@@ -173,28 +174,30 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
 
     private void RequestUnlessRecent()
     {
-        if (!IsCleaning && (_lastCleanup is not { } last || time.GetElapsedTime(last.Ended) >= _retryDelay))
-            _due.TrySetResult();
+        var last = _state.LastCleanup;
+        if (!IsRecent(last?.Ended))
+            Change(state => MarginRules.AfterRequest(state, last));
     }
+
+    private bool IsRecent(long? timestamp) => timestamp is { } then && time.GetElapsedTime(then) < _retryDelay;
 
     private void ConfirmShortage()
     {
-        if (_hasFailed)
+        if (_state.HasFailedWrite)
         {
-            _hasFailed = false;
+            Change(MarginRules.BeforeExaminingFailure);
             if (!folder.CanStore(MarginRules.RoomForAppend))
                 ConfirmFailure();
         }
-        bool hasFailedRecently = _failedProbe is { } failed && time.GetElapsedTime(failed) < _retryDelay;
-        if (!hasFailedRecently && (_isFull || NeedsSpace()))
+        if (!IsRecent(_state.FailedProbe) && (IsFull || NeedsSpace()))
             TryProveRoom();
     }
 
     private void ConfirmFailure()
     {
-        _failedProbe = time.GetTimestamp();
-        if (TryRefresh() is { IsKnown: false } or { Available: >= MarginRules.RoomForAppend })
-            _assumesQuota = true;
+        long now = time.GetTimestamp();
+        var space = TryRefresh();
+        Change(state => MarginRules.AfterConfirmedFailure(state, space, now));
         // Appends must wait from here on, or they would take the room of the file.
         TryRefresh();
         folder.DeleteMarginFile();
@@ -221,7 +224,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         ReturnUnused();
         if (!NeedsSpace())
             return;
-        _isTrimmingAll = true;
+        Change(MarginRules.BeforeTrimmingAll);
         await cleaner.TrimAsync(MinHistory, cancellationToken);
         ReturnUnused();
         if (!BecomesFull())
@@ -231,7 +234,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         ReturnUnused();
     }
 
-    private bool BecomesFull() => !_isFull && MarginRules.IsFull(TryRefresh(), wasFull: false);
+    private bool BecomesFull() => !IsFull && MarginRules.IsFull(TryRefresh(), wasFull: false);
 
     private bool NeedsSpace() => MarginRules.IsNearMargin(TryRefresh());
 
@@ -244,15 +247,14 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     // Far more than the margin, so that the folder can grow for a while before the next probe.
     private bool TryProveRoom()
     {
-        long margin = _latest.Value.Margin;
+        long margin = _state.Space.Margin;
         long bytes = margin + Math.Max(margin, MarginRules.RoomForAppend);
         try
         {
             long files = folder.MeasureFiles();
             if (folder.CanStore(bytes))
             {
-                _assumesQuota = false;
-                _proof = new Proof(Capacity: files + bytes);
+                Change(state => MarginRules.AfterSuccessfulProbe(state, capacity: files + bytes));
                 Refresh();
                 return true;
             }
@@ -261,7 +263,8 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         {
             // The figures of the file system stay in force.
         }
-        _failedProbe = time.GetTimestamp();
+        long now = time.GetTimestamp();
+        Change(state => MarginRules.AfterFailedProbe(state, now));
         return false;
     }
 
@@ -270,7 +273,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     {
         try
         {
-            return Refresh();
+            return Refresh().Space;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -278,30 +281,13 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         }
     }
 
-    private DiskSpace Refresh()
+    // If the evidence changes meanwhile, the measurement has no effect, and the caller gets the previous one. The thread that has
+    // changed the evidence measures again, or has requested a cleanup that does.
+    private MarginState Refresh()
     {
-        var space = folder.Measure();
-        if (_assumesQuota)
-        {
-            space = MarginRules.AssumeQuota(space, folder.MeasureFiles());
-        }
-        else if (_proof is { } proof)
-        {
-            long proven = proof.Capacity - folder.MeasureFiles();
-            if (proven > space.Available)
-                space = space with { Available = proven };
-            else
-                _proof = null;
-        }
-        _latest = new StrongBox<DiskSpace>(space);
-        Volatile.Write(ref _maxAllowance, Math.Max(MarginRules.FindAllowance(space, lag: 0), MarginRules.FindStepBytes(space)));
-        if (_isFull && !MarginRules.IsFull(space, wasFull: true))
-            _isFull = false;
-        return space;
+        var evidence = _state.Evidence;
+        var reported = folder.Measure();
+        long files = evidence == SpaceEvidence.Reported ? 0 : folder.MeasureFiles();
+        return Change(state => MarginRules.AfterMeasurement(state, new SpaceMeasurement(evidence, reported, files)));
     }
-
-    /// <param name="Capacity">The bytes of the folder and a probe together, for which the file system reports no room.</param>
-    private sealed record Proof(long Capacity);
-
-    private sealed record Cleanup(int Number, bool HasAdvanced, long Ended);
 }

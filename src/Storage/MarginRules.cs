@@ -3,7 +3,7 @@ namespace Coordination.Storage;
 /// <summary>Decides how much of a disk the log and the checkpoint may use, so that <see cref="DiskSpace.Margin"/> stays
 /// free.</summary>
 /// <remarks>A volume whose size is unknown sets no limit.</remarks>
-internal static class MarginRules
+internal static partial class MarginRules
 {
     public const long MinStepBytes = 1 << 20;
     public const long MaxStepBytes = 16 << 20;

@@ -1,0 +1,125 @@
+namespace Coordination.Storage.Tests;
+
+/// <summary>The transitions of the margin, under random events of the appender, the disk monitor and the cleanup.</summary>
+public sealed class MarginTransitionTests
+{
+    private const long Megabyte = 1 << 20;
+    private const long Volume = 1024 * Megabyte;
+
+    [Fact]
+    public void Measurement_from_before_a_probe_does_not_erase_its_proof()
+    {
+        var old = MarginRules.AfterSuccessfulProbe(new MarginState(), capacity: 100 * Megabyte);
+        var late = new SpaceMeasurement(old.Evidence, new DiskSpace(Volume, Megabyte, 0), Files: 300 * Megabyte);
+        var proven = MarginRules.AfterSuccessfulProbe(old, capacity: 200 * Megabyte);
+
+        Assert.Equal(SpaceEvidence.Reported, MarginRules.AfterMeasurement(old, late).Evidence);
+        Assert.Same(proven, MarginRules.AfterMeasurement(proven, late));
+    }
+
+    [Fact]
+    public void Random_events_keep_the_invariants_and_reach_every_state()
+    {
+        var reached = new HashSet<(CleanupPhase, Type, bool)>();
+        for (int seed = 1; seed <= 200; seed++)
+        {
+            var history = new RandomHistory(seed);
+            for (int step = 0; step < 500; step++)
+            {
+                history.Step();
+                reached.Add((history.State.Phase, history.State.Evidence.GetType(), history.State.IsFull));
+            }
+            history.CheckRecovery();
+        }
+        // Four phases, three kinds of evidence, and a disk that is full or not.
+        Assert.Equal(4 * 3 * 2, reached.Count);
+    }
+
+    private sealed class RandomHistory(int seed)
+    {
+        private readonly Random _random = new(seed);
+        private readonly List<SpaceMeasurement> _inFlight = [];
+        private long _now;
+
+        public MarginState State { get; private set; } = new();
+
+        public void Step()
+        {
+            _now++;
+            var before = State;
+            bool isCleaning = before.Phase >= CleanupPhase.Running;
+            switch (_random.Next(6))
+            {
+                case 0:
+                    _inFlight.Add(new SpaceMeasurement(before.Evidence, PickSpace(), PickBytes()));
+                    break;
+                case 1 when _inFlight.Count > 0:
+                    CompleteMeasurement();
+                    break;
+                case 2:
+                    State = MarginRules.AfterFailedWrite(before);
+                    Check(State.Evidence is not SpaceEvidence.Proof, "a proof has outlived a failed write");
+                    Check(MarginRules.NeedsCleanup(State), "a failed write needs no cleanup");
+                    break;
+                case 3:
+                    State = MarginRules.AfterRequest(before, before.LastCleanup);
+                    Check(State.Phase == (isCleaning ? before.Phase : CleanupPhase.Due), "a request is lost, or ends a cleanup");
+                    break;
+                default:
+                    State = isCleaning ? ContinueCleanup() : MarginRules.BeforeCleanup(before);
+                    break;
+            }
+            Check(State.MaxLag >= MarginRules.MinStepBytes, "no append could continue");
+            Check(before.IsFull || !State.IsFull || isCleaning, "the disk is full without a cleanup");
+            Check(!before.HasFailedWrite || State.HasFailedWrite || isCleaning, "a failed write is forgotten");
+            int running = State.Phase >= CleanupPhase.Running ? 1 : 0;
+            Check(State.BegunCleanups == (State.LastCleanup?.Number ?? 0) + running, "the phase contradicts the count");
+        }
+
+        // Whatever has happened, one cleanup on an empty disk ends all of it.
+        public void CheckRecovery()
+        {
+            var state = MarginRules.BeforeExaminingFailure(MarginRules.BeforeCleanup(State));
+            state = MarginRules.AfterSuccessfulProbe(state, capacity: 64 * Megabyte);
+            state = MarginRules.AfterMeasurement(state, new SpaceMeasurement(state.Evidence, new DiskSpace(Volume, Volume, 0), 0));
+            state = MarginRules.AfterCleanup(state, hasAdvanced: true, _now);
+            Check(state.Evidence == SpaceEvidence.Reported && !MarginRules.NeedsCleanup(state), "an empty disk stays short");
+        }
+
+        private void CompleteMeasurement()
+        {
+            int index = _random.Next(_inFlight.Count);
+            var measurement = _inFlight[index];
+            _inFlight.RemoveAt(index);
+            var before = State;
+            State = MarginRules.AfterMeasurement(before, measurement);
+            if (measurement.Evidence != before.Evidence)
+            {
+                Check(State == before, "an outdated measurement has an effect");
+                return;
+            }
+            bool isQuota = before.Evidence == SpaceEvidence.Quota;
+            Check(isQuota == (State.Evidence == SpaceEvidence.Quota), "a measurement has begun or ended a quota");
+            Check(isQuota || State.Space.Available >= measurement.Reported.Available, "a proof has reduced the room");
+            Check(!State.IsFull || State.Space.Available < 2 * State.Space.Margin, "a disk with room stays full");
+        }
+
+        private MarginState ContinueCleanup() => _random.Next(7) switch
+        {
+            0 => MarginRules.BeforeExaminingFailure(State),
+            1 => MarginRules.AfterConfirmedFailure(State, PickSpace(), _now),
+            2 => MarginRules.AfterFailedProbe(State, _now),
+            3 => MarginRules.AfterSuccessfulProbe(State, PickBytes()),
+            4 => MarginRules.BeforeTrimmingAll(State),
+            5 => MarginRules.AfterFutileCleanup(State),
+            _ => MarginRules.AfterCleanup(State, hasAdvanced: _random.Next(2) == 0, _now),
+        };
+
+        private long PickBytes() => _random.NextInt64(1L << _random.Next(20, 31));
+
+        private DiskSpace PickSpace() => new(_random.Next(10) == 0 ? 0 : Volume, PickBytes(), PickBytes());
+
+        private void Check(bool condition, string violation) =>
+            Assert.True(condition, condition ? "" : $"seed {seed}, step {_now}: {violation}: {State}");
+    }
+}
