@@ -42,7 +42,8 @@ internal sealed class DatabaseRecovery(IDataStore store, ISiloTable silos, SiloL
     private async Task<bool> HasHeartbeatsAsync(IReadOnlyList<SiloRecord> listed, CancellationToken cancellationToken)
     {
         long began = time.GetTimestamp();
-        while (listed.Count > 0 && time.GetElapsedTime(began) < lease.Length)
+        var longest = listed.Select(silo => lease.Of(silo).Length).Append(lease.Length).Max();
+        while (listed.Count > 0 && time.GetElapsedTime(began) < longest)
         {
             await Task.Delay(lease.HeartbeatInterval, time, cancellationToken);
             if ((await silos.ReadAsync(cancellationToken)).Except(listed).Any())

@@ -33,8 +33,8 @@ internal sealed class DatabaseCommand
         var (arguments, token) = (scope.Arguments, scope.CancellationToken);
         if (arguments.GetValue(_database) is not [_, ..] given)
             throw new ToolException(ExitCode.Usage, "--database needs a value");
-        string connection = ConnectionStringCheck.ExpectValid(given);
         string cluster = arguments.GetValue(_cluster)!;
+        string connection = ConnectionStringCheck.ExpectValid(given, cluster, Messages.Warning);
         // Opening it would create an empty cluster.
         if (!await PostgresDatabase.ExistsAsync(connection, SchemaName.Of(cluster), token))
             throw new ToolException(ExitCode.Failure, $"the database has no cluster {cluster}: check --database and --cluster");
