@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Sessions;
 
-/// <summary>Expires the sessions whose clients have seen a zxid that a failover has lost, because their locks may be gone.</summary>
+/// <summary>Expires a session whose client has seen a zxid that a failover has lost, because its locks may be gone.</summary>
 /// <remarks>Only the gaps that failovers have recorded count. The log has other gaps, whose zxids a healthy client can know: for
 /// example, ZooKeeper reports the start of an epoch that has no transaction.</remarks>
 internal sealed partial class LostSessions(
@@ -88,6 +88,6 @@ internal sealed partial class LostSessions(
         Message = "Expiring session 0x{Id:x}: its client has seen zxid 0x{Seen:x}, which a failover of the database has lost")]
     private partial void LogExpiring(long id, long seen);
 
-    /// <param name="Epoch">The replica had reached this epoch before the gaps were read, so they include all that end there.</param>
+    /// <param name="Epoch">The replica had reached this epoch before the read, so no gap up to it is missing.</param>
     private sealed record KnownGaps(int Epoch, IReadOnlyList<FailoverGap> Gaps);
 }

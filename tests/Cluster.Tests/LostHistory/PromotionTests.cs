@@ -39,7 +39,10 @@ public sealed class PromotionTests : IAsyncLifetime
         // The default timeouts, but free ports for the gateways.
         var options = ClusterOptions.Default with
         {
-            UsesDefaults = false, Silos = 2, ForwardsWrites = true, ConnectionString = (_, _) => BothServers,
+            UsesDefaults = false,
+            Silos = 2,
+            ForwardsWrites = true,
+            ConnectionString = (_, _) => BothServers,
         };
         await using var cluster = await PostgresCluster.StartAsync(options, _primary);
         await using var supervisor = new Supervisor(cluster);
@@ -146,7 +149,9 @@ public sealed class PromotionTests : IAsyncLifetime
         await _primary.WaitForStandbyAsync("*");
         var options = ClusterOptions.LongTimeouts with
         {
-            Silos = 2, ForwardsWrites = true, ConnectionString = (_, _) => BothServers,
+            Silos = 2,
+            ForwardsWrites = true,
+            ConnectionString = (_, _) => BothServers,
         };
         await using var cluster = await PostgresCluster.StartAsync(options, _primary);
         await using var holder = await cluster.ConnectAsync(0, s_patient);
