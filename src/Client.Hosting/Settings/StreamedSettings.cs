@@ -89,10 +89,13 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
     }
 
     // A restored server can have lower zxids, so a lost history counts whatever its zxid is. A new ACL can reveal a znode whose
-    // changes the stream has left out. A new session may have other data even if the stream reports no loss: a read can have seen
-    // more than the stream, and a server on a copy of its files issues the lost zxids again.
+    // changes the stream has left out.
     private bool NeedsRead(ChangeBatch batch) =>
-        _read is not { } read || client.Session != _readSession || batch.Changes.Any(change => NeedsRead(change, read.From));
+        _read is not { } read || HasCaughtUpInNewSession(batch) || batch.Changes.Any(change => NeedsRead(change, read.From));
+
+    // A new session may have other data even if the stream reports no loss: a read can have seen more than the stream, and a server
+    // on a copy of its files issues the lost zxids again. The read follows the replay, which publishes each missed transaction.
+    private bool HasCaughtUpInNewSession(ChangeBatch batch) => batch.Changes.Count == 0 && client.Session != _readSession;
 
     private static bool NeedsRead(ZnodeChange change, long readFrom) => change.Kind switch
     {
