@@ -80,7 +80,7 @@ internal sealed partial class SessionGrain(
     public async Task<SessionTicket?> AttachAsync(byte[] password, SessionOpening opening)
     {
         verifier.ThrowIfBlocked(Id);
-        await lost.CheckBeforeAttachAsync(Id, password, SeenZxid.Received);
+        await lost.CatchUpAndCheckAsync(Id, password, SeenZxid.Received);
         var ticket = await writer.AttachAsync(Id, password, opening);
         if (ticket is null)
             return null;

@@ -29,7 +29,7 @@ internal sealed class SessionRouteGrain(
     public async Task<SessionTicket?> AttachAsync(long sessionId, byte[] password, SessionOpening opening)
     {
         verifier.ThrowIfBlocked(sessionId);
-        await lost.CheckBeforeAttachAsync(sessionId, password, SeenZxid.Received);
+        await lost.CatchUpAndCheckAsync(sessionId, password, SeenZxid.Received);
         return await writer.AttachAsync(sessionId, password, opening);
     }
 

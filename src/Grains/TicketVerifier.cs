@@ -82,8 +82,8 @@ internal sealed class TicketVerifier(
     private async ValueTask<Caller> VerifyTicketAsync(string path, SessionTicket ticket)
     {
         bool isSigned = signer.Verify(ticket, out var identities);
-        // The response would raise the client's zxid above the lost one.
-        await lost.ExpireIfAffectedAsync(ticket.SessionId, ticket.Password, ticket.Seen);
+        // The response would raise the client's zxid above a lost one, and so hide the loss from the next attachment.
+        await lost.CatchUpAndCheckAsync(ticket.SessionId, ticket.Password, ticket.Seen);
         if (await FindAsync(path, ticket.SessionId, ticket.AttachZxid) is not { } session)
         {
             // Identities are proved for a session, and end with it.

@@ -144,7 +144,7 @@ internal sealed class ConnectRequestHandler(
         var opening = new SessionOpening(request.TimeoutMilliseconds, replica.Identity);
         if (request.SessionId != 0)
         {
-            await lost.CheckBeforeAttachAsync(request.SessionId, request.Password, request.LastZxidSeen);
+            await lost.CatchUpAndCheckAsync(request.SessionId, request.Password, request.LastZxidSeen);
             return await sessions.AttachAsync(request.SessionId, request.Password, opening, request.LastZxidSeen, closed);
         }
         var identities = client.GetIdentities(options.Authentication).Concat(client.Peer).ToArray();

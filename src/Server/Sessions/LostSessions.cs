@@ -19,8 +19,8 @@ internal sealed partial class LostSessions(
 
     /// <summary>Like <see cref="ExpireIfAffectedAsync"/>, but first catches up with the client.</summary>
     /// <remarks>The replica then has either the client's zxid or the end of its gap. If a failover loses that zxid later, this
-    /// silo cannot append the attachment.</remarks>
-    public async ValueTask CheckBeforeAttachAsync(long id, byte[] password, long seen)
+    /// silo cannot append the attachment or the write that follows.</remarks>
+    public async ValueTask CatchUpAndCheckAsync(long id, byte[] password, long seen)
     {
         if (log.Failovers is not null && seen > replica.LastZxid)
             await ReadAsync(id, token => tail.SyncAsync(token).AsTask());

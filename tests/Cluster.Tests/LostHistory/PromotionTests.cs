@@ -111,6 +111,7 @@ public sealed class PromotionTests : IAsyncLifetime
         var pinging = await GrainSession.OpenAsync(application.Grains, 1, new SessionOpening(40_000));
         var attaching = await GrainSession.OpenAsync(application.Grains, 2, new SessionOpening(40_000));
         var unaffected = await GrainSession.OpenAsync(application.Grains, 3, new SessionOpening(40_000));
+        var calling = await GrainSession.OpenAsync(application.Grains, 4, new SessionOpening(40_000));
         await using var holder = await cluster.ConnectAsync(0, s_patient);
         await using var bystander = await cluster.ConnectAsync(0, s_patient);
         Assert.True((await holder.CreateAsync("/kept-lock", null, CreateMode.Ephemeral)).IsOk);
@@ -121,12 +122,16 @@ public sealed class PromotionTests : IAsyncLifetime
         long lost = (await holder.CreateAsync("/lost-lock", null, CreateMode.Ephemeral)).Zxid;
         pinging.Saw(lost);
         attaching.Saw(lost);
+        calling.Saw(lost);
         await cluster.Silos[0].KillAsync();
         await _primary.KillAsync();
         await _standby.PromoteAsync();
         link.Redirect(new IPEndPoint(IPAddress.Loopback, _standby.Port));
         link.Restore();
 
+        // The response to this call has a later zxid than the lost one.
+        await CallWhenServedAsync(async () => await calling.Znode("/").ExistsAsync() is not null);
+        Assert.False(await CallWhenServedAsync(calling.KeepAliveAsync));
         // kazoo asks for a new session with the old zxid, and keeps that zxid until its first response.
         await using var fresh = await ConnectWhenServedAsync(cluster, s_patient with { LastZxidSeen = lost });
         await using var again = await cluster.ConnectAsync(1, AttachmentOf(fresh) with { LastZxidSeen = lost });
