@@ -20,6 +20,28 @@ internal class SwitchRules
     /// ever followed a leader.</summary>
     public virtual bool Counts(bool isIntact, long currentEpoch, int voters) => isIntact && (currentEpoch > 0 || voters == 1);
 
+    /// <summary>A running ZooKeeper does not notice that its logs were deleted, and the last snapshot can be far behind. A healthy
+    /// server has a log as soon as one session was opened, so a folder without any counts only on the operator's word.</summary>
+    public virtual bool CountsWithoutLogs(bool isConfirmed) => isConfirmed;
+
+    /// <summary>A folder stands for the writes that its own server has acknowledged. Under another id, it would stand for writes
+    /// that it may lack. A missing id contradicts nothing.</summary>
+    public virtual bool IsOwnFolder(long? storedId, long? configuredId) =>
+        storedId is null || configuredId is null || storedId == configuredId;
+
+    /// <summary>If the list of servers is lost, each member of an ensemble would become a service of its own. So a member's folder
+    /// serves alone only if the operator has named this very server, in the configuration or in a confirmation. An image's default
+    /// lists server 1 in every container, and a confirmation without an id would apply to all pods of a template.</summary>
+    /// <param name="id">The id of the folder's server; null if it is unknown.</param>
+    /// <param name="listedId">The only server in the operator's own configuration; null if that has none.</param>
+    /// <param name="confirmedId">The id in the confirmation; negative without one.</param>
+    public virtual bool MayServeAlone(long? id, long? listedId, long confirmedId) =>
+        id >= 0 && (id == listedId || id == confirmedId);
+
+    /// <summary>A majority of a list that lacks some of ZooKeeper's voters need not be a majority of ZooKeeper, which could then
+    /// continue to serve. A longer list is safe, because only folders that have followed a leader count.</summary>
+    public virtual bool ListsAllVoters(IEnumerable<long> configured, IEnumerable<long> stored) => !stored.Except(configured).Any();
+
     /// <summary>Majorities of different lists need not overlap, so each could miss the writes of the other. A silo takes no step
     /// while it sees another list.</summary>
     public virtual bool AgreesOnVoters(string own, string other) => own == other;

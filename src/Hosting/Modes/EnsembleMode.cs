@@ -176,7 +176,6 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     protected override Task ReplaceAsync(ReplacedServer server, ImportTarget target, CancellationToken cancellationToken)
     {
         _switch = new EnsembleSwitch(server, Options);
-        _switch.Check(EnsembleOptionsReader.Read(Options).Servers, cancellationToken);
         return Task.CompletedTask;
     }
 

@@ -131,7 +131,7 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
         var start = new ZooCfgStart(zooCfg, Options, target, setup.Report);
         start.ExpectOwnFolder();
         if (Options[KnownOptions.ReplaceZooKeeper])
-            await ReplaceAsync(new ReplacedServer(zooCfg, Options, setup.Report), target, cancellationToken);
+            await ReplaceAsync(ReplacedServer.Open(zooCfg, Options, setup.Report, cancellationToken), target, cancellationToken);
         return await start.PrepareAsync(cancellationToken);
     }
 }

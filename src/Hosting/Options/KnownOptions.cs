@@ -29,6 +29,8 @@ internal static class KnownOptions
     public static readonly Option ZooCfg = new("zoo-cfg");
     public static readonly FlagOption ZooCfgAcceptData = new("zoo-cfg-accept-data", false);
     public static readonly FlagOption ReplaceZooKeeper = new("replace-zookeeper", false);
+    public static readonly NumberOption ReplaceAlone = new("replace-alone", -1, -1, int.MaxValue);
+    public static readonly FlagOption ReplaceWithoutLogs = new("replace-without-logs", false);
     public static readonly FlagOption IgnoreZooKeeper = new("ignore-zookeeper", false);
     public static readonly Option FirstZxid = new("first-zxid");
     public static readonly FlagOption ZooKeeperPasswords = new("zookeeper-passwords", false);

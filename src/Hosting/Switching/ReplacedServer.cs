@@ -12,94 +12,53 @@ namespace Coordination.Hosting.Switching;
 /// on the folders, each so that it can be repeated after a kill.</summary>
 internal sealed class ReplacedServer : IDisposable
 {
-    // The import and its WAL, and the silo's margin.
-    private const int CopiesOfImport = 2;
-    private const long MinRoom = 64 << 20;
-
     private readonly ZooCfgOptions _zooCfg;
     private readonly SiloOptions _options;
     private readonly Action<string> _report;
     private readonly ZooKeeperLock _lock;
-    private readonly long[] _voters;
-    private ZooKeeperSurvey? _survey;
+    private readonly LockGuard _guard;
     // Keeps 'migrate unlock' away while the silo reports the folder.
     private FolderLock? _held;
     // What was loaded after the locking, for the import.
     private ServerState? _loaded;
 
-    /// <exception cref="OptionException">The configuration has no dataDir.</exception>
-    public ReplacedServer(ZooCfgOptions zooCfg, SiloOptions options, Action<string> report)
+    private ReplacedServer(ZooCfgOptions zooCfg, SiloOptions options, SwitchPlan plan, Action<string> report)
     {
         (_zooCfg, _options, _report) = (zooCfg, options, report);
-        DataDir = zooCfg.File.DataDir
-            ?? throw new OptionException($"{KnownOptions.ReplaceZooKeeper} needs a dataDir in {zooCfg.File.Path}");
+        (Plan, State, DataDir) = (plan, plan.State, zooCfg.File.DataDir!);
         _lock = new ZooKeeperLock(DataDir, zooCfg.File.DataLogDir);
-        _voters = ZooKeeperSurvey.VotersIn(zooCfg.File.ServerLines);
-        State = new SwitchState(SwitchStage.Waiting, Voters);
+        _guard = new LockGuard(DataDir, _lock);
     }
 
     public SwitchRules Rules { get; } = new();
 
     public string DataDir { get; }
 
-    /// <inheritdoc cref="SwitchState.Voters"/>
-    public string Voters => string.Join(", ", _voters);
+    public SwitchPlan Plan { get; }
 
     public SwitchState State { get; private set; }
-
-    /// <summary>Why the folder does not count, after <see cref="Counts"/> has found that.</summary>
-    public string? Problem => _survey?.Problem;
 
     /// <inheritdoc cref="SwitchRules.ExtraSessionTime"/>
     public long ExtraSessionTime => Rules.ExtraSessionTime(
         int.TryParse(_zooCfg.File["syncLimit"], out int limit) ? Math.Max(0, limit) : 0,
         int.TryParse(_zooCfg.File["tickTime"], out int tick) ? tick : (long)_options[KnownOptions.TickTime].TotalMilliseconds);
 
-    /// <summary>Reads how far an earlier run has come.</summary>
-    public void ReadState()
+    /// <summary>Checks the folders and the settings.</summary>
+    /// <exception cref="OptionException">The silo must not start.</exception>
+    public static ReplacedServer Open(
+        ZooCfgOptions zooCfg, SiloOptions options, Action<string> report, CancellationToken cancellationToken)
     {
-        if (_lock.Read() is { Stage: not SwitchStage.Waiting } stored)
-            State = stored;
-    }
+        var plan = SwitchCheck.Run(zooCfg.File, options, LoadStopped, cancellationToken);
+        var server = new ReplacedServer(zooCfg, options, plan, report);
+        if (plan is { Start: not SwitchStart.Join, State.Stage: not SwitchStage.Waiting })
+            server.HoldAgain();
+        return server;
 
-    /// <exception cref="IOException">The silo's user could not lock ZooKeeper's folders.</exception>
-    public void ExpectWritable()
-    {
-        if (Path.GetDirectoryName(_options.DataDir) is { } parent && Path.GetRelativePath(parent, DataDir) == ".")
-            FolderAccess.ExpectWritable(Directory.Exists(_options.DataDir) ? _options.DataDir : DataDir);
-        FolderAccess.ExpectWritable(_lock.Folder);
-        FolderAccess.ExpectWritable(_lock.LogFolder);
-    }
-
-    /// <summary>Loads ZooKeeper's folder, without changing it.</summary>
-    public bool Counts(CancellationToken cancellationToken)
-    {
-        ZooCfgStart.ExpectStopped(_zooCfg);
-        _survey = ZooKeeperSurvey.Read(_zooCfg.File, _options[KnownOptions.ZooCfgAcceptData], cancellationToken);
-        return _survey.Problem is null;
-    }
-
-    /// <summary>Finds what would make a later step fail, while starting ZooKeeper again is still the whole rollback.</summary>
-    /// <exception cref="OptionException">The switch cannot begin or continue.</exception>
-    public void Prepare()
-    {
-        if (_zooCfg.File.Settings.Keys.FirstOrDefault(static name => name.Split('.') is ["group" or "weight", _]) is { } setting)
+        ServerState LoadStopped(ServerFolder folder)
         {
-            throw new OptionException(
-                $"{_zooCfg.File.Path} has {setting}, so a majority of the servers can lack acknowledged writes. Remove the groups "
-                + "and weights from ZooKeeper first");
+            ZooCfgStart.ExpectStopped(zooCfg);
+            return ServerState.Load(folder, cancellationToken);
         }
-        if (State.Voters != Voters)
-        {
-            throw new OptionException(
-                $"{DataDir} was locked with the voters {State.Voters}, but {_zooCfg.File.Path} now lists {Voters}. "
-                + "Restore the list");
-        }
-        if (_survey is { } survey)
-            ExpectRoom((CopiesOfImport * survey.Bytes) + MinRoom);
-        if (State.Stage != SwitchStage.Waiting)
-            _held = FolderLock.Take(_lock.Folder);
-        CheckLock(State.Stage);
     }
 
     /// <summary>Takes the next step durably.</summary>
@@ -110,7 +69,7 @@ internal sealed class ReplacedServer : IDisposable
         if (next.Stage == SwitchStage.Locked)
             next = Lock(next, cancellationToken);
         else
-            CheckLock(next.Stage);
+            _guard.ExpectUnchanged(State, next.Stage);
         _lock.Store(next);
         if (next.Stage == SwitchStage.Locked)
             _report($"locked {DataDir} at zxid 0x{next.Zxid:x}; ZooKeeper no longer starts on it");
@@ -136,11 +95,20 @@ internal sealed class ReplacedServer : IDisposable
         (_held, _loaded) = (null, null);
     }
 
+    private void HoldAgain()
+    {
+        _held = FolderLock.Take(_lock.Folder);
+        if (_lock.Read() == State)
+            return;
+        Dispose();
+        throw new OptionException($"{DataDir} was unlocked while this silo started. Start the silo again");
+    }
+
     private SwitchState Lock(SwitchState next, CancellationToken cancellationToken)
     {
         _held = FolderLock.Take(_lock.Folder);
-        long id = _lock.Lock(Voters, isSingle: _voters.Length <= 1);
-        _loaded = Load(_survey!.Zxid, cancellationToken);
+        long id = _lock.Lock(State.Voters, isSingle: !State.Voters.Contains(','));
+        _loaded = Load(Plan.Zxid, cancellationToken);
         return next with { Lock = id, Zxid = _loaded.LastZxid, Epoch = OpenFolder().Epoch };
     }
 
@@ -155,27 +123,5 @@ internal sealed class ReplacedServer : IDisposable
         throw new OptionException(
             $"{DataDir} has changed from zxid 0x{expectedZxid:x} to 0x{server.LastZxid:x} since this silo has read it. Stop the "
             + "ZooKeeper server that uses it, and start the silo again");
-    }
-
-    private void CheckLock(SwitchStage stage)
-    {
-        if (!Rules.ChecksLock(stage) || _lock.FindChange() is not { } change)
-            return;
-        throw new OptionException(Rules.MayUnlock(State.Stage)
-            ? $"{change}. Stop ZooKeeper, run 'coordination migrate unlock {DataDir}', and start the silo again"
-            : $"{change}. The switch cannot continue: see {SwitchMember.Manual}");
-    }
-
-    private void ExpectRoom(long needed)
-    {
-        string folder = _options.DataDir;
-        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-            folder = parent;
-        if (DiskSpace.Measure(folder, logFile: null) is { IsKnown: true, Available: var available } && available < needed)
-        {
-            throw new OptionException(
-                $"{folder} has {available >> 20} MB of free space, but the switch needs {needed >> 20} MB. Make room, or name "
-                + "another volume with --data-dir");
-        }
     }
 }

@@ -32,6 +32,9 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     /// <summary>The id that a container writes to a missing <c>myid</c>.</summary>
     public string? DefaultId { get; init; }
 
+    /// <summary>Whether the line <c>server.N</c> is only what an image writes if no variable lists the servers.</summary>
+    public bool HasDefaultServers { get; init; }
+
     /// <summary>The settings that ZooKeeper ignores in a file, but that are flags of its JVM here.</summary>
     public IReadOnlyList<string> JvmProperties { get; init; } = [];
 

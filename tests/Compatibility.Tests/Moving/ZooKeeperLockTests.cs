@@ -1,6 +1,7 @@
 using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Ensemble.Switching;
+using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
@@ -130,6 +131,7 @@ public sealed class ZooKeeperLockTests : IDisposable
         string path = Path.Combine(_files.Path, "zoo.cfg");
         string lines = $"dataDir={_files.Path}\nserver.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888\n{setting}\n";
         File.WriteAllText(path, lines.Replace('\\', '/'));
-        return ZooKeeperSurvey.Read(ZooCfg.Read(path), acceptsData: false, CancellationToken.None);
+        return ZooKeeperSurvey.Read(
+            ZooCfg.Read(path), default, static folder => ServerState.Load(folder, CancellationToken.None), CancellationToken.None);
     }
 }

@@ -91,7 +91,8 @@ internal sealed class ContainerConfiguration
         try
         {
             var settings = image.Lines.ToDictionary(static line => line.Name, static line => line.Value);
-            return ZooCfg.Of(name, settings) with { SaslUsers = image.Users?.Value };
+            bool hasDefault = image.Lines.Any(static line => line is { Name: "server.1", Source: null });
+            return ZooCfg.Of(name, settings) with { SaslUsers = image.Users?.Value, HasDefaultServers = hasDefault };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
