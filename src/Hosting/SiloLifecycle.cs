@@ -52,6 +52,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("load the tree", async token => _state = await LoadedState.LoadAsync(_store!, mode, token)),
         ("open the ports", Do(() => _ports = ListenEndpoints.Open(mode.Options))),
         ("configure the services", Do(() => _builder = SiloServices.Configure(mode, _state!, _ports!, e => Fail(e)))),
+        ("check the folder of a replaced ZooKeeper", Do(() => mode.Replaced?.CheckAgain())),
         // The lease runs from here on, but heartbeats are a background task. So the slow stages come before.
         ("join the cluster", async token => _builder!.Services.AddSingleton(await mode.JoinAsync(_state!, token))),
         ("create the services", Do(() => _app = SiloServices.Create(_builder!, _ending.Token))),
@@ -60,7 +61,9 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("start the checkpoint", Do(() => Get<SiloTasks>().Run(Get<Checkpointer>().RunAsync))),
         ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
         ("watch the users file", Do(() => mode.Options.Sasl.Reloader?.Start(Get<SiloTasks>()))),
+        ("end the switch in place", Do(() => mode.Replaced?.BeginService())),
         ("accept clients", token => _app!.StartAsync(token)),
+        ("release the ports of a replaced ZooKeeper", Do(mode.HeldPorts.Dispose)),
         ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),

@@ -45,7 +45,7 @@ internal static class SiloServices
         builder.Services.AddSingleton<StoredRestrictions>();
         builder.Services.AddSingleton<OwnReports>().AddSingleton<GrainPeerReports>().AddSingleton(mode.GetPeerReports);
         builder.AddOrleansSupervisor(ports);
-        builder.WebHost.Listen(ports);
+        builder.WebHost.Listen(ports, mode.HeldPorts);
         mode.AddServices(builder.Services);
         mode.Setup.ConfigureServices?.Invoke(builder.Services);
         return builder;

@@ -119,6 +119,7 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         ImportedCopy copy;
         SwitchOrigin? origin;
         long? later;
+        bool isUsed;
         try
         {
             await using var store = await target.OpenAsync(cancellationToken);
@@ -139,7 +140,9 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         try
         {
             var folderLock = new ZooKeeperLock(source, logs);
-            if (folderLock.Read() is { } state && new SwitchRules().SkipsCheckForLaterWrites(state, copy.ImportedZxid)
+            var state = folderLock.Read();
+            isUsed = state is not null && new SwitchRules().IsUsed(state.Stage);
+            if (state is not null && new SwitchRules().SkipsCheckForLaterWrites(state, copy.ImportedZxid)
                 && folderLock.FindChange() is null)
             {
                 return;
@@ -159,6 +162,10 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
         {
             CheckLateFolder(source, new SwitchState(SwitchStage.Used, Voters: "") { Zxid = zxid, Origin = origin });
         }
+        else if (later is not null && isUsed)
+        {
+            throw Outlived(source, later.Value);
+        }
         else if (later is not null)
         {
             throw new OptionException(
@@ -171,12 +178,13 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     // silos have accepted writes since, so importing again would lose them.
     private static void CheckLateFolder(string source, SwitchState folder)
     {
-        if (!new SwitchRules().HasOutlivedSwitch(folder))
-            return;
-        throw new OptionException(
-            $"ZooKeeper has written up to zxid 0x{folder.Zxid:x} in {source} after silos had replaced it. If you have gone back to "
-            + $"ZooKeeper by an export, move the silo's data folder aside. Otherwise keep that folder. {Confirm}");
+        if (new SwitchRules().HasOutlivedSwitch(folder))
+            throw Outlived(source, folder.Zxid);
     }
+
+    private static OptionException Outlived(string source, long zxid) => new(
+        $"ZooKeeper has written up to zxid 0x{zxid:x} in {source} after silos had replaced it. If you have gone back to "
+        + $"ZooKeeper by an export, move the silo's data folder aside. Otherwise keep that folder. {Confirm}");
 
     private async Task ImportAsync(ServerFolder source, CancellationToken cancellationToken)
     {

@@ -16,6 +16,8 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     private const int ElectionsBeforeFoundingAlone = 8;
     private const string NoMajority = "no leader is elected; a majority of the participants must run and reach each other, "
         + "with matching secrets or certificates";
+    private const string Recover = ". If a majority of the silos' folders is lost for good, run 'coordination ensemble recover' on "
+        + "a remaining one: see docs/operate/disasters.md#a-majority-is-lost";
 
     private readonly SortedDictionary<int, ProbeResponse> _responses = [];
     private readonly ProbeRounds _rounds = new(raft);
@@ -149,9 +151,14 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         if (State is not null && members.Find(member => member.Report.Ensemble != State.Id) is { } foreign)
             return $"server {foreign.From.Server} belongs to another ensemble than this data folder";
         if (State is not null && !IsRemoved)
-            return NoMajority;
+            return State.Origin is null ? NoMajority : NoMajority + Recover;
         if (members.MaxBy(static member => member.Report.Version) is { } latest)
-            return ExplainRecovery(members) + ExplainAdmission(latest);
+        {
+            // Only a leader admits a server.
+            bool isStuck = Kind != FolderKind.Standalone && !_responses.Values.Any(
+                static response => response.Report.HasLeader || response.Report.Kind == FolderKind.Standalone);
+            return ExplainRecovery(members) + ExplainAdmission(latest) + (isStuck ? Recover : "");
+        }
         if (State is null && repair.FormerFolders.Count > 0)
             return "the data of this server was damaged and is in the subfolder 'damaged', but no server with data answers";
         return Kind is FolderKind.Member or FolderKind.Joining ? NoMajority : ExplainFounding();

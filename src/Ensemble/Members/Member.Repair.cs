@@ -99,6 +99,7 @@ internal sealed partial class Member
             Witnessed = witnessed,
             Predecessors = state?.Predecessors,
             Origin = state is null ? _raft.Options.Origin : state.Origin,
+            HasServed = state?.Origin is null ? null : state.Registrations > 0,
             Addresses = Addresses.Named,
             Damage = Damage,
             AutoReplace = _repair.AutoReplace,

@@ -63,6 +63,11 @@ internal sealed record FolderReport(
     /// <summary>The origin of its ensemble, or of the ensemble that it is about to bootstrap.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SwitchOrigin? Origin { get; init; }
+
+    /// <summary>Whether a silo has ever registered in its ensemble, which it does just before it serves. Null without an
+    /// <see cref="Origin"/>, and from version 0.6.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasServed { get; init; }
 }
 
 /// <summary>Asks a member for its checkpoint, because that of the sender is damaged.</summary>

@@ -73,18 +73,11 @@ internal sealed class SwitchMember(
     /// the folder adds its lock, its zxid and its epoch.</summary>
     public SwitchState? Decide()
     {
-        if (Running.FirstOrDefault(static each => each.Report is { Kind: FolderKind.Member, ListedFolder: not null }).Report
-            is { } member)
-        {
-            return State.Stage == SwitchStage.Waiting
-                ? State with { Stage = SwitchStage.Locked }
-                : State with { Stage = SwitchStage.Used, Origin = member.Origin };
-        }
-        if (!_voters.Contains(id.Server) || FindObjection() is not null)
-            return null;
-        if (State.Stage == SwitchStage.Waiting)
-            return rules.MayLock(1 + Partners.Count, _voters.Length) ? State with { Stage = SwitchStage.Locked } : null;
-        return rules.IsFree(State.Stage) ? TryImport() ?? TryPromise() : null;
+        var members = Running.Select(static each => each.Report)
+            .Where(static report => report is { Kind: FolderKind.Member, ListedFolder: not null }).ToList();
+        // Version 0.6.0 does not report whether it has served. But with a leader, it has a majority without this server.
+        bool hasServed = members.Exists(static member => member.HasServed ?? member.HasLeader);
+        return ChooseStage(members.FirstOrDefault()) is { } next ? next with { AwaitsService = !hasServed } : null;
     }
 
     /// <summary>What the silo waits for.</summary>
@@ -116,6 +109,21 @@ internal sealed class SwitchMember(
             + $"warnings about its connection.{unusable} {rollback}";
     }
 
+    private SwitchState? ChooseStage(FolderReport? member)
+    {
+        if (member is not null)
+        {
+            return State.Stage == SwitchStage.Waiting
+                ? State with { Stage = SwitchStage.Locked }
+                : State with { Stage = SwitchStage.Used, Origin = member.Origin };
+        }
+        if (!_voters.Contains(id.Server) || FindObjection() is not null)
+            return null;
+        if (State.Stage == SwitchStage.Waiting)
+            return rules.MayLock(1 + Partners.Count, _voters.Length) ? State with { Stage = SwitchStage.Locked } : null;
+        return rules.IsFree(State.Stage) ? TryImport() ?? TryPromise() : null;
+    }
+
     private string? FindObjection()
     {
         foreach (var (server, report) in Running)
@@ -123,11 +131,14 @@ internal sealed class SwitchMember(
             if (report.Switch is { } other && !rules.AgreesOnVoters(State.Voters, other.Voters))
                 return $"server {server} lists the voters {other.Voters}, but this server lists {State.Voters}. Correct the list";
             if (report is { Kind: FolderKind.Standalone, Origin: not null })
-                return $"server {server} has imported ZooKeeper's data, and waits for a majority of silos";
+                return $"server {server} has imported ZooKeeper's data, and waits for a majority of silos. Start the others";
             if (report.Kind == FolderKind.Standalone)
                 return $"server {server} has data that does not come from this switch. See {Manual}";
             if (report.Kind == FolderKind.Member)
-                return $"server {server} belongs to an ensemble of silos, but cannot read its data or does not list this server";
+            {
+                return $"server {server} belongs to an ensemble of silos, but cannot read its data or does not list this server. "
+                    + "Read its output, or add this server with 'coordination ensemble add'";
+            }
         }
         return null;
     }

@@ -67,6 +67,22 @@ internal class SwitchRules
     /// the logs again at its start, and before each step that relies on the reported zxid.</summary>
     public virtual bool ChecksLock(SwitchStage stage) => stage is > SwitchStage.Waiting and < SwitchStage.Used;
 
+    /// <summary>ZooKeeper reads the lock only at its start, so one that a watchdog starts before the locking would continue to
+    /// acknowledge writes. It does not start without its client ports. So a silo holds them from before its first reading of the
+    /// folder until it serves.</summary>
+    public virtual bool HoldsPorts => true;
+
+    /// <summary>Ports do not protect a volume that containers share. The import relies on the zxid of each folder that has counted,
+    /// so any later transaction there can be an acknowledged write that the import lacks, also one of the same epoch.</summary>
+    public virtual bool HasLaterTransaction(SwitchState folder, long lastZxid) => lastZxid > folder.Zxid;
+
+    /// <summary>Until the silos serve, an import by hand still saves every write. So a silo continues to check its folder, and
+    /// withholds its vote after a change. Afterwards, stopping would save nothing, so it only reports a change.</summary>
+    public virtual bool ChecksUntilServed(SwitchState folder) => folder is { Stage: >= SwitchStage.Imported, AwaitsService: true };
+
+    /// <summary>For the same reason, a late server whose folder proves lost writes must not complete the first majority.</summary>
+    public virtual bool MayJoin(SwitchState folder) => !(folder.AwaitsService && HasOutlivedSwitch(folder));
+
     /// <summary>A promise cannot be taken back, because its receiver may serve already. The same holds for a complete import.
     /// Before that, unlocking is safe: the promises to this folder name its lock, and so never count again.</summary>
     public virtual bool MayUnlock(SwitchStage stage) => stage is <= SwitchStage.Locked or SwitchStage.Importing;
@@ -74,6 +90,10 @@ internal class SwitchRules
     /// <summary>ZooKeeper's folder lacks all writes since the switch. So it is never imported again, not even if its server has
     /// lost the silo's data.</summary>
     public virtual bool IsUsed(SwitchStage stage) => stage >= SwitchStage.Imported;
+
+    /// <summary>Any majority of folders includes one whose silo has joined the service. That service can have accepted writes,
+    /// whether or not this silo has seen any, so the operator must confirm their loss.</summary>
+    public virtual bool MayImportByHand(SwitchStage stage) => stage < SwitchStage.Imported;
 
     /// <summary>A silo that was killed after its import has data, but must continue the switch. Only a member is done.</summary>
     public virtual bool IgnoresOption(SiloData data) => data == SiloData.Member;

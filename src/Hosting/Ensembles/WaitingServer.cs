@@ -8,6 +8,7 @@ using Coordination.Hosting.Http;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
+using Coordination.Hosting.Switching;
 using Coordination.Server.Background;
 using Microsoft.AspNetCore.Connections;
 
@@ -26,7 +27,8 @@ internal static partial class WaitingServer
     /// <summary>Answers until a task has ended.</summary>
     /// <exception cref="OptionException">The server cannot listen on a configured port.</exception>
     public static async Task<T> RunAsync<T>(
-        Task<T> opening, WaitingReport report, FolderHealth health, SiloOptions options, ILogger logger, CancellationToken stop)
+        Task<T> opening, WaitingReport report, FolderHealth health, SiloOptions options, HeldPorts held, ILogger logger,
+        CancellationToken stop)
     {
         if (await Task.WhenAny(opening, Task.Delay(_delay, CancellationToken.None)) == opening)
             return await opening;
@@ -35,13 +37,14 @@ internal static partial class WaitingServer
         if (options is { HasClientPort: false, HttpPort: 0, MetricsEndPoint: null } && !hasSecurePort)
             return await opening;
         using var endpoints = ListenEndpoints.Open(options with { SiloPort = 0, GatewayPort = 0 });
-        await using var app = Build(report, health, endpoints, hasTls);
+        await using var app = Build(report, health, endpoints, held, hasTls);
         await app.StartAsync(stop);
         LogWaiting(logger);
         return await opening;
     }
 
-    private static WebApplication Build(WaitingReport report, FolderHealth health, ListenEndpoints endpoints, bool hasTls)
+    private static WebApplication Build(
+        WaitingReport report, FolderHealth health, ListenEndpoints endpoints, HeldPorts held, bool hasTls)
     {
         var options = endpoints.Options;
         var version = new ServerVersion();
@@ -54,7 +57,8 @@ internal static partial class WaitingServer
             builder.Services.AddSingleton(new GatewayOptions { ConnectTimeout = options[KnownOptions.ConnectTimeout] });
             builder.Services.AddSingleton<UnifiedConnections>();
         }
-        builder.WebHost.UseKestrelCore().UseSockets(sockets => sockets.CreateBoundListenSocket = endpoints.Take);
+        builder.WebHost.UseKestrelCore().UseSockets(
+            sockets => sockets.CreateBoundListenSocket = endPoint => held.Take(endPoint) ?? endpoints.Take(endPoint));
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;

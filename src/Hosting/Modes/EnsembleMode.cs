@@ -77,8 +77,9 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         _health.Digests.Clear();
         await BeginRepairAsync();
         var opening = StartMemberAndCatchUpAsync(cancellationToken);
-        // A silo that has nothing to contribute passes no probe. That stops a rolling update while ZooKeeper has its majority.
-        while (_switch?.Problem is not null && !opening.IsCompleted && _node is not { HasFoundData: true })
+        if (_switch is not null)
+            opening = _switch.GuardAsync(opening);
+        while (_switch is { FailsProbes: true } && !opening.IsCompleted && _node is not { HasFoundData: true })
             await Task.WhenAny(opening, Task.Delay(_poll, CancellationToken.None));
         _store = await WaitAsync(opening, cancellationToken);
         new FoundingFile(Options.DataDir).Delete();
@@ -252,7 +253,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     }
 
     private Task<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken) => WaitingServer.RunAsync(
-        task, new WaitingReport(() => Obstacle, () => _node, Options), _health, Options,
+        task, new WaitingReport(() => Obstacle, () => _node, Options), _health, Options, HeldPorts,
         Logging.CreateLogger<EnsembleNode>(), cancellationToken);
 
     private async Task<EnsembleStore> StartMemberAndCatchUpAsync(CancellationToken cancellationToken)
@@ -301,6 +302,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         return ensemble with
         {
             AwaitsImport = AwaitsImport,
+            JoinsOnlyBecause = AwaitsImport ? SwitchCheck.FindLostData(Setup.ZooCfg!.File, Options) : null,
             IgnoresSuccessor = ensemble.IgnoresSuccessor || _hasServed,
             ClientAddress = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : "",
             Tls = Options.SiloTls is { } tls ? new CertificateTls(tls, Options.Cluster, Logging) : ensemble.Tls,

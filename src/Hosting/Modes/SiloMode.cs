@@ -26,6 +26,11 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
 
     public ValueFileKeeper ValueFiles { get; } = new();
 
+    public HeldPorts HeldPorts { get; } = new();
+
+    /// <summary>Null without <c>--replace-zookeeper</c>.</summary>
+    public ReplacedServer? Replaced { get; private set; }
+
     /// <summary>The log for what outlives a silo. It is created at the first use, so that it does not delay the start.</summary>
     public ILoggerFactory Logging => _logging.Value;
 
@@ -113,6 +118,7 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
 
     public virtual void Dispose()
     {
+        HeldPorts.Dispose();
         if (_logging.IsValueCreated)
             Logging.Dispose();
     }
@@ -131,7 +137,10 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
         var start = new ZooCfgStart(zooCfg, Options, target, setup.Report);
         start.ExpectOwnFolder();
         if (Options[KnownOptions.ReplaceZooKeeper])
-            await ReplaceAsync(ReplacedServer.Open(zooCfg, Options, setup.Report, cancellationToken), target, cancellationToken);
+        {
+            Replaced = ReplacedServer.Open(zooCfg, Options, HeldPorts, setup.Report, cancellationToken);
+            await ReplaceAsync(Replaced, target, cancellationToken);
+        }
         return await start.PrepareAsync(cancellationToken);
     }
 }

@@ -2,6 +2,7 @@ using Coordination.Gateway;
 using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Options;
+using Coordination.Hosting.Switching;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -62,7 +63,7 @@ internal static class Listeners
         }
     }
 
-    public static void Listen(this IWebHostBuilder host, ListenEndpoints endpoints)
+    public static void Listen(this IWebHostBuilder host, ListenEndpoints endpoints, HeldPorts held)
     {
         var options = endpoints.Options;
         host.UseKestrelCore();
@@ -73,7 +74,7 @@ internal static class Listeners
             // Further requests wait in the socket. A longer frame still fits, because bytes that were examined do not count.
             sockets.MaxReadBufferSize = 64 * 1024;
             sockets.Backlog = ListenEndpoints.Backlog;
-            sockets.CreateBoundListenSocket = endpoints.Take;
+            sockets.CreateBoundListenSocket = endPoint => held.Take(endPoint) ?? endpoints.Take(endPoint);
         });
         // Kestrel uses the last factory that was registered.
         host.ConfigureServices(services => services

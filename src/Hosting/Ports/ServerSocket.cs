@@ -14,14 +14,17 @@ internal sealed class ServerSocket : Socket
     }
 
     /// <summary>Creates a socket that is bound, and does not listen yet.</summary>
+    /// <param name="endPoint">The end point.</param>
+    /// <param name="prepare">Sets options that must precede the binding.</param>
     /// <exception cref="SocketException">It cannot be bound to the end point.</exception>
-    public static Socket BoundTo(IPEndPoint endPoint)
+    public static Socket BoundTo(IPEndPoint endPoint, Action<Socket>? prepare = null)
     {
         var socket = new ServerSocket(endPoint.AddressFamily);
         try
         {
             if (endPoint.Address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
+            prepare?.Invoke(socket);
             socket.Bind(endPoint);
             return socket;
         }

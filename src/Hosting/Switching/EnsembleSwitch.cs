@@ -9,6 +9,8 @@ namespace Coordination.Hosting.Switching;
 /// <summary>Takes a silo with <c>--replace-zookeeper</c> from ZooKeeper's folder to the start of its member.</summary>
 internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options) : IDisposable
 {
+    private static readonly TimeSpan _checkInterval = TimeSpan.FromMilliseconds(200);
+
     private SwitchStart _start = server.Plan.Start;
     private volatile SwitchNode? _node;
     private volatile bool _isImporting;
@@ -16,8 +18,18 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
     /// <summary>What the switch waits for; null if it does not run.</summary>
     public string? Obstacle => _isImporting ? "it imports ZooKeeper's data" : _node?.Obstacle;
 
-    /// <inheritdoc cref="SwitchPlan.Problem"/>
-    public string? Problem => server.Plan.Problem;
+    /// <summary>A silo whose ZooKeeper folder does not count passes no probe. That stops a rolling update while ZooKeeper has its
+    /// majority.</summary>
+    public bool FailsProbes => server.Plan is { Problem: not null, State.Stage: SwitchStage.Waiting };
+
+    /// <summary>Checks ZooKeeper's folder until a task has ended. A silo can wait for hours with its promise or its vote.</summary>
+    /// <exception cref="OptionException">The silo must not continue.</exception>
+    public async Task<T> GuardAsync<T>(Task<T> opening)
+    {
+        while (await Task.WhenAny(opening, Task.Delay(_checkInterval)) != opening)
+            server.CheckAgain();
+        return await opening;
+    }
 
     /// <summary>Waits, as long as it takes, until this server has the import or has found the ensemble.</summary>
     /// <returns>The options of its member.</returns>
@@ -47,7 +59,10 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
             AwaitsImport = server.Rules.ForbidsEmptyEnsemble,
             NoFounding = ensemble.NoFounding && origin is null,
             Origin = origin,
-            JoinsOnlyBecause = Problem,
+            JoinsOnlyBecause = FailsProbes
+                ? $"{server.Plan.Problem}. If ZooKeeper still serves, correct that or start ZooKeeper here again, and replace no "
+                    + $"other server meanwhile. Otherwise start the other silos, or see {SwitchMember.Manual}"
+                : server.Plan.Problem,
         };
     }
 

@@ -4,20 +4,42 @@ using Coordination.Migration.Switching;
 
 namespace Coordination.Hosting.Switching;
 
-/// <summary>Ends the start of a silo if ZooKeeper has used the folder since it was locked.</summary>
+/// <summary>Ends the start of a silo if ZooKeeper has used the folder since it was locked, or has outlived the switch.</summary>
 internal sealed class LockGuard(string dataDir, ZooKeeperLock folder)
 {
     private readonly SwitchRules _rules = new();
+    // The files at the last repeated check.
+    private string? _stamp;
 
-    /// <param name="state">The stored state.</param>
-    /// <param name="next">The stage that relies on it.</param>
-    /// <exception cref="OptionException">The folder has changed.</exception>
-    public void ExpectUnchanged(SwitchState state, SwitchStage next)
+    /// <param name="stored">The stored state.</param>
+    /// <param name="next">The state that relies on the folder.</param>
+    /// <exception cref="OptionException">The silo must not continue.</exception>
+    public void Check(SwitchState stored, SwitchState next)
     {
-        if (!_rules.ChecksLock(next) || folder.FindChange() is not { } change)
+        if (!_rules.MayJoin(next))
+            throw Lost($"ZooKeeper has written up to zxid 0x{next.Zxid:x} in {folder.LogFolder} after the import of the silos");
+        if (!(_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next)) || folder.FindChange() is not { } change)
             return;
-        throw new OptionException(_rules.MayUnlock(state.Stage)
-            ? $"{change}. Stop ZooKeeper, run 'coordination migrate unlock {dataDir}', and start the silo again"
-            : $"{change}. The switch cannot continue: see {SwitchMember.Manual}");
+        throw _rules.MayUnlock(stored.Stage)
+            ? new OptionException(
+                $"{change}. Stop ZooKeeper, run 'coordination migrate unlock {dataDir}', and start the silo again")
+            : Lost(change);
     }
+
+    /// <summary>Repeats the check if a file has changed, unless the silos have served.</summary>
+    /// <inheritdoc cref="Check"/>
+    public void Repeat(SwitchState stored)
+    {
+        if (!stored.AwaitsService)
+            return;
+        string stamp = folder.ReadStamp();
+        if (stamp != _stamp)
+            Check(stored, stored);
+        _stamp = stamp;
+    }
+
+    private OptionException Lost(string change) => new(
+        $"{change}. The silos can lack acknowledged writes, so this one does not take part. Stop ZooKeeper on all servers, and "
+        + "whatever restarts it. If no silo has served yet, stop all silos, and import ZooKeeper's folders by hand. Otherwise move "
+        + $"{folder.Folder} aside, and start this silo again. See {SwitchMember.Manual}");
 }

@@ -32,6 +32,7 @@ internal sealed partial class LockMonitor(ZooKeeperLock folder, BackgroundTasks 
         do
         {
             task.Progressed(_interval);
+            folder.Renew();
             string? change = FindChange();
             if (change is not null && change != _change)
                 LogChangedFolder(change);

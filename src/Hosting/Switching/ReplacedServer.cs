@@ -43,11 +43,13 @@ internal sealed class ReplacedServer : IDisposable
         int.TryParse(_zooCfg.File["syncLimit"], out int limit) ? Math.Max(0, limit) : 0,
         int.TryParse(_zooCfg.File["tickTime"], out int tick) ? tick : (long)_options[KnownOptions.TickTime].TotalMilliseconds);
 
-    /// <summary>Checks the folders and the settings.</summary>
+    /// <summary>Takes ZooKeeper's client ports, and then checks the folders and the settings.</summary>
     /// <exception cref="OptionException">The silo must not start.</exception>
     public static ReplacedServer Open(
-        ZooCfgOptions zooCfg, SiloOptions options, Action<string> report, CancellationToken cancellationToken)
+        ZooCfgOptions zooCfg, SiloOptions options, HeldPorts ports, Action<string> report, CancellationToken cancellationToken)
     {
+        if (new SwitchRules().HoldsPorts)
+            ports.Hold(zooCfg, options);
         var plan = SwitchCheck.Run(zooCfg.File, options, LoadStopped, cancellationToken);
         var server = new ReplacedServer(zooCfg, options, plan, report);
         if (plan is { Start: not SwitchStart.Join, State.Stage: not SwitchStage.Waiting })
@@ -69,11 +71,26 @@ internal sealed class ReplacedServer : IDisposable
         if (next.Stage == SwitchStage.Locked)
             next = Lock(next, cancellationToken);
         else
-            _guard.ExpectUnchanged(State, next.Stage);
+            _guard.Check(State, next);
         _lock.Store(next);
         if (next.Stage == SwitchStage.Locked)
             _report($"locked {DataDir} at zxid 0x{next.Zxid:x}; ZooKeeper no longer starts on it");
         return State = next;
+    }
+
+    /// <inheritdoc cref="LockGuard.Repeat"/>
+    public void CheckAgain() => _guard.Repeat(State);
+
+    /// <summary>Makes the last check before the first request. <see cref="LockMonitor"/> reports any later change.</summary>
+    /// <exception cref="OptionException">ZooKeeper has used the folder meanwhile.</exception>
+    public void BeginService()
+    {
+        CheckAgain();
+        if (!State.AwaitsService)
+            return;
+        State = State with { AwaitsService = false };
+        if (_lock.IsRecorded)
+            _lock.Store(State);
     }
 
     /// <summary>Imports into the silo's folder, which has at most an empty log.</summary>

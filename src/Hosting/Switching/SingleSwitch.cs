@@ -15,7 +15,7 @@ internal static class SingleSwitch
         if (server.State.Stage == SwitchStage.Waiting)
             server.Store(server.State with { Stage = SwitchStage.Locked }, cancellationToken);
         var origin = new SwitchOrigin(server.State.Zxid, server.State.Epoch, ExtraSessionMilliseconds: 0);
-        server.Store(server.State with { Stage = SwitchStage.Importing, Origin = origin }, cancellationToken);
+        server.Store(server.State with { Stage = SwitchStage.Importing, Origin = origin, AwaitsService = true }, cancellationToken);
         // An import appears at once. So one that an earlier run has left is complete.
         if (!hasData)
             await server.ImportAsync(cancellationToken);

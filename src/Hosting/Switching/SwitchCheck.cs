@@ -17,7 +17,7 @@ internal sealed record SwitchPlan(SwitchStart Start, SwitchState State)
     /// <summary>The last zxid that has loaded from a folder that is not locked yet; otherwise 0.</summary>
     public long Zxid { get; init; }
 
-    /// <summary>Why the silo has nothing to contribute, and passes no probe; null if it has, or if it has data of its own.</summary>
+    /// <summary>Why the silo can only join other silos; null if its folder counts, or if it has data of its own.</summary>
     public string? Problem { get; init; }
 }
 
@@ -59,6 +59,15 @@ internal sealed class SwitchCheck
         return options[KnownOptions.Ensemble] is null ? check.PlanSingle(cancellationToken) : check.PlanMember(cancellationToken);
     }
 
+    /// <summary>Explains an empty data folder beside a ZooKeeper folder from which silos have taken over; otherwise null.</summary>
+    public static string? FindLostData(ZooCfg file, SiloOptions options) =>
+        TryRead(new ZooKeeperLock(file.DataDir!, file.DataLogDir)) is { } state && new SwitchRules().IsUsed(state.Stage)
+            && ReadData(options.DataDir) == SiloData.None
+                ? $"silos have taken over from {file.DataDir}, but the data folder {options.DataDir} is empty. Mount that folder, "
+                    + "or start the other silos. If a majority of their folders is lost, run 'coordination ensemble recover' on a "
+                    + "remaining one, or restore a backup. Do not import ZooKeeper's folders: they lack all writes since the switch"
+                : null;
+
     /// <summary>Finds out what the silo's own folder contains.</summary>
     public static SiloData ReadData(string folder)
     {
@@ -73,6 +82,19 @@ internal sealed class SwitchCheck
             : SiloData.None;
     }
 
+    // What is left of ZooKeeper's files must not stop a service that no longer needs them.
+    private static SwitchState? TryRead(ZooKeeperLock folder)
+    {
+        try
+        {
+            return folder.Read();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     // A standalone ZooKeeper is its own majority.
     private SwitchPlan PlanSingle(CancellationToken cancellationToken)
     {
@@ -81,12 +103,13 @@ internal sealed class SwitchCheck
             ExpectWritable();
         var state = ReadState();
         if (hasData && state.Stage != SwitchStage.Importing)
-            return new SwitchPlan(SwitchStart.Join, state);
+            return Join(state);
         if (_rules.IsUsed(state.Stage))
         {
             throw new OptionException(
                 $"a silo has replaced ZooKeeper in {_dataDir}, but its data folder is empty. Mount that folder, or restore a "
-                + "backup. To accept the loss of all writes since the switch, run 'coordination migrate import'");
+                + "backup. To accept the loss of all writes since the switch, run 'coordination migrate import' with "
+                + "--discard-writes-since-switch");
         }
         if (state.Stage == SwitchStage.Waiting && !Counts(cancellationToken))
         {
@@ -102,7 +125,7 @@ internal sealed class SwitchCheck
         var servers = EnsembleOptionsReader.Read(_options).Servers;
         var data = ReadData(_options.DataDir);
         if (_rules.IgnoresOption(data))
-            return new SwitchPlan(SwitchStart.Join, new SwitchState(SwitchStage.Waiting, _voters));
+            return Join(TryRead(_lock) ?? new SwitchState(SwitchStage.Waiting, _voters));
         ExpectWritable();
         var state = ReadState();
         var start = _rules.ChooseStart(state.Stage, data, () => Counts(cancellationToken));
@@ -113,7 +136,7 @@ internal sealed class SwitchCheck
                 + $"aside, or see {SwitchMember.Manual}");
         }
         if (start == SwitchStart.Join)
-            return new SwitchPlan(start, state) { Problem = data == SiloData.None ? _survey?.Problem : null };
+            return Join(state) with { Problem = data == SiloData.None ? _survey?.Problem ?? FindLostData(_file, _options) : null };
         var participants = servers.Where(static each => each.Role == SiloRole.Participant).Select(static each => each.Id);
         if (string.Join(", ", participants.Order()) is var listed && listed != _voters)
         {
@@ -122,6 +145,12 @@ internal sealed class SwitchCheck
                 + "--ensemble, and change the servers after the switch");
         }
         return Prepare(start, state);
+    }
+
+    private SwitchPlan Join(SwitchState state)
+    {
+        new LockGuard(_dataDir, _lock).Repeat(state);
+        return new SwitchPlan(SwitchStart.Join, state);
     }
 
     private SwitchState ReadState() =>
@@ -189,7 +218,7 @@ internal sealed class SwitchCheck
         }
         if (_survey is { } survey)
             ExpectRoom((CopiesOfImport * survey.Bytes) + MinRoom);
-        new LockGuard(_dataDir, _lock).ExpectUnchanged(state, state.Stage);
+        new LockGuard(_dataDir, _lock).Check(state, state);
         return new SwitchPlan(start, state) { Zxid = _survey?.Zxid ?? 0 };
     }
 

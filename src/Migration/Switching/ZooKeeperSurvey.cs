@@ -74,9 +74,9 @@ internal sealed record ZooKeeperSurvey(long Zxid, long Bytes, string? Problem)
             && !_rules.CountsWithoutLogs(confirmed.AcceptsNoLogs || (confirmed.AcceptsData && server.Gaps.Count > 0)))
         {
             return $"{file.DataLogDir ?? folder.Path} contains no transaction log, so the writes after the last snapshot can be "
-                + "missing. Check that the dataLogDir is mounted. If the server was idle or its logs were deleted, restart "
-                + "ZooKeeper there, and open a session, as 'coordination migrate check' does (--replace-without-logs true accepts "
-                + "the folder as it is)";
+                + "missing. Check that the dataLogDir is mounted. An idle ZooKeeper writes a log for the next session, such as "
+                + "that of 'coordination migrate check'. If the logs were deleted, restart the servers of an ensemble in turn, but "
+                + "copy the znodes of a standalone one before you stop it (--replace-without-logs true accepts the loss)";
         }
         return FindMisplacedLog(file, folder);
     }

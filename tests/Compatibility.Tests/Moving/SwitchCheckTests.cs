@@ -1,10 +1,15 @@
+using System.Net;
+using System.Net.Sockets;
 using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Ensemble.Switching;
+using Coordination.Hosting;
+using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Switching;
 using Coordination.Migration;
 using Coordination.Migration.Switching;
+using Coordination.Storage;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -138,14 +143,58 @@ public sealed class SwitchCheckTests : IDisposable
         Assert.Null(CheckFile(Three).Problem);
     }
 
+    [Fact]
+    public async Task Start_holds_the_client_ports_without_accepting_a_client()
+    {
+        IPEndPoint[] ports = [new(IPAddress.Loopback, FreePort.Take()), new(IPAddress.Loopback, FreePort.Take())];
+        string file = WriteFile($"{Three}clientPortAddress=127.0.0.1\nclientPort={ports[0].Port}");
+        var sources = OptionSources.Read(["--zoo-cfg", file, "--client-port", $"{ports[1].Port}"], _variables, [], _folder.Path);
+        using (var mode = SiloMode.Select(new SiloSetup(SiloOptionsReader.Read(sources.Configuration)) { ZooCfg = sources.ZooCfg }))
+        {
+            await mode.ImportAsync(default);
+
+            Assert.DoesNotContain(ports, SwitchTests.CanListen);
+            using var client = new TcpClient();
+            await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(ports[1]));
+        }
+        Assert.All(ports, static port => Assert.True(SwitchTests.CanListen(port)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Later_transaction_of_the_same_epoch_stops_a_member_only_before_the_service(bool awaitsService)
+    {
+        var folder = new ZooKeeperLock(_files.Path, dataLogDir: null);
+        folder.Store(new SwitchState(SwitchStage.Used, "1, 2, 3")
+        {
+            Lock = folder.Lock("1, 2, 3", isSingle: false),
+            Zxid = _server.Zxid,
+            AwaitsService = awaitsService,
+        });
+        Directory.CreateDirectory(Path.Combine(_files.Path, "coordination"));
+        File.WriteAllText(Path.Combine(_files.Path, "coordination", MemberFile.Name), "");
+        Assert.Equal(SwitchStart.Join, CheckFile(Three).Start);
+
+        _server.Create("/b");
+        _files.WriteLog(_server.Transactions);
+
+        var failure = Record.Exception(() => CheckFile(Three));
+        Assert.Equal(awaitsService, failure is not null);
+        Assert.Equal(awaitsService, failure is OptionException && failure.Message.Contains("import ZooKeeper's folders by hand"));
+    }
+
     private void WriteId(int id) => File.WriteAllText(Path.Combine(_files.Path, "myid"), $"{id}\n");
 
-    private SwitchPlan CheckFile(string settings, params string[] arguments)
+    private string WriteFile(string settings)
     {
         string file = _folder.Combine("zoo.cfg");
         File.WriteAllText(file, $"dataDir={_files.Path}\nclientPort=2181\n{settings}\n".Replace('\\', '/'));
-        return Check(["--zoo-cfg", file, .. arguments]);
+        return file;
     }
+
+    private SwitchPlan CheckFile(string settings, params string[] arguments) =>
+        Check(["--zoo-cfg", WriteFile(settings), .. arguments]);
 
     private SwitchPlan Check(string[] arguments)
     {

@@ -10,9 +10,10 @@ namespace Coordination.Compatibility.Tests.Moving;
 
 /// <summary>Silos take the places of the servers of a real ZooKeeper ensemble.</summary>
 [Trait("Length", "long")]
-public sealed class SwitchTests
+public sealed partial class SwitchTests
 {
     private const string Waits = "the switch needs the folders of";
+    private const string Discard = "--discard-writes-since-switch";
     private const string Changed = "The folder of the replaced ZooKeeper server has changed";
 
     private static SiloOptions ZooKeeper => new() { Command = ApacheZooKeeper.Command, Arguments = ServerDump.SuperDigest };
@@ -95,7 +96,7 @@ public sealed class SwitchTests
         {
             server.LaunchZooKeeperAgain();
             Assert.NotEqual(0, await server.WaitForExitAsync(Wait.Timeout));
-            Assert.Contains("a Coordination silo has replaced this server", server.Output);
+            Assert.Contains($"{ServerFolder.LockLogName} has invalid magic number", server.Output);
             Assert.Contains("migrate export", (await Migrate.ExpectAsync(1, null, "unlock", server.DataDirectory)).Error);
         }
 
@@ -257,7 +258,7 @@ public sealed class SwitchTests
         server.LaunchSiloInPlace();
         Assert.Equal(1, await server.WaitForExitAsync(Wait.Timeout));
         Assert.Contains("run 'coordination migrate import'", server.Output);
-        await Migrate.ExpectAsync(0, null, "import", server.DataDirectory, "--data-dir", FolderOf(server));
+        await Migrate.ExpectAsync(0, null, "import", server.DataDirectory, "--data-dir", FolderOf(server), Discard);
         server.LaunchAgain();
         await ExpectZnodesAsync(server, "/lock");
     }

@@ -60,6 +60,69 @@ public sealed class ZooKeeperLockTests : IDisposable
     }
 
     [Fact]
+    public void Unlock_of_a_promised_folder_names_the_server_that_decides()
+    {
+        Lock(SwitchStage.Locked);
+        _lock.Store(_lock.Read()! with { Stage = SwitchStage.Promised, Promise = new SwitchPromise(2, Lock: 1) });
+        Assert.Contains("the folder of server 2", Assert.Throws<IOException>(() => _lock.Unlock()).Message);
+    }
+
+    [Fact]
+    public void Both_folders_are_locked_and_the_dataDir_suffices_to_unlock_them()
+    {
+        using var logs = new ServerFiles();
+        string log = Directory.GetFiles(_files.VersionFolder, "log.*").Single();
+        File.Move(log, Path.Combine(logs.VersionFolder, Path.GetFileName(log)));
+        string[] before = Migrate.Fingerprint(_files.Path, logs.Path);
+        var both = new ZooKeeperLock(_files.Path, logs.Path);
+        both.Store(new SwitchState(SwitchStage.Locked, Voters) { Lock = both.Lock(Voters, isSingle: false), Zxid = _server.Zxid });
+        string[] locks = [PathOf(ServerFolder.LockLogName), Path.Combine(logs.VersionFolder, ServerFolder.LockLogName)];
+        Array.ForEach(locks, static path => File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch));
+        string stamp = both.ReadStamp();
+
+        both.Renew();
+
+        Assert.All(locks, static path => Assert.True(File.GetLastWriteTimeUtc(path) > DateTime.UtcNow.AddHours(-1)));
+        Assert.Equal(stamp, both.ReadStamp());
+        Assert.True(_lock.Unlock());
+        Assert.Equal(before, Migrate.Fingerprint(_files.Path, logs.Path));
+    }
+
+    [Fact]
+    public void Lock_of_version_0_6_stays_valid()
+    {
+        File.WriteAllText(
+            PathOf("acceptedEpoch"),
+            "locked, because a Coordination silo has replaced this server. To go back, run 'coordination migrate unlock' if the "
+            + "switch is unfinished, and 'coordination migrate export' otherwise\n");
+        File.WriteAllText(
+            PathOf("coordination-switch"),
+            $$"""{"state":{"stage":1,"voters":"1, 2, 3","lock":7,"zxid":{{_server.Zxid}},"epoch":1},"acceptedEpoch":"2","""
+            + "\"isSingle\":false}");
+
+        Assert.Null(_lock.FindChange());
+        Assert.False(_lock.Read()!.AwaitsService);
+        Assert.True(_lock.Unlock());
+        Assert.Equal("2", File.ReadAllText(PathOf("acceptedEpoch")));
+    }
+
+    [Theory]
+    [InlineData((int)SwitchStage.Imported, "")]
+    [InlineData((int)SwitchStage.Used, "version-2")]
+    public async Task Import_of_a_used_folder_needs_its_own_confirmation(int stage, string subfolder)
+    {
+        Lock((SwitchStage)stage);
+        using var target = new TemporaryDirectory();
+        string[] import = ["import", Path.Combine(_files.Path, subfolder), "--data-dir", target.Combine("data")];
+
+        string error = (await Migrate.ExpectAsync(1, null, [.. import, "--accept-data"])).Error;
+
+        Assert.Matches("lacks all writes since that switch.*ensemble recover.*--discard-writes-since-switch", error);
+        Assert.False(Directory.Exists(target.Combine("data")));
+        await Migrate.ExpectAsync(0, null, [.. import, "--discard-writes-since-switch"]);
+    }
+
+    [Fact]
     public void Deleted_lock_and_later_transaction_are_found()
     {
         Lock(SwitchStage.Locked);

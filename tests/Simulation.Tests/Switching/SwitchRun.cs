@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
+using Coordination.Engine;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
@@ -9,8 +10,9 @@ using Coordination.Storage;
 namespace Coordination.Simulation.Tests.Switching;
 
 /// <summary>An operator replaces ZooKeeper's servers by silos, kills them between any two durable steps, starts ZooKeeper again,
-/// unlocks folders and loses volumes. The network delays, reorders and drops messages.</summary>
-internal sealed class SwitchRun : IPeers
+/// unlocks folders and loses volumes. A watchdog starts ZooKeeper between any check and the step that relies on it. The network
+/// delays, reorders and drops messages.</summary>
+internal sealed partial class SwitchRun : IPeers
 {
     private const int FaultySteps = 1500;
     private const int HealthySteps = 1500;
@@ -23,10 +25,12 @@ internal sealed class SwitchRun : IPeers
     private readonly ZooKeeperModel _zooKeeper;
     private readonly List<Message> _messages = [];
     private readonly HashSet<(int, int)> _cuts = [];
-    private readonly bool _losesData, _undoes;
+    private readonly bool _losesData, _undoes, _sharesVolumes, _importsSlowly;
     private SiloEnsemble? _serving;
     private SwitchState? _import;
     private bool _hasFaults = true, _mayBeStuck;
+    // Whether ZooKeeper has run beside a silo on other ports. The silos can then only notice its writes, not prevent them.
+    private bool _hasShared;
     private long _now, _lastMajority;
 
     private SwitchRun(int seed, SwitchRules rules)
@@ -37,8 +41,12 @@ internal sealed class SwitchRun : IPeers
         _servers = [.. ids.Select(id => new SwitchedServer(id) { RunsZooKeeper = true, Voters = ids })];
         _zooKeeper = new ZooKeeperModel(_servers, _random, Trace);
         (_losesData, _undoes) = (_random.Next(3) == 0, _random.Next(2) == 0);
+        (_sharesVolumes, _importsSlowly) = (_random.Next(4) == 0, _random.Next(2) == 0);
         if (ids.Length == 5 && _random.Next(4) == 0)
             _servers[0].Voters = ids[..3];
+        // The other silos cannot contradict a wrong list that its majority shares. Only the folders can.
+        else if (ids.Length == 5 && _random.Next(8) == 0)
+            Array.ForEach(_servers[..3], server => (server.Voters, server.StoredVoters) = (ids[..3], ids));
     }
 
     public List<string> Steps { get; } = [];
@@ -92,6 +100,9 @@ internal sealed class SwitchRun : IPeers
         for (; _now < FaultySteps + HealthySteps && !_servers.All(static server => server.Ensemble is not null); _now++)
             Step();
         Expect(_mayBeStuck || _servers.All(static server => server.Ensemble is not null), "progress: the switch does not finish");
+        Expect(
+            _serving is null || _losesData || _zooKeeper.Acknowledged.IsSubsetOf(_serving.Data) || _servers.Any(HasChanged),
+            "unreported: the silos lack a write of ZooKeeper, and no folder shows a change");
     }
 
     private void Step()
@@ -101,7 +112,9 @@ internal sealed class SwitchRun : IPeers
         if (_random.Next(_zooKeeper.HasMajority ? 60 : 8) == 0)
             _zooKeeper.Elect();
         if (_random.Next(8) == 0 && _zooKeeper.Write())
-            Expect(_serving is null, "two services: ZooKeeper acknowledges a write after the switch");
+            Expect(_serving is null || _hasShared, "two services: ZooKeeper acknowledges a write after the switch");
+        if (_hasFaults && _random.Next(4) == 0)
+            StartZooKeeperBesideSilo(_servers[_random.Next(_servers.Length)]);
         Advance(_servers[_random.Next(_servers.Length)]);
         for (int count = _random.Next(12); count > 0 && _messages.Count > 0; count--)
         {
@@ -117,77 +130,22 @@ internal sealed class SwitchRun : IPeers
         }
     }
 
-    private void Disturb(SwitchedServer server)
-    {
-        switch (_random.Next(12))
-        {
-            case < 3 when server.Silo is null:
-                Stop(server);
-                StartSilo(server);
-                break;
-            case 3 or 4:
-                Stop(server);
-                StartZooKeeper(server);
-                break;
-            case 5:
-                var link = (server.Id, _random.Next(1, _servers.Length + 1));
-                if (!_cuts.Remove(link))
-                    _cuts.Add(link);
-                break;
-            case 6 when _undoes && server.Record is not null && _rules.MayUnlock(server.Stage):
-                Stop(server);
-                Unlock(server);
-                StartZooKeeper(server);
-                break;
-            case 7 when _undoes && server.Stage == SwitchStage.Locked:
-                Stop(server);
-                Trace($"the lock of {server.Id} is deleted by hand");
-                server.IsLocked = false;
-                StartZooKeeper(server);
-                break;
-            case 8 or 9 when _losesData:
-                Stop(server);
-                Lose(server, losesZooKeeper: _random.Next(3) == 0);
-                break;
-        }
-    }
-
-    private void Stop(SwitchedServer server)
-    {
-        Trace($"{server.Id} stops");
-        server.Stop();
-        _zooKeeper.Stopped(server);
-    }
-
-    private void StartZooKeeper(SwitchedServer server)
-    {
-        server.RunsZooKeeper = server is { IsLocked: false, IsWiped: false };
-        Trace($"ZooKeeper {(server.RunsZooKeeper ? "starts" : "does not start")} on {server.Id}");
-    }
-
-    private void Unlock(SwitchedServer server)
-    {
-        Trace($"{server.Id} is unlocked");
-        _mayBeStuck |= server.Stage != SwitchStage.Waiting;
-        (server.Record, server.IsLocked) = (null, false);
-    }
-
-    private void Lose(SwitchedServer server, bool losesZooKeeper)
-    {
-        Trace($"{server.Id} loses {(losesZooKeeper ? "both folders" : "the silo's folder")}");
-        _mayBeStuck = true;
-        server.LoseSiloFolder();
-        if (losesZooKeeper)
-            (server.Log, server.Epoch, server.Record, server.IsLocked, server.IsWiped) = ([], 0, null, false, true);
-    }
-
     // Follows the advice of a silo that does not start.
     private void StartSilo(SwitchedServer server)
     {
         server.HasRunSilo = true;
-        if (_rules.ChecksLock(server.Stage) && !server.IsLocked)
+        if (!_rules.IsOwnFolder(server.StoredId, server.Id))
+        {
+            Lose(server, losesZooKeeper: true);
+            server.StoredId = server.Id;
+        }
+        if (server.Record is { } stored && (server.Data != SiloData.Member || stored.AwaitsService) && !Check(server, stored))
+        {
+            if (!_rules.MayUnlock(server.Stage))
+                return;
             Unlock(server);
-        var start = _rules.ChooseStart(server.Stage, server.Data, () => _rules.Counts(true, server.Epoch, server.Voters.Length));
+        }
+        var start = _rules.ChooseStart(server.Stage, server.Data, () => Counts(server));
         Trace($"a silo starts on {server.Id}: {start}");
         if (start == SwitchStart.Reject)
         {
@@ -195,7 +153,7 @@ internal sealed class SwitchRun : IPeers
             StartSilo(server);
             return;
         }
-        if (server is { Ensemble.Origin: { } origin, Record: { } record })
+        if (!_hasShared && server is { Ensemble.Origin: { } origin, Record: { } record })
         {
             Expect(
                 server.LastZxid <= origin.Zxid || _rules.SkipsCheckForLaterWrites(record, origin.Zxid),
@@ -213,14 +171,36 @@ internal sealed class SwitchRun : IPeers
             _rules.ExtraSessionTime(SyncLimit, StepsPerZooKeeperTick), this, _rules, state);
     }
 
-    // One durable effect at most.
+    private bool Counts(SwitchedServer server) => _rules.Counts(isIntact: true, server.Epoch, server.Voters.Length)
+        && (server.HasLogs || _rules.CountsWithoutLogs(isConfirmed: false))
+        && _rules.ListsAllVoters(server.Voters.Select(static id => (long)id), server.StoredVoters.Select(static id => (long)id));
+
+    private bool HasChanged(SwitchedServer server) => server.Record is { Stage: not SwitchStage.Waiting } record
+        && (!server.IsLocked || _rules.HasLaterTransaction(record, server.LastZxid));
+
+    // A silo exits if its check before a state fails.
+    private bool Check(SwitchedServer server, SwitchState next)
+    {
+        server.CheckedZxid = server.LastZxid;
+        if (_rules.MayJoin(next) && !((_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next)) && HasChanged(server)))
+            return true;
+        Trace($"the silo on {server.Id} finds that ZooKeeper has run");
+        server.StopSilo();
+        return false;
+    }
+
+    // One check or one durable effect at most.
     private void Advance(SwitchedServer server)
     {
         var before = (server.Record, server.IsLocked, server.Data);
-        if (server.Member is { } member)
+        if (server.Checked is { } next)
+            Store(server, next);
+        else if (server.Member is { } member)
             Decide(server, member);
         else if (server.Silo == SwitchStart.TakePart)
             Import(server);
+        else if (server is { Silo: not null, Record.AwaitsService: true } && (server.Ensemble is not null || _random.Next(2) == 0))
+            CheckUntilServed(server, server.Record);
         else if (server is { Silo: not null, Ensemble: null })
             BootstrapOrJoin(server);
         if (_hasFaults && before != (server.Record, server.IsLocked, server.Data) && _random.Next(6) == 0)
@@ -234,7 +214,12 @@ internal sealed class SwitchRun : IPeers
     {
         member.Tick();
         if (member.Decide() is not { } next)
+        {
+            // The silo also checks while it waits, but a quick switch can end between two of those checks.
+            if (_importsSlowly && member.State.AwaitsService && _random.Next(4) == 0)
+                Check(server, member.State);
             return;
+        }
         if (next.Stage == SwitchStage.Locked && !server.IsLocked)
         {
             Expect(
@@ -245,8 +230,29 @@ internal sealed class SwitchRun : IPeers
         }
         if (next.Stage == SwitchStage.Locked)
             next = next with { Lock = _random.NextInt64() | 1, Zxid = server.LastZxid, Epoch = server.Epoch };
+        if (Check(server, next))
+            server.Checked = next;
+    }
+
+    private void CheckUntilServed(SwitchedServer server, SwitchState record)
+    {
+        if (Check(server, record) && server.Ensemble is not null && ReferenceEquals(server.Ensemble, _serving))
+            server.Checked = record with { AwaitsService = false };
+    }
+
+    private void Store(SwitchedServer server, SwitchState next)
+    {
         Trace($"{server.Id} stores {next}");
-        member.State = server.Record = next;
+        Expect(
+            next.Stage is not (SwitchStage.Promised or SwitchStage.Importing) || server.CheckedZxid <= next.Zxid,
+            "stale report: a folder counts although the silo has seen a later transaction than it has reported");
+        if (next.Stage == SwitchStage.Imported && server.Stage == SwitchStage.Importing)
+        {
+            Expect(_import is null, "two imports: a second import is complete");
+            (_import, server.Silo) = (next, SwitchStart.Bootstrap);
+        }
+        (server.Record, server.Checked) = (next, null);
+        server.Member?.State = next;
         if (next.Stage >= SwitchStage.Importing)
             server.Member = null;
         if (next.Stage == SwitchStage.Used)
@@ -255,16 +261,17 @@ internal sealed class SwitchRun : IPeers
 
     private void Import(SwitchedServer server)
     {
+        if (_importsSlowly && _hasFaults && _random.Next(20) > 0)
+            return;
         if (server.Imported is null)
         {
             server.LoseSiloFolder();
             server.Imported = [.. server.Log];
             return;
         }
-        Trace($"{server.Id} has imported");
-        Expect(_import is null, "two imports: a second import is complete");
-        _import = server.Record = server.Record! with { Stage = SwitchStage.Imported };
-        server.Silo = SwitchStart.Bootstrap;
+        var next = server.Record! with { Stage = SwitchStage.Imported };
+        if (Check(server, next))
+            server.Checked = next;
     }
 
     private void BootstrapOrJoin(SwitchedServer server)
@@ -322,6 +329,7 @@ internal sealed class SwitchRun : IPeers
         var report = new FolderReport(kind, "", "", Guid.Empty, 0, server.Ensemble?.Servers[probe.From.Server].Folder)
         {
             Origin = server.Silo == SwitchStart.Bootstrap ? server.Record!.Origin : server.Ensemble?.Origin,
+            HasServed = server.Ensemble is not null && ReferenceEquals(server.Ensemble, _serving),
         };
         Send(new ProbeResponse(new Header(new MemberId(server.Id, server.Folder), probe.From, 0), probe.Number, report));
     }
@@ -332,11 +340,27 @@ internal sealed class SwitchRun : IPeers
         if (ReferenceEquals(_serving, ensemble))
             return;
         Expect(_serving is null, "two services: a second ensemble of silos accepts writes");
+        _serving = ensemble;
+        if (_hasShared)
+        {
+            Expect(
+                !ensemble.FindRunningVoters(_servers).Any(server => HasSeenLostWrite(server, ensemble)),
+                "ignored proof: a silo completes the first majority although it has seen a write that the silos lack");
+            return;
+        }
         Expect(_zooKeeper.Acknowledged.IsSubsetOf(ensemble.Data), "lost write: the silos lack a write of ZooKeeper");
         long lastPing = _zooKeeper.HasLeader ? _lastMajority + ((SyncLimit + 1) * StepsPerZooKeeperTick) : 0;
         Expect(
             _now + (ensemble.Origin?.ExtraSessionMilliseconds ?? 0) >= lastPing,
             "two holders: a session can expire while its client relies on ZooKeeper's leader");
-        _serving = ensemble;
+    }
+
+    // A late folder cannot tell an acknowledged write of a known epoch from a mere proposal.
+    private bool HasSeenLostWrite(SwitchedServer server, SiloEnsemble ensemble)
+    {
+        long zxid = server.CheckedZxid;
+        return server.Record is { } record && ensemble.Origin is { } origin
+            && _zooKeeper.Acknowledged.Contains(zxid) && !ensemble.Data.Contains(zxid)
+            && (zxid > record.Zxid || Zxid.EpochOf(zxid) > Math.Max(origin.Epoch, Zxid.EpochOf(origin.Zxid)));
     }
 }

@@ -24,14 +24,23 @@ public sealed class SwitchTests(ITestOutputHelper output)
     [Theory]
     [InlineData(nameof(SwitchRules.MayLock), "rollback")]
     [InlineData(nameof(SwitchRules.Counts), "lost write")]
+    [InlineData(nameof(SwitchRules.CountsWithoutLogs), "lost write")]
+    [InlineData(nameof(SwitchRules.IsOwnFolder), "lost write")]
+    [InlineData(nameof(SwitchRules.MayServeAlone), "minority")]
+    [InlineData(nameof(SwitchRules.ListsAllVoters), "rollback")]
+    [InlineData(nameof(SwitchRules.HoldsPorts), "two services")]
+    [InlineData(nameof(SwitchRules.HasLaterTransaction), "stale report")]
+    [InlineData(nameof(SwitchRules.ChecksUntilServed), "ignored proof")]
+    [InlineData(nameof(SwitchRules.MayJoin), "ignored proof")]
+    [InlineData(nameof(SwitchRules.MayImportByHand), "outdated")]
     [InlineData(nameof(SwitchRules.AgreesOnVoters), "rollback")]
     [InlineData(nameof(SwitchRules.CountsFor), "lost write")]
     [InlineData(nameof(SwitchRules.IsMoreRecent), "lost write")]
     [InlineData(nameof(SwitchRules.IsFree), "two imports")]
     [InlineData(nameof(SwitchRules.MayImport), "two imports")]
-    [InlineData(nameof(SwitchRules.ChecksLock), "lost write")]
-    [InlineData(nameof(SwitchRules.MayUnlock), "lost write")]
-    [InlineData(nameof(SwitchRules.IsUsed), "two imports")]
+    [InlineData(nameof(SwitchRules.ChecksLock), "stale report")]
+    [InlineData(nameof(SwitchRules.MayUnlock), "two imports")]
+    [InlineData(nameof(SwitchRules.IsUsed), "two services")]
     [InlineData(nameof(SwitchRules.IgnoresOption), "progress")]
     [InlineData(nameof(SwitchRules.ForbidsEmptyEnsemble), "lost write")]
     [InlineData(nameof(SwitchRules.ListAbsent), "minority")]
@@ -104,10 +113,36 @@ public sealed class SwitchTests(ITestOutputHelper output)
     {
         public override bool ForbidsEmptyEnsemble => rule != nameof(ForbidsEmptyEnsemble);
 
+        public override bool HoldsPorts => rule != nameof(HoldsPorts);
+
         public override bool MayLock(int silos, int voters) => rule == nameof(MayLock) || base.MayLock(silos, voters);
 
         public override bool Counts(bool isIntact, long currentEpoch, int voters) =>
             rule == nameof(Counts) || base.Counts(isIntact, currentEpoch, voters);
+
+        public override bool CountsWithoutLogs(bool isConfirmed) =>
+            rule == nameof(CountsWithoutLogs) || base.CountsWithoutLogs(isConfirmed);
+
+        public override bool IsOwnFolder(long? storedId, long? configuredId) =>
+            rule == nameof(IsOwnFolder) || base.IsOwnFolder(storedId, configuredId);
+
+        public override bool MayServeAlone(long? id, long? listedId, long confirmedId) =>
+            (rule == nameof(MayServeAlone) && confirmedId >= 0) || base.MayServeAlone(id, listedId, confirmedId);
+
+        public override bool ListsAllVoters(IEnumerable<long> configured, IEnumerable<long> stored) =>
+            rule == nameof(ListsAllVoters) || base.ListsAllVoters(configured, stored);
+
+        public override bool HasLaterTransaction(SwitchState folder, long lastZxid) => rule == nameof(HasLaterTransaction)
+            ? Zxid.EpochOf(lastZxid) > folder.Epoch
+            : base.HasLaterTransaction(folder, lastZxid);
+
+        public override bool ChecksUntilServed(SwitchState folder) =>
+            rule != nameof(ChecksUntilServed) && base.ChecksUntilServed(folder);
+
+        public override bool MayJoin(SwitchState folder) => rule == nameof(MayJoin) || base.MayJoin(folder);
+
+        public override bool MayImportByHand(SwitchStage stage) =>
+            (rule == nameof(MayImportByHand) && stage == SwitchStage.Used) || base.MayImportByHand(stage);
 
         public override bool AgreesOnVoters(string own, string other) => rule == nameof(AgreesOnVoters) || own == other;
 

@@ -2,10 +2,10 @@ using Coordination.Ensemble.Switching;
 
 namespace Coordination.Simulation.Tests.Switching;
 
-/// <summary>A machine with ZooKeeper's folder and the silo's folder, on which one of the two programs can run.</summary>
+/// <summary>A machine with ZooKeeper's folder and the silo's folder, on which the two programs can run.</summary>
 internal sealed class SwitchedServer(int id)
 {
-    public int Id => id;
+    public int Id { get; } = id;
 
     public bool RunsZooKeeper { get; set; }
 
@@ -18,6 +18,14 @@ internal sealed class SwitchedServer(int id)
 
     /// <summary>Whether ZooKeeper's folder was lost. The operator then does not start ZooKeeper there.</summary>
     public bool IsWiped { get; set; }
+
+    public bool HasLogs { get; set; } = true;
+
+    /// <summary>The id in ZooKeeper's folder.</summary>
+    public int StoredId { get; set; } = id;
+
+    /// <summary>The voters that ZooKeeper's folder shows; empty if its snapshot is too old for that.</summary>
+    public int[] StoredVoters { get; set; } = [];
 
     public bool IsLocked { get; set; }
 
@@ -37,6 +45,12 @@ internal sealed class SwitchedServer(int id)
     /// <summary>Null unless the silo takes part in the switch.</summary>
     public SwitchMember? Member { get; set; }
 
+    /// <summary>The state for which the silo has checked the folder, and that it stores next.</summary>
+    public SwitchState? Checked { get; set; }
+
+    /// <summary>The last zxid in ZooKeeper's folder when the silo last had a reason to check it.</summary>
+    public long CheckedZxid { get; set; }
+
     /// <summary>The id of the silo's folder.</summary>
     public long Folder { get; set; } = 1;
 
@@ -48,7 +62,13 @@ internal sealed class SwitchedServer(int id)
 
     public SiloData Data => Ensemble is not null ? SiloData.Member : Imported is not null ? SiloData.Imported : SiloData.None;
 
-    public void Stop() => (RunsZooKeeper, Silo, Member) = (false, null, null);
+    public void StopSilo() => (Silo, Member, Checked) = (null, null, null);
+
+    public void Stop()
+    {
+        RunsZooKeeper = false;
+        StopSilo();
+    }
 
     public void LoseSiloFolder() => (Folder, Imported, Ensemble) = (Folder + 2, null, null);
 }

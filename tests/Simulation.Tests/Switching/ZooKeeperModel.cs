@@ -41,8 +41,9 @@ internal sealed class ZooKeeperModel(IReadOnlyList<SwitchedServer> servers, Rand
         _leader = quorum.MaxBy(static server => (server.LastZxid, server.Id))!;
         _followers = quorum;
         _nextZxid = Zxid.FirstOf((int)_epoch) + 1;
+        // A running server overwrites the lock with the epoch that it accepts.
         foreach (var server in quorum)
-            (server.Log, server.Epoch) = ([.. _leader.Log], _epoch);
+            (server.Log, server.Epoch, server.IsLocked) = ([.. _leader.Log], _epoch, false);
         trace($"ZooKeeper elects {_leader.Id} with {string.Join(' ', quorum.Select(static server => server.Id))}");
     }
 
