@@ -143,10 +143,13 @@ public sealed class SwitchCheckTests : IDisposable
         Assert.Null(CheckFile(Three).Problem);
     }
 
-    [Fact]
-    public async Task Start_holds_the_client_ports_without_accepting_a_client()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Start_holds_the_client_ports_without_accepting_a_client(bool isOverridden)
     {
-        IPEndPoint[] ports = [new(IPAddress.Loopback, FreePort.Take()), new(IPAddress.Loopback, FreePort.Take())];
+        int port = FreePort.Take();
+        IPEndPoint[] ports = [new(IPAddress.Loopback, port), new(IPAddress.Loopback, isOverridden ? FreePort.Take() : port)];
         string file = WriteFile($"{Three}clientPortAddress=127.0.0.1\nclientPort={ports[0].Port}");
         var sources = OptionSources.Read(["--zoo-cfg", file, "--client-port", $"{ports[1].Port}"], _variables, [], _folder.Path);
         using (var mode = SiloMode.Select(new SiloSetup(SiloOptionsReader.Read(sources.Configuration)) { ZooCfg = sources.ZooCfg }))
@@ -157,7 +160,7 @@ public sealed class SwitchCheckTests : IDisposable
             using var client = new TcpClient();
             await Assert.ThrowsAsync<SocketException>(() => client.ConnectAsync(ports[1]));
         }
-        Assert.All(ports, static port => Assert.True(SwitchTests.CanListen(port)));
+        Assert.All(ports, static each => Assert.True(SwitchTests.CanListen(each)));
     }
 
     [Theory]
