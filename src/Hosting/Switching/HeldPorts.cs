@@ -23,7 +23,7 @@ internal sealed class HeldPorts : IDisposable
     /// <exception cref="OptionException">A client port of the silo is in use.</exception>
     public void Hold(ZooCfgOptions zooCfg, SiloOptions options)
     {
-        foreach (var endPoint in (IPEndPoint[])[options.ClientEndPoint, options.SecureClientEndPoint])
+        foreach (var endPoint in ((IPEndPoint[])[options.ClientEndPoint, options.SecureClientEndPoint]).Distinct())
         {
             if (TryHold(endPoint) is { } failure)
                 throw new OptionException($"cannot take the client port {endPoint}: {failure.Message}. Stop ZooKeeper first");
@@ -80,13 +80,14 @@ internal sealed class HeldPorts : IDisposable
 
     private SocketException? TryHold(IPEndPoint endPoint)
     {
-        using var scope = _lock.EnterScope();
+        // Linux can allow a second binding of a held port, and rejects only the listening then.
         if (endPoint.Port == 0 || _held.ContainsKey(endPoint))
             return null;
         try
         {
             var socket = ServerSocket.BoundTo(endPoint);
-            _held.Add(endPoint, socket);
+            lock (_lock)
+                _held.Add(endPoint, socket);
             // Binding needs ReuseAddress while ZooKeeper's last connections linger. But with it, ZooKeeper could listen beside this
             // socket. Without it, only a socket with ReusePort can, which ZooKeeper never sets.
             if (OperatingSystem.IsLinux())
