@@ -69,6 +69,7 @@ internal sealed class Leader
                 break;
             case ProbeResponse response:
                 _servers.Admit(response);
+                _servers.ResolveWildcard(response.Report);
                 break;
             case CommandRequest request when _executed.Count < MaxPendingCommands:
                 Execute(request);

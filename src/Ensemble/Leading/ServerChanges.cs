@@ -127,6 +127,19 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
             state.Write(state.Latest.With(server.Advertising(report.ClientAddress) with { Folder = response.From.Folder }));
     }
 
+    /// <summary>Replaces a stored host 0.0.0.0 by the address that this server or the reporting one has for that server.</summary>
+    public void ResolveWildcard(FolderReport report)
+    {
+        var latest = state.Latest;
+        if (raft.Log.LastChange != 0 || report.Ensemble != latest.Id)
+            return;
+        var named = raft.Options.Servers.Select(AddressBook.NameOf).Concat(report.Addresses ?? []);
+        var resolved = latest.Servers.Where(static server => server.IsWildcard)
+            .Select(server => WildcardHosts.Resolve(server, latest.Servers, named));
+        if (resolved.FirstOrDefault(static server => !server.IsWildcard) is { } next)
+            state.Write(latest.With(next));
+    }
+
     private static Outcome Taken(EnsembleServer server, EnsembleServer holder, bool isListed) => new(
         ErrorCode.BadArguments,
         $"server {holder.Id} already has the address {server.Address}. If it has moved, add its new address first"

@@ -55,7 +55,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     {
         if (raft.Leader != MemberId.None)
         {
-            (Obstacle, _isUnlisted) = (null, false);
+            (Obstacle, _isUnlisted) = (ExplainTransfer(), false);
             _rounds.Forget();
             _responses.Clear();
         }
@@ -134,11 +134,22 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     private EnsembleServer AsFounded(EnsembleServer server)
     {
         if (server.Id == raft.Id.Server)
-            return server.Advertising(raft.Options.ClientAddress) with { Folder = raft.Id.Folder, IsVoter = true };
+        {
+            var named = _responses.Values.SelectMany(static response => response.Report.Addresses ?? []);
+            var self = WildcardHosts.Resolve(server, raft.Options.Servers, named);
+            return self.Advertising(raft.Options.ClientAddress) with { Folder = raft.Id.Folder, IsVoter = true };
+        }
         return server.Role == SiloRole.Participant && _responses.TryGetValue(server.Id, out var response)
             ? server.Advertising(response.Report.ClientAddress) with { Folder = response.From.Folder, IsVoter = true }
             : server;
     }
+
+    // An observer of ZooKeeper opens all its connections itself, so its firewall can block the one for the checkpoint.
+    private string? ExplainTransfer() => State is null && repair.FormerFolders.Count == 0
+        && raft.Options.Servers.FirstOrDefault(server => server.Id == raft.Id.Server) is { Role: SiloRole.Observer } self
+            ? $"it needs the data of the leader, which connects to {self.Address} to send it. If that takes long, let the firewall "
+                + "admit the voters to that port"
+            : null;
 
     private string Explain()
     {

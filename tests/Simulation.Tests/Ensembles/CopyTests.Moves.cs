@@ -1,5 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
+using Coordination.Ensemble.Servers;
 using Coordination.Simulation.Tests.Ensembles.Simulating;
 using Coordination.Storage;
 using static Coordination.Simulation.Tests.Ensembles.Simulating.CopySteps;
@@ -54,6 +55,34 @@ public sealed partial class CopyTests
     private static void AddressesAreTranslated(RepairRun run) => RestartWithOwnHosts(run, static id => $"private{id}");
 
     private static void ServersHaveWildcards(RepairRun run) => RestartWithOwnHosts(run, static _ => "0.0.0.0");
+
+    private static void FounderHasWildcard(RepairRun run)
+    {
+        foreach (int id in (int[])[1, 2, 3])
+        {
+            var list = ServerList.Parse(At("host1", "host2", "host3").Replace($"host{id}", "0.0.0.0"));
+            run.World.Servers.Add(new SimulatedServer(list[id - 1], list, run.World, run.Network) { PublicHost = $"host{id}" });
+        }
+        run.StartAll();
+        run.Until(() => run.Servers[0].Member?.Log.LatestState is not null, "the ensemble is not founded");
+        Expect(HasRealHosts(run.Servers[0]), "list: the founder has stored 0.0.0.0");
+        run.AwaitWrites();
+    }
+
+    private static void StoredWildcardIsReplaced(RepairRun run)
+    {
+        ServersHaveWildcards(run);
+        foreach (int id in (int[])[1, 2, 3])
+        {
+            run.Add($"{id}=0.0.0.0:2888");
+            run.AwaitCatchUp();
+            run.Until(() => run.Servers.All(HasRealHosts), $"server {id} keeps the host 0.0.0.0");
+        }
+        run.AwaitWrites();
+    }
+
+    private static bool HasRealHosts(SimulatedServer server) =>
+        server.Member?.Log.LatestState?.Servers.All(static each => each.Host == $"host{each.Id}") == true;
 
     private static void RestartWithOwnHosts(RepairRun run, Func<int, string> hostOf)
     {

@@ -1,0 +1,32 @@
+namespace Coordination.Ensemble.Servers;
+
+/// <summary>Finds the address of a server that calls itself 0.0.0.0 in its own list. Clients and tools read the stored list, and
+/// would take that host for whichever server they have asked.</summary>
+internal static class WildcardHosts
+{
+    /// <summary>Gives such a server the first address that another server has for it, unless a listed one has that.</summary>
+    /// <param name="server">The server, which is returned if it has an address or none is known.</param>
+    /// <param name="listed">All servers.</param>
+    /// <param name="named">The addresses that other servers use, as in <see cref="Messages.FolderReport.Addresses"/>.</param>
+    public static EnsembleServer Resolve(EnsembleServer server, IReadOnlyList<EnsembleServer> listed, IEnumerable<string> named)
+    {
+        if (!server.IsWildcard)
+            return server;
+        var found = named.SelectMany(Parse).FirstOrDefault(each => each.Id == server.Id && !each.IsWildcard
+            && !listed.Any(other => ServerList.HaveSameAddress(other, each)));
+        return found is null ? server : server with { Host = found.Host, Port = found.Port };
+    }
+
+    private static IReadOnlyList<EnsembleServer> Parse(string address)
+    {
+        try
+        {
+            return ServerList.Parse(address);
+        }
+        catch (FormatException)
+        {
+            // A server of a later version may have another notation.
+            return [];
+        }
+    }
+}
