@@ -5,6 +5,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Tree;
 using Coordination.Inspection;
 using Coordination.Inspection.Scheduling;
+using Coordination.Migration;
 using Coordination.Tool.Output;
 using static System.FormattableString;
 
@@ -32,7 +33,7 @@ internal sealed class RepeatableWork
     /// <summary>Adds the next rows of a backup, or the next changes after it.</summary>
     public void Add(IEnumerable<ZnodeChange> znodes, IEnumerable<string> counters)
     {
-        _named.UnionWith(counters);
+        _named.UnionWith(counters.Where(static name => !ImportedCopy.IsMarker(name)));
         foreach (var znode in znodes)
         {
             string path = Encoding.UTF8.GetString(znode.Path.Span);
