@@ -67,6 +67,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
         ("watch the memory", Do(() => Get<SiloTasks>().Run(Get<MemoryMonitor>().RunAsync))),
         ("sample the figures", Do(() => Get<SiloTasks>().Run(Get<SamplingTask>().RunAsync))),
+        ("watch the data files", Do(() => _app!.Services.GetService<DeletedFileMonitor>()?.Start(Get<SiloTasks>()))),
         ("watch the certificates", Do(() => Get<SiloTasks>().Run(Get<CertificateChecks>().RunAsync))),
         ("watch the folder of a replaced ZooKeeper", Do(() => _app!.Services.GetService<LockMonitor>()?.Start(Get<SiloTasks>()))),
         ("log the tasks that hang", Do(() => Get<SiloTasks>().Run(Get<HangLog>().RunAsync))),

@@ -37,7 +37,7 @@ internal static class SiloServices
         builder.Services
             .AddSingleton(mode).AddSingleton(options).AddSingleton(provider => new SiloTasks(provider, fail))
             .AddServer(state.Store, state.Replica, state.Tracker, state.Permission).AddGateway()
-            .AddSettings(options, mode, state).AddDiagnosis(mode, options).AddHttpPages(state.Store);
+            .AddSettings(options, mode, state).AddDiagnosis(mode, options, state.Store).AddHttpPages(state.Store);
         bool hasSuperuser =
             options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;
         builder.Services.AddSingleton(mode.Drain).AddSingleton(new Administrators(state.Replica, hasSuperuser));

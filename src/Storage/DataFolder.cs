@@ -22,6 +22,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     private readonly SqliteLog _log;
     private readonly ValueFileOptions? _values;
     private readonly FolderSpace _space;
+    private readonly FileRenewal _renewal;
     // Null if the file is too damaged to be opened.
     private readonly SqliteCheckpoint? _checkpoint;
 
@@ -36,6 +37,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
         _space.DeleteTemporary();
         Margin = log.Margin = new DiskMargin(_space, TimeProvider.System);
         TicketKey = log.ReadTicketKey();
+        _renewal = new FileRenewal(path);
     }
 
     public string Path { get; }
@@ -62,8 +64,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     public ValueTask<StoreStatistics> MeasureAsync(CancellationToken cancellationToken)
     {
         long size = _space.MeasureFiles();
-        var checkpoint = new FileInfo(System.IO.Path.Combine(Path, CheckpointFile.Name));
-        return ValueTask.FromResult(new StoreStatistics(size, size, checkpoint.LastWriteTimeUtc));
+        return ValueTask.FromResult(new StoreStatistics(size, size, _renewal.ReadCheckpointTime()));
     }
 
     public DiskSpace? MeasureDisk() => Margin.Measure();
@@ -203,6 +204,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     private async ValueTask CloseFilesAsync()
     {
+        _renewal.Dispose();
         _space.Dispose();
         await (_checkpoint?.DisposeAsync() ?? ValueTask.CompletedTask);
         await _log.DisposeAsync();

@@ -4,12 +4,15 @@ using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Switching;
 using Coordination.Migration.Switching;
+using Coordination.Storage;
+using Coordination.Storage.Values;
 
 namespace Coordination.Hosting.Diagnosing;
 
 internal static class DiagnosisServices
 {
-    public static IServiceCollection AddDiagnosis(this IServiceCollection services, SiloMode mode, SiloOptions options)
+    public static IServiceCollection AddDiagnosis(
+        this IServiceCollection services, SiloMode mode, SiloOptions options, IDataStore store)
     {
         services.AddSingleton(new DiagnosisLimits(
             options[KnownOptions.SlowDiskThreshold], options[KnownOptions.SlowLinkThreshold],
@@ -25,6 +28,12 @@ internal static class DiagnosisServices
         services.AddChecks<JobMonitor>()
             .AddSingleton<IMetricSource>(static provider => provider.GetRequiredService<JobMonitor>());
         services.AddChecks<CounterMonitor>().AddSingleton<TreeMonitor>();
+        // Such a store is a folder.
+        if (store is IValueFileStore)
+        {
+            services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DeletedFileMonitor>(provider, store.Description))
+                .AddSingleton<IChecks>(static provider => provider.GetRequiredService<DeletedFileMonitor>());
+        }
         if (mode.Setup.ZooCfg?.File is { DataDir: { } folder } file
             && new ZooKeeperLock(folder, file.DataLogDir) is { IsRecorded: true } replaced)
         {

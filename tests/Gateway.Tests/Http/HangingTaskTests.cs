@@ -32,9 +32,12 @@ public sealed class HangingTaskTests : IDisposable
 
     private static readonly Dictionary<string, string[]> s_periodic = new()
     {
-        ["Standalone"] = [.. s_ofAllModes, DiskTask, "check for a full disk"],
+        ["Standalone"] = [.. s_ofAllModes, DiskTask, "check for a full disk", "search for deleted files"],
         ["Ensemble"] =
-            [.. s_ofAllModes, .. s_ofClusters, DiskTask, "measurement of the links", "report of damage", "search for damage"],
+        [
+            .. s_ofAllModes, .. s_ofClusters, DiskTask, "measurement of the links", "report of damage", "search for damage",
+            "search for deleted files",
+        ],
         ["Postgres"] =
             [.. s_ofAllModes, .. s_ofClusters, "check of the log grain", "database check", "search for paused database sessions"],
     };
