@@ -51,6 +51,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("open the store", async token => _store = await mode.OpenStoreAsync(token)),
         ("load the tree", async token => _state = await LoadedState.LoadAsync(_store!, mode, token)),
         ("open the ports", Do(() => _ports = ListenEndpoints.Open(mode.Options))),
+        ("report the ports", Do(() => mode.Setup.PortsOpened?.Invoke(_ports!.Options))),
         ("configure the services", Do(() => _builder = SiloServices.Configure(mode, _state!, _ports!, e => Fail(e)))),
         ("check the folder of a replaced ZooKeeper", Do(() => mode.Replaced?.CheckAgain())),
         // The lease runs from here on, but heartbeats are a background task. So the slow stages come before.

@@ -30,6 +30,9 @@ internal sealed record SiloSetup(SiloOptions Options)
     /// <summary>Called when the options and the data folder are usable, and the start begins to wait for other servers.</summary>
     public Action? Waiting { get; init; }
 
+    /// <summary>Called with the ports that the silo has opened, which differ from the defaults if those are in use.</summary>
+    public Action<SiloOptions>? PortsOpened { get; init; }
+
     /// <summary>Called with the services when the silo has started, and after each restart.</summary>
     public Action<IServiceProvider>? Started { get; init; }
 
@@ -43,10 +46,17 @@ internal sealed record SiloSetup(SiloOptions Options)
             report(warning);
         ListenEndpoints.ExpectFree(options);
         options = await EarlierData.FindAsync(options, sources, cancellationToken);
+        if (sources is { ZooCfg.File: var file, IsFollower: false })
+            await MissingDiskCheck.RunAsync(file, options, cancellationToken);
         if (!sources.BeginsWithZooKeeper)
             await new EmptyStartCheck(sources.Container, sources.ZooCfg?.File, options).RunAsync(report, cancellationToken);
-        ImageDefaults.PublishHttpPort(sources.Container, options, report);
-        return new SiloSetup(options) { ZooCfg = sources.ZooCfg, Report = report };
+        ImageDefaults.PublishHttpPort(sources.Container, options, isOpen: false, report);
+        return new SiloSetup(options)
+        {
+            ZooCfg = sources.ZooCfg,
+            Report = report,
+            PortsOpened = opened => ImageDefaults.PublishHttpPort(sources.Container, opened, isOpen: true, report),
+        };
     }
 
     public void AddLogging(ILoggingBuilder logging)

@@ -1,5 +1,6 @@
 using System.Collections;
 using Coordination.Hosting.Options.Images;
+using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 
 namespace Coordination.Hosting.Options;
@@ -53,6 +54,7 @@ internal sealed class OptionSources
                 $"ignoring {ignored} of the ZooKeeper image: such variables apply only with {KnownOptions.ReplaceZooKeeper} true. "
                 + $"See {ContainerConfiguration.Manual}");
         }
+        warnings.AddRange(replaced?.Findings.Select(TextOf) ?? []);
         if (file is not null)
         {
             ZooCfg = new ZooCfgOptions(file);
@@ -61,10 +63,11 @@ internal sealed class OptionSources
         }
         AddDefaults(values, ownFolder, [.. environment.Options, .. commandLine]);
         Configuration = configuration.AddInMemoryCollection(ZooCfg?.Values).AddInMemoryCollection(values.Current).Build();
+        ServerLinePort.Apply(Configuration, file);
         if (file is not null)
             Reconcile(file, values, warnings);
-        if (replaced?.FindUnapplied(Configuration, values.Current.ContainsKey).ToList() is [_, ..] lost)
-            throw new OptionException(string.Join(". ", lost.Select(static finding => $"{finding.Subject} {finding.Problem}")));
+        if (replaced is not null)
+            ExpectApplied(replaced, values, ReplacedFolder.HasSiloData(ownFolder!), warnings);
         Warnings = warnings;
         Origins = values.Origins;
         FirstRelease = values.FirstRelease;
@@ -92,7 +95,8 @@ internal sealed class OptionSources
     /// <summary>The project's folder if the silo was started by <c>dotnet run</c>; otherwise null.</summary>
     public string? ProjectFolder { get; }
 
-    private bool IsFollower { get; }
+    /// <summary>Whether the ZooKeeper servers of <see cref="ZooCfg"/> continue to run, possibly elsewhere.</summary>
+    public bool IsFollower { get; }
 
     /// <exception cref="OptionException">An option is unknown or has no value, a settings file is invalid, or a protective setting
     /// of a zoo.cfg would have no effect.</exception>
@@ -130,6 +134,21 @@ internal sealed class OptionSources
             file is not null || Container.ZooKeeperVariables.Any() || images.Any(static image => image.HasConfigFile);
         return (folder, hasSettings ? new ContainerConfiguration(Container, file) : null);
     }
+
+    private void ExpectApplied(ContainerConfiguration replaced, OptionValues values, bool hasData, List<string> warnings)
+    {
+        var lost = replaced.FindUnapplied(Configuration, values.Current.ContainsKey).ToList();
+        var unread = replaced.FindUnread(values.Current.ContainsKey).ToList();
+        unread.RemoveAll(finding => lost.Exists(other => other.Subject == finding.Subject));
+        if (hasData)
+            warnings.AddRange(unread.Select(static finding => $"warning: {TextOf(finding)}"));
+        else
+            lost.AddRange(unread);
+        if (lost.Count > 0)
+            throw new OptionException(string.Join(". ", lost.Select(TextOf)));
+    }
+
+    private static string TextOf(Finding finding) => $"{finding.Subject} {finding.Problem}";
 
     private void AddDefaults(OptionValues values, string? ownFolder, OptionSetting[] given)
     {

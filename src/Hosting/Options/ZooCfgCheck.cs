@@ -12,13 +12,18 @@ internal static class ZooCfgCheck
     /// <summary>Checks a zoo.cfg, and the files that it names.</summary>
     public static IEnumerable<Finding> Find(ZooCfg file) => file.Settings.Count == 0
         ? [new Finding(file.Path, "has no settings, so it is not the configuration of a ZooKeeper server")]
-        : [.. FindInFile(file, static _ => []), .. ContainerConfiguration.FindInScripts(file, file.Path, static _ => false)];
+        :
+        [
+            .. FindInFile(file, static _ => []),
+            .. ContainerConfiguration.FindInScripts(file, JvmFlags.ScriptsBeside(file.Path), static _ => false),
+        ];
 
     /// <summary>Checks a container's variables, and that its volumes are there.</summary>
     public static IEnumerable<Finding> Find(ContainerConfiguration container)
     {
         var file = container.File;
-        var findings = FindInFile(file, values => container.FindUnapplied(values, static _ => false));
+        var findings = FindInFile(file, values => container.FindUnapplied(values, static _ => false))
+            .Concat(container.Findings);
         return ServerFolder.HasData(file.DataDir!)
             ? findings
             : findings.Append(new Finding("dataDir", $"{file.DataDir} has no data of ZooKeeper. Mount its volume there"));

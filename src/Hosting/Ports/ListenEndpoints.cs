@@ -143,7 +143,9 @@ internal sealed class ListenEndpoints : IDisposable
     private void Open(int index)
     {
         var endpoint = _endpoints[index];
-        while (endpoint.IsMovable && (IsConfigured(endpoint.EndPoint.Port) || !TryListen(endpoint)))
+        while (endpoint.IsMovable
+            && (IsConfigured(endpoint.EndPoint.Port) || endpoint.EndPoint.Port == Options.MetricsEndPoint?.Port
+                || !TryListen(endpoint)))
         {
             if (endpoint.EndPoint.Port == IPEndPoint.MaxPort)
             {

@@ -21,6 +21,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
     [
         "dataLogDir", "dynamicConfigFile", "admin.enableServer", "ssl.keyStore.password", "ssl.keyStore.type",
         "ssl.trustStore.password", "ssl.trustStore.type", "ssl.protocol", "ssl.quorum.protocol", "quorumListenOnAllIPs",
+        "datadir.autocreate",
     ];
 
     /// <summary>Whether the SASL users are known without a JAAS file.</summary>
@@ -123,7 +124,7 @@ internal sealed class SettingsCheck(IReadOnlyDictionary<string, string> settings
         "portUnification" => IsTrue(value) ? "the port between silos never accepts both TLS and plain connections" : null,
         "leaderServes" => value == "no" ? "the leader of silos always serves clients" : null,
         "forceSync" => value == "no" ? "silos flush each write before they acknowledge it, so writes can be slower" : null,
-        "db.autocreate" or "datadir.autocreate" => IsTrue(value)
+        "db.autocreate" => IsTrue(value)
             ? null
             : "silos create a missing data folder. To keep empty servers from founding an ensemble, set --no-founding true",
         "admin.commandURL" => value == "/commands" ? null : "silos have the commands only at /commands",

@@ -43,6 +43,7 @@ public sealed class CheckTests
     [InlineData("observerMasterPort=2191", "do not open this port")]
     [InlineData("leaderServes=no", "always serves clients")]
     [InlineData("db.autocreate=false", "--no-founding")]
+    [InlineData("datadir.autocreate=false", null)]
     [InlineData("admin.commandURL=/zk", "only at /commands")]
     [InlineData("admin.snapshot.enabled=true", "coordination backup")]
     [InlineData("leaderServes=yes\nforceSync=yes\ndb.autocreate=true\nadmin.commandURL=/commands\nportUnification=false", null)]

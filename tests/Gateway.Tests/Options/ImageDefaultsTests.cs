@@ -32,7 +32,6 @@ public sealed class ImageDefaultsTests
     [InlineData("admin.serverPort=9090", "ALL:9090", "127.0.0.1:9090")]
     [InlineData("admin.serverAddress=127.0.0.2", "127.0.0.2:8080", "127.0.0.2:8080")]
     [InlineData("admin.enableServer=false\nadmin.forceHttps=true", "127.0.0.1:8080", "127.0.0.1:8080")]
-    [InlineData("admin.enableServer=false\nclientPort=8080", "127.0.0.1:8081", "127.0.0.1:8081")]
     public void Zoo_cfg_decides_the_ports_and_the_health_check_finds_them(string lines, string http, string checkedAddress)
     {
         using var container = new ZooKeeperContainer("COORDINATION_ZOO_CFG=~/zoo.cfg");
@@ -40,14 +39,14 @@ public sealed class ImageDefaultsTests
         var sources = container.Read();
         var options = SiloOptionsReader.Read(sources.Configuration);
         Assert.Equal(lines.StartsWith("clientPortAddress") ? IPAddress.Loopback : s_all, options.ClientEndPoint.Address);
-        Assert.Equal(http.Replace("ALL", $"{s_all}"), $"{options[KnownOptions.HttpAddress]}:{options.Values["http-port"]}");
+        Assert.Equal(http.Replace("ALL", $"{s_all}"), $"{options[KnownOptions.HttpAddress]}:{options.HttpPort}");
         if (lines.Contains("enableServer=false"))
             Assert.False(options.Console.IsEnabled);
 
-        ImageDefaults.PublishHttpPort(sources.Container, options, container.Reports.Add);
+        ImageDefaults.PublishHttpPort(sources.Container, options, isOpen: true, container.Reports.Add);
         Assert.Equal(checkedAddress, File.ReadAllText(container.Variables["SILO_HEALTH_FILE"]).Trim());
         container.Variables.Remove("COORDINATION_ZOO_CFG");
-        ImageDefaults.PublishHttpPort(sources.Container, container.ReadOptions(), container.Reports.Add);
+        ImageDefaults.PublishHttpPort(sources.Container, container.ReadOptions(), isOpen: false, container.Reports.Add);
         Assert.False(File.Exists(container.Variables["SILO_HEALTH_FILE"]));
     }
 

@@ -60,7 +60,7 @@ internal static class BitnamiImage
         settings.Map("maxClientCnxns", "ZOO_MAX_CLIENT_CNXNS", "60");
         settings.Map("maxSessionTimeout", "ZOO_MAX_SESSION_TIMEOUT", "40000");
         settings.Map("4lw.commands.whitelist", "ZOO_4LW_COMMANDS_WHITELIST", "srvr, mntr");
-        settings.Map("admin.serverPort", "ZOO_ADMIN_SERVER_PORT_NUMBER", "8080");
+        settings.Map("admin.serverPort", "ZOO_ADMIN_SERVER_PORT_NUMBER");
         settings.Map("peerType", "ZOO_PEER_TYPE");
         settings.Map("preAllocSize", "ZOO_PRE_ALLOC_SIZE");
         settings.Map("snapCount", "ZOO_SNAPCOUNT");

@@ -37,7 +37,8 @@ internal static partial class ConfluentImage
     {
         var settings = new ImageSettings("Confluent's image", container)
         {
-            Flags = JvmFlags.Read(container, "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_JMX_OPTS", "KAFKA_OPTS"),
+            Flags = JvmFlags.Read(
+                container, "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_JMX_OPTS", "KAFKA_OPTS", "EXTRA_ARGS"),
             OverwritesId = true,
         };
         settings.ServerId = settings.Read("ZOOKEEPER_SERVER_ID");

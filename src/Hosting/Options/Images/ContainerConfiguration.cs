@@ -20,7 +20,7 @@ internal sealed class ContainerConfiguration
         if (named is not null)
         {
             _configFile = named.Path;
-            var flags = JvmFlags.Read(container, "JAVA_OPTS", "KAFKA_OPTS", "SERVER_JVMFLAGS", "JVMFLAGS");
+            var flags = JvmFlags.Read(container, "JAVA_OPTS", "KAFKA_OPTS", "EXTRA_ARGS", "SERVER_JVMFLAGS", "JVMFLAGS");
             string? id = container.Images.Select(static image => image.ServerId).FirstOrDefault(static id => id is not null);
             File = WithFlags(named, flags) with { DefaultId = id };
         }
@@ -29,6 +29,7 @@ internal sealed class ContainerConfiguration
             var image = FindImage(container);
             _configFile = image.ConfigFile;
             File = WithFlags(image.HasConfigFile ? ZooCfgOptions.ReadFile(image.ConfigFile!) : Generate(image), image.Flags);
+            Findings = image.HasConfigFile ? [] : image.Findings;
             File = image.OverwritesId ? File with { ForcedId = image.ServerId } : File with { DefaultId = image.ServerId ?? "1" };
         }
         if (File.DataDir is null)
@@ -36,6 +37,9 @@ internal sealed class ContainerConfiguration
     }
 
     public ZooCfg File { get; }
+
+    /// <summary>What differs from the image, but does not stop a start.</summary>
+    public IReadOnlyList<Finding> Findings { get; } = [];
 
     /// <summary>Finds the variables for servers, logins and TLS that the silo would lose, and the flags in scripts.</summary>
     /// <param name="values">The options from all sources.</param>
@@ -45,12 +49,27 @@ internal sealed class ContainerConfiguration
         .. EssentialVariables.FindUnreplaced(_container, File, values).Select(found => new Finding(
             found.Variable,
             $"means {found.Meaning}, but has no effect with {File.Path}. Set {found.Option}, or remove the variable")),
-        .. FindInScripts(File, _configFile, isSet),
+        .. FindInScripts(File, JvmFlags.ScriptsBeside(_configFile), isSet),
     ];
 
-    /// <summary>Finds the flags in the scripts beside a zoo.cfg that have an option, and that nothing else sets.</summary>
-    public static IEnumerable<Finding> FindInScripts(ZooCfg file, string? path, Func<string, bool> isSet) =>
-        from flag in JvmFlags.FindInScripts(path).Distinct()
+    /// <summary>Finds the flags that ZooKeeper may have had from other places. They stop a switch, but no silo that has data: a
+    /// service may have run without them since its switch.</summary>
+    public IEnumerable<Finding> FindUnread(Func<string, bool> isSet) =>
+    [
+        .. FindInScripts(File, JvmFlags.ScriptsOfDebian(_configFile), isSet),
+        .. from flag in JvmFlags.FindProtective(_container)
+           where !File.Settings.ContainsKey(flag.Name) && !(OptionNames.Find(flag.Name) is { } option && isSet(option))
+           where flag.Name != JvmFlags.JaasFile || File.SaslUsers is null
+           group flag.Name by flag.Source! into flags
+           select new Finding(
+               flags.Key,
+               $"sets {string.Join(", ", flags.Distinct())}, but a silo does not read that variable. If ZooKeeper has these flags, "
+               + "move them to JAVA_TOOL_OPTIONS. Otherwise remove the variable"),
+    ];
+
+    /// <summary>Finds the flags in scripts that have an option, and that nothing else sets.</summary>
+    public static IEnumerable<Finding> FindInScripts(ZooCfg file, IEnumerable<string> scripts, Func<string, bool> isSet) =>
+        from flag in JvmFlags.FindInScripts(scripts).Distinct()
         let option = OptionNames.Find(flag.Name)
         where option is not null && file[flag.Name] is null && !isSet(option)
         select new Finding(

@@ -10,11 +10,14 @@ internal sealed class ImageDefaults(Container container, IReadOnlyList<OptionSet
     private const int HttpPort = 8080;
 
     /// <summary>Tells the image's health check the HTTP port of a zoo.cfg, which no variable has.</summary>
-    public static void PublishHttpPort(Container container, SiloOptions options, Action<string> report)
+    /// <remarks>A port that is not set can belong to another silo until this one has opened it. The check must not ask that one,
+    /// so it gets the port 0 meanwhile.</remarks>
+    public static void PublishHttpPort(Container container, SiloOptions options, bool isOpen, Action<string> report)
     {
         if (container["SILO_HEALTH_FILE"] is not { } path)
             return;
         bool isNeeded = options[KnownOptions.ZooCfg] is not null && options.HttpPort != 0;
+        bool isCertain = isOpen || KnownOptions.HttpPort.Text(options.Values) is not null;
         var address = options[KnownOptions.HttpAddress];
         var endPoint = new IPEndPoint(
             address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) ? IPAddress.Loopback : address, options.HttpPort);
@@ -24,11 +27,11 @@ internal sealed class ImageDefaults(Container container, IReadOnlyList<OptionSet
             if (File.Exists(path))
                 File.Delete(path);
             if (isNeeded)
-                File.WriteAllText(path, $"{endPoint}\n");
+                File.WriteAllText(path, $"{(isCertain ? endPoint : new IPEndPoint(endPoint.Address, 0))}\n");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            if (!endPoint.Equals(new IPEndPoint(IPAddress.Loopback, HttpPort)))
+            if (isOpen && !endPoint.Equals(new IPEndPoint(IPAddress.Loopback, HttpPort)))
                 report($"for the health check, set COORDINATION_HTTP_ADDRESS and COORDINATION_HTTP_PORT: {e.Message}");
         }
     }
@@ -65,9 +68,8 @@ internal sealed class ImageDefaults(Container container, IReadOnlyList<OptionSet
             zooCfg[KnownOptions.Console] ??= "false";
             zooCfg[KnownOptions.HttpTls] = "false";
         }
-        string?[] taken = [.. zooCfg.ClientPorts, zooCfg[KnownOptions.MetricsPort]];
-        zooCfg[KnownOptions.HttpPort] = Enumerable.Range(HttpPort, taken.Length + 1).Select(static port => $"{port}")
-            .First(port => !taken.Contains(port));
+        // ZooKeeper's servers also start if they share a network, and only one of them gets the default port.
+        zooCfg[KnownOptions.HttpPort] = null;
     }
 
     private static string VariableOf(Option option) => $"COORDINATION_{option.Name.ToUpperInvariant().Replace('-', '_')}";

@@ -1,3 +1,4 @@
+using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 
 namespace Coordination.Hosting.Options.Images;
@@ -32,6 +33,9 @@ internal sealed class ImageSettings(string image, Container container)
     public List<string> Variables { get; } = [];
 
     public List<string> Errors { get; } = [];
+
+    /// <summary>What differs from the image if <see cref="Lines"/> apply.</summary>
+    public List<Finding> Findings { get; } = [];
 
     public string? ServerId { get; set; }
 

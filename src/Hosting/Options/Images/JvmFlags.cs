@@ -8,6 +8,16 @@ internal static partial class JvmFlags
     public const string JaasFile = "java.security.auth.login.config";
 
     private const string Prefix = "zookeeper.";
+    // Only ZooKeeper's own command-line client gets these flags.
+    private const string ClientVariable = "CLIENT_JVMFLAGS";
+
+    // The beginnings of the settings for logins and TLS.
+    private static readonly string[] _protective =
+    [
+        JaasFile, "sessionRequireClientSASLAuth", "enforce.auth.", "allowSaslFailedClients", "authProvider.", "sasl.serverconfig",
+        "kerberos.", "superUser", "DigestAuthenticationProvider.", "X509AuthenticationProvider.", "ssl.", "client.portUnification",
+        "admin.forceHttps", "admin.needClientAuth",
+    ];
 
     // ZooKeeper reads these without its prefix, and so never from a zoo.cfg.
     private static readonly string[] _unprefixed =
@@ -48,14 +58,33 @@ internal static partial class JvmFlags
            select new ImageSetting(name, name == JaasFile ? word[flag.Length..].TrimStart('=') : word[flag.Length..], variable),
     ];
 
-    /// <summary>Finds the flags in the scripts beside a zoo.cfg. Their values are unknown, since the shell computes them.</summary>
+    /// <summary>Finds the flags for logins and TLS in all variables, of which an unknown script may have passed any to
+    /// ZooKeeper. It omits their values.</summary>
+    public static IEnumerable<ImageSetting> FindProtective(Container container) =>
+        from variable in container.Names
+        where variable != ClientVariable
+        from flag in Flag().Matches(container[variable] ?? "")
+        let name = NameOf(flag)
+        where name is not null && _protective.Any(start => name.StartsWith(start, StringComparison.Ordinal))
+        select new ImageSetting(name, "", variable);
+
+    /// <summary>The scripts beside a zoo.cfg, which need not exist.</summary>
+    public static IEnumerable<string> ScriptsBeside(string? zooCfg) =>
+        zooCfg is null ? [] : _scripts.Select(script => Path.Join(Path.GetDirectoryName(zooCfg), script));
+
+    /// <summary>The script that Debian's service runs last, if a zoo.cfg belongs to that package.</summary>
+    public static IEnumerable<string> ScriptsOfDebian(string? zooCfg) =>
+        zooCfg is not null && Path.GetFullPath(zooCfg).Replace('\\', '/').Split("/etc/zookeeper/") is [var root, _, ..]
+            ? [$"{root}/etc/default/zookeeper"]
+            : [];
+
+    /// <summary>Finds the flags in scripts. Their values are unknown, since the shell computes them.</summary>
     /// <exception cref="IOException">A script cannot be read.</exception>
-    public static IEnumerable<ImageSetting> FindInScripts(string? zooCfg) =>
-        from script in zooCfg is null ? [] : _scripts
-        let path = Path.Join(Path.GetDirectoryName(zooCfg), script)
+    public static IEnumerable<ImageSetting> FindInScripts(IEnumerable<string> scripts) =>
+        from path in scripts
         where File.Exists(path)
         from line in File.ReadLines(path)
-        where !line.TrimStart().StartsWith('#') && !line.Contains("CLIENT_JVMFLAGS=", StringComparison.Ordinal)
+        where !line.TrimStart().StartsWith('#') && !line.Contains($"{ClientVariable}=", StringComparison.Ordinal)
         from flag in Flag().Matches(line)
         let name = NameOf(flag)
         where name is not null

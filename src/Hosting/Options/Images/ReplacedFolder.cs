@@ -43,7 +43,7 @@ internal static class ReplacedFolder
     private static bool IsLocked(string dataDir) => new ZooKeeperLock(dataDir, dataLogDir: null).IsRecorded;
 
     // A repair can leave only the member's file. A start on a folder of another user fails, which is better than an empty tree.
-    private static bool HasSiloData(string folder) =>
+    public static bool HasSiloData(string folder) =>
         DataFolder.HasData(folder) || (Directory.Exists(folder) && HasAny(folder, MemberFile.Name));
 
     private static bool HasAny(string folder, params string[] names)
