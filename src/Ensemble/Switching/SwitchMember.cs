@@ -60,6 +60,7 @@ internal sealed class SwitchMember(
             var report = new FolderReport(FolderKind.Joining, State.Voters, clientAddress, Guid.Empty, 0, ListedFolder: null)
             {
                 Switch = State,
+                Addresses = [.. servers.Where(static server => !server.IsWildcard).Select(Copies.AddressBook.NameOf)],
             };
             peers.Send(new ProbeResponse(new Header(id, probe.From, 0), probe.Number, report));
         }
