@@ -45,11 +45,7 @@ internal sealed record SiloSetup(SiloOptions Options)
         foreach (string warning in sources.Warnings)
             report(warning);
         ListenEndpoints.ExpectFree(options);
-        options = await EarlierData.FindAsync(options, sources, cancellationToken);
-        if (sources is { ZooCfg.File: var file, IsFollower: false })
-            await MissingDiskCheck.RunAsync(file, options, cancellationToken);
-        if (!sources.BeginsWithZooKeeper)
-            await new EmptyStartCheck(sources.Container, sources.ZooCfg?.File, options).RunAsync(report, cancellationToken);
+        options = await FindDataAsync(options, sources, report, cancellationToken);
         ImageDefaults.PublishHttpPort(sources.Container, options, isOpen: false, report);
         return new SiloSetup(options)
         {
@@ -57,6 +53,19 @@ internal sealed record SiloSetup(SiloOptions Options)
             Report = report,
             PortsOpened = opened => ImageDefaults.PublishHttpPort(sources.Container, opened, isOpen: true, report),
         };
+    }
+
+    /// <summary>Checks that the silo would not begin empty by mistake. It writes nothing.</summary>
+    /// <returns>The options, with the folder that contains the data.</returns>
+    public static async Task<SiloOptions> FindDataAsync(
+        SiloOptions options, OptionSources sources, Action<string> report, CancellationToken cancellationToken)
+    {
+        options = await EarlierData.FindAsync(options, sources, cancellationToken);
+        if (sources is { ZooCfg.File: var file, IsFollower: false })
+            await MissingDiskCheck.RunAsync(file, options, cancellationToken);
+        if (!sources.BeginsWithZooKeeper)
+            await new EmptyStartCheck(sources.Container, sources.ZooCfg?.File, options).RunAsync(report, cancellationToken);
+        return options;
     }
 
     public void AddLogging(ILoggingBuilder logging)

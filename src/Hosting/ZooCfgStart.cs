@@ -45,14 +45,10 @@ internal sealed class ZooCfgStart(ZooCfgOptions zooCfg, SiloOptions options, Imp
     }
 
     /// <exception cref="OptionException">The silo would write into ZooKeeper's folder.</exception>
-    public void ExpectOwnFolder()
+    public static void ExpectOwnFolder(ZooCfg file, string? own)
     {
-        var file = zooCfg.File;
-        if (target.Folder is { } own && file.DataDir is { } source
-            && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
-        {
+        if (own is not null && file.DataDir is { } source && (IsSame(own, source) || IsSame(own, file.DataLogDir ?? source)))
             throw new OptionException($"{own} is ZooKeeper's folder in {file.Path}. Set --data-dir to another one");
-        }
     }
 
     /// <summary>Imports the data of a single server, if the silo has none. Otherwise checks that its data is current.</summary>

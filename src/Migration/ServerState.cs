@@ -57,6 +57,23 @@ internal sealed class ServerState : IDisposable
             new($"{folder.Path} has changed since the beginning of the import. Stop the ZooKeeper server first");
     }
 
+    /// <summary>Like <see cref="Load"/>, but the server may run. The state then lacks its latest transactions, so it is only good
+    /// for a check.</summary>
+    public static ServerState LoadRunning(ServerFolder folder, CancellationToken cancellationToken)
+    {
+        var state = LoadSnapshot(folder, cancellationToken);
+        try
+        {
+            state.ReplayGrowing(folder, cancellationToken);
+            return state;
+        }
+        catch
+        {
+            state.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Reads the snapshot that a leader sends.</summary>
     public static ServerState Receive(RecordInput input, long zxid, CancellationToken cancellationToken)
     {
@@ -144,6 +161,36 @@ internal sealed class ServerState : IDisposable
         _acls = snapshot.Acls;
         _log = new ReplayedLog(snapshot.Sessions);
         LastZxid = zxid;
+    }
+
+    private void ReplayGrowing(ServerFolder folder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            Replay(folder, cancellationToken);
+        }
+        catch (DamagedFileException e) when (e != _damagedSnapshot && e.InnerException is not MalformedRecordException)
+        {
+            // A transaction that is being written can look like damage. Real damage is still there at a second reading.
+            ExpectNextTransaction(folder, cancellationToken);
+        }
+        // They concern the snapshot and the transaction that the server is writing.
+        if (folder.HasChanged())
+            _warnings.Clear();
+    }
+
+    private void ExpectNextTransaction(ServerFolder folder, CancellationToken cancellationToken)
+    {
+        foreach (var file in folder.LogsAfter(LastZxid))
+        {
+            using var log = new TransactionLogReader(file);
+            while (log.TryRead(out var transaction))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                if (TransactionLogReader.ZxidOf(transaction) > LastZxid)
+                    return;
+            }
+        }
     }
 
     private void Replay(ServerFolder folder, CancellationToken cancellationToken)

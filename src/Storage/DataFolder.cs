@@ -83,6 +83,14 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     public static bool HasData(string path) =>
         File.Exists(System.IO.Path.Combine(path, LogFile.Name)) || File.Exists(System.IO.Path.Combine(path, CheckpointFile.Name));
 
+    /// <summary>Checks what <see cref="Open"/> checks first, and changes nothing.</summary>
+    /// <exception cref="DataFolderException">The folder belongs to another program, or has an unknown format.</exception>
+    public static void ExpectOurs(string path)
+    {
+        if (Directory.Exists(path))
+            new Files(System.IO.Path.GetFullPath(path)).CheckOurs();
+    }
+
     /// <summary>Opens a data folder, or creates it if it does not exist or is empty.</summary>
     /// <param name="path">The folder.</param>
     /// <param name="genesis">The state of a new checkpoint, which corresponds to an empty log.</param>

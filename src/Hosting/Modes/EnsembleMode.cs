@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using Coordination.Ensemble;
 using Coordination.Ensemble.Disk;
@@ -180,30 +179,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         return Task.CompletedTask;
     }
 
-    // A name can stand for an address that is translated, or that changes.
-    private Socket Listen(EnsembleOptions ensemble)
-    {
-        var self = ensemble.Self;
-        bool isAddressSet = KnownOptions.EnsembleAddress.Text(Options.Values) is not null;
-        var address = isAddressSet ? Options[KnownOptions.EnsembleAddress]
-            : IPAddress.TryParse(self.Host, out var literal) ? literal
-            : self.IsLoopback ? IPAddress.Loopback
-            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
-        Socket? socket = null;
-        try
-        {
-            socket = ServerSocket.BoundTo(new IPEndPoint(address, self.Port));
-            socket.Listen();
-            return socket;
-        }
-        catch (SocketException failure)
-        {
-            socket?.Dispose();
-            string option = isAddressSet ? "--ensemble-address" : "--ensemble";
-            string place = isAddressSet ? $"{new IPEndPoint(address, self.Port)}" : self.Address;
-            throw new OptionException($"{option}: server {self.Id} cannot listen on {place}: {failure.Message}");
-        }
-    }
+    private Socket Listen(EnsembleOptions ensemble) => QuorumPort.Listen(Options, ensemble.Self);
 
     private string? FindRepairReason(Exception failure)
     {

@@ -135,7 +135,7 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
         if (setup.ZooCfg is not { } zooCfg || ImportTarget is not { } target)
             return false;
         var start = new ZooCfgStart(zooCfg, Options, target, setup.Report);
-        start.ExpectOwnFolder();
+        ZooCfgStart.ExpectOwnFolder(zooCfg.File, target.Folder);
         if (Options[KnownOptions.ReplaceZooKeeper])
         {
             Replaced = ReplacedServer.Open(zooCfg, Options, HeldPorts, setup.Report, cancellationToken);

@@ -19,7 +19,7 @@ internal static class EnsembleOptionsReader
             throw new OptionException("--ensemble and --database cannot be used together");
         if (options[KnownOptions.FormatLevel] < LogFormat.EnsembleLevel)
             throw new OptionException($"--ensemble needs --format-level {LogFormat.EnsembleLevel} or higher");
-        var servers = Parse(KnownOptions.Ensemble.Text(values)!);
+        var servers = ReadServers(options);
         string text = KnownOptions.ServerId.Text(values)
             ?? throw new OptionException("--ensemble needs --server-id, the number of this server in the list");
         int id = int.TryParse(text, out int number) ? number : throw KnownOptions.ServerId.Invalid(text, "an id in --ensemble");
@@ -54,11 +54,12 @@ internal static class EnsembleOptionsReader
         };
     }
 
-    private static IReadOnlyList<EnsembleServer> Parse(string text)
+    /// <exception cref="OptionException">The list is invalid.</exception>
+    public static IReadOnlyList<EnsembleServer> ReadServers(SiloOptions options)
     {
         try
         {
-            return ServerList.Parse(text);
+            return ServerList.Parse(options[KnownOptions.Ensemble]!);
         }
         catch (FormatException failure)
         {

@@ -5,50 +5,58 @@ using Coordination.Migration.Files;
 
 namespace Coordination.Hosting.Options;
 
-/// <summary>Finds what a silo would report or reject if it started with the settings of a ZooKeeper server and no other
-/// options.</summary>
+/// <summary>Finds what a silo would report or reject if it started with the settings of a ZooKeeper server.</summary>
 internal static class ZooCfgCheck
 {
+    /// <summary>The beginning of the problems that stop a start.</summary>
+    public const string Fatal = "a silo does not start: ";
+
     /// <summary>Checks a zoo.cfg, and the files that it names.</summary>
     public static IEnumerable<Finding> Find(ZooCfg file) => file.Settings.Count == 0
         ? [new Finding(file.Path, "has no settings, so it is not the configuration of a ZooKeeper server")]
         :
         [
-            .. FindInFile(file, static _ => []),
+            .. FindInFile(file, given: [], static _ => []),
             .. ContainerConfiguration.FindInScripts(file, JvmFlags.ScriptsBeside(file.Path), static _ => false),
         ];
 
     /// <summary>Checks a container's variables, and that its volumes are there.</summary>
-    public static IEnumerable<Finding> Find(ContainerConfiguration container)
+    /// <param name="container">The settings.</param>
+    /// <param name="given">The options that override them.</param>
+    public static IEnumerable<Finding> Find(ContainerConfiguration container, Dictionary<string, string?> given)
     {
         var file = container.File;
-        var findings = FindInFile(file, values => container.FindUnapplied(values, static _ => false))
+        var findings = FindInFile(file, given, values => container.FindUnapplied(values, given.ContainsKey))
             .Concat(container.Findings);
-        return ServerFolder.HasData(file.DataDir!)
+        return MayHaveData(file.DataDir!)
             ? findings
             : findings.Append(new Finding("dataDir", $"{file.DataDir} has no data of ZooKeeper. Mount its volume there"));
     }
 
     /// <summary>Checks the settings that a running server reports. They are not its lines, and its files are elsewhere.</summary>
     public static IEnumerable<Finding> FindInReported(ZooCfg settings) =>
-        Find(new ZooCfgOptions(settings), reportsLines: false, static _ => [], static _ => { });
+        Find(new ZooCfgOptions(settings), given: [], reportsLines: false, static _ => [], static _ => { });
 
-    // Compose detaches an anonymous volume that the new image does not declare.
-    private static bool LacksLogs(ZooCfg file)
+    /// <summary>Whether a folder has ZooKeeper's data, or cannot be read.</summary>
+    public static bool MayHaveData(string folder)
     {
         try
         {
-            return file is { DataDir: { } snapshots, DataLogDir: { } logs }
-                && ServerFolder.HasData(snapshots) && !ServerFolder.HasData(logs);
+            return ServerFolder.HasData(folder);
         }
         catch (UnauthorizedAccessException)
         {
             // The settings can be checked by another user than ZooKeeper's.
-            return false;
+            return true;
         }
     }
 
-    private static IEnumerable<Finding> FindInFile(ZooCfg file, Func<IConfiguration, IEnumerable<Finding>> findErrors)
+    // Compose detaches an anonymous volume that the new image does not declare.
+    private static bool LacksLogs(ZooCfg file) =>
+        file is { DataDir: { } snapshots, DataLogDir: { } logs } && MayHaveData(snapshots) && !MayHaveData(logs);
+
+    private static IEnumerable<Finding> FindInFile(
+        ZooCfg file, Dictionary<string, string?> given, Func<IConfiguration, IEnumerable<Finding>> findErrors)
     {
         var zooCfg = new ZooCfgOptions(file);
         if (LacksLogs(file))
@@ -56,7 +64,7 @@ internal static class ZooCfgCheck
             zooCfg.Findings.Add(new Finding(
                 "dataLogDir", $"{file.DataLogDir} has no transaction logs, although there are snapshots. Mount its volume there"));
         }
-        return Find(zooCfg, reportsLines: true, findErrors, values =>
+        return Find(zooCfg, given, reportsLines: true, findErrors, values =>
         {
             var options = ZooCfgEnsemble.Apply(file, SiloOptionsReader.Read(values), zooCfg.Findings.Add);
             foreach (var tls in ((TlsOptions?[])[options.Tls, options.Console.Tls, options.SiloTls]).OfType<TlsOptions>())
@@ -67,10 +75,10 @@ internal static class ZooCfgCheck
     }
 
     private static IEnumerable<Finding> Find(
-        ZooCfgOptions zooCfg, bool reportsLines, Func<IConfiguration, IEnumerable<Finding>> findErrors,
-        Action<IConfiguration> validate)
+        ZooCfgOptions zooCfg, Dictionary<string, string?> given, bool reportsLines,
+        Func<IConfiguration, IEnumerable<Finding>> findErrors, Action<IConfiguration> validate)
     {
-        var values = new ConfigurationBuilder().AddInMemoryCollection(zooCfg.Values).Build();
+        var values = new ConfigurationBuilder().AddInMemoryCollection(zooCfg.Values).AddInMemoryCollection(given).Build();
         values[KnownOptions.ZooCfg.Name] = zooCfg.File.Path;
         values[ZooCfgOptions.OptionalMetricsPort] = "true";
         ZooCfgEnsemble.IgnorePeerType(values);
@@ -88,10 +96,13 @@ internal static class ZooCfgCheck
         {
             errors.Add(new Finding(zooCfg.File.Path, e.Message));
         }
+        // Otherwise the check of several servers also advises to set one of these.
+        bool joinsServers = given.ContainsKey(KnownOptions.EnsembleSecretFile.Name) || given.ContainsKey(KnownOptions.SiloTls.Name);
+        var unsupported = joinsServers ? zooCfg.Check.FindUnsupported() : zooCfg.Check.Find();
         return
         [
-            .. zooCfg.Check.Find().Concat(reportsLines ? zooCfg.Findings : []),
-            .. errors.Select(static error => error with { Problem = $"a silo does not start: {error.Problem}" }),
+            .. unsupported.Concat(reportsLines ? zooCfg.Findings : []),
+            .. errors.Select(static error => error with { Problem = Fatal + error.Problem }),
         ];
     }
 }

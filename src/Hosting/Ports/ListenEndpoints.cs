@@ -48,11 +48,18 @@ internal sealed class ListenEndpoints : IDisposable
 
     /// <summary>Checks that each configured port is free, before the silo opens its data.</summary>
     /// <exception cref="OptionException">The silo cannot listen on a configured port.</exception>
-    public static void ExpectFree(SiloOptions options)
+    public static void ExpectFree(SiloOptions options) => ExpectFree(options, held: []);
+
+    /// <summary>Like <see cref="ExpectFree(SiloOptions)"/>, while the server that the silo replaces can still have ports.</summary>
+    public static void ExpectFree(SiloOptions options, IReadOnlyCollection<int> held)
     {
         // The sockets are bound but do not listen: no client can connect before the silo can serve it.
         foreach (var endpoint in Of(options).Where(static endpoint => !endpoint.IsMovable))
-            Bind(endpoint).Dispose();
+        {
+            // Any free port shows whether the address is usable.
+            var unheld = held.Contains(endpoint.EndPoint.Port) ? new IPEndPoint(endpoint.EndPoint.Address, 0) : endpoint.EndPoint;
+            Bind(endpoint with { EndPoint = unheld }).Dispose();
+        }
     }
 
     /// <summary>Listens on all ports except those that are opened last. Only one process can listen on a port, so silos that

@@ -122,7 +122,7 @@ internal sealed class SwitchCheck
 
     private SwitchPlan PlanMember(CancellationToken cancellationToken)
     {
-        var servers = EnsembleOptionsReader.Read(_options).Servers;
+        var servers = EnsembleOptionsReader.ReadServers(_options);
         var data = ReadData(_options.DataDir);
         if (_rules.IgnoresOption(data))
             return Join(TryRead(_lock) ?? new SwitchState(SwitchStage.Waiting, _voters));

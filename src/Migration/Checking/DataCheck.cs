@@ -17,7 +17,7 @@ internal static class DataCheck
     /// <exception cref="IOException">The data cannot be read.</exception>
     public static IEnumerable<Finding> Find(ServerFolder folder, CancellationToken cancellationToken)
     {
-        using var server = ServerState.Load(folder, cancellationToken);
+        using var server = ServerState.LoadRunning(folder, cancellationToken);
         var acls = new AclCheck();
         string? hardQuota = null;
         (string Path, int Length) largest = ("", 0);

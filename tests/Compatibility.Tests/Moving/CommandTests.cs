@@ -45,7 +45,8 @@ public sealed partial class CommandTests : IDisposable
     {
         var run = await ToolRun.RunShellAsync("", $"""
             cd '{_folder.Path}'
-            export ZOO_DATA_DIR='{_files.Path}' ZOO_DATA_LOG_DIR="$PWD/logs" ZOO_CFG_EXTRA='ssl.keyStore.password=MARK maxCnxns=7'
+            export ZOO_DATA_DIR='{_files.Path}' ZOO_DATA_LOG_DIR="$PWD/logs" ZOO_SERVERS='server.1=localhost:1:2;{FreePort.Take()}'
+            export ZOO_CFG_EXTRA='ssl.keyStore.password=MARK maxCnxns=7'
             coordination migrate config | tee zoo.cfg
             coordination migrate config --output json | grep -c maxCnxns
             coordination migrate check; echo "container $?"

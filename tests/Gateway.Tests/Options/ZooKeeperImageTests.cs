@@ -154,11 +154,11 @@ public sealed class ZooKeeperImageTests
     public void Check_finds_a_missing_volume()
     {
         using var container = new ZooKeeperContainer("ZOO_MY_ID=1");
-        Assert.Equal("dataDir", Assert.Single(ZooCfgCheck.Find(container.ReadConfiguration())).Subject);
+        Assert.Equal("dataDir", Assert.Single(ZooCfgCheck.Find(container.ReadConfiguration(), given: [])).Subject);
         container.WriteSnapshot("~/data");
-        Assert.Equal("dataLogDir", Assert.Single(ZooCfgCheck.Find(container.ReadConfiguration())).Subject);
+        Assert.Equal("dataLogDir", Assert.Single(ZooCfgCheck.Find(container.ReadConfiguration(), given: [])).Subject);
         container.Write("~/datalog/version-2/log.1");
-        Assert.Empty(ZooCfgCheck.Find(container.ReadConfiguration()));
+        Assert.Empty(ZooCfgCheck.Find(container.ReadConfiguration(), given: []));
     }
 
     [Fact]

@@ -46,9 +46,9 @@ internal sealed class MigrateCheckCommand
         string? source = scope.Arguments.GetValue(_source);
         List<Finding> findings;
         if (source is null)
-            findings = CheckContainer(MigrateConfigCommand.ReadContainer());
+            findings = await RehearseAsync(scope, MigrateConfigCommand.ReadContainer(), zooCfg: null);
         else if (File.Exists(source))
-            findings = CheckFile(ZooCfg.Read(source));
+            findings = await CheckFileAsync(scope, ZooCfg.Read(source));
         else if (Directory.Exists(source))
             findings = CheckFolder(source, scope.Arguments.GetValue(_logFolder), scope.CancellationToken);
         else if (ServerArgument.Parse(source) is { } server && source.Contains(':', StringComparison.Ordinal))
@@ -59,16 +59,23 @@ internal sealed class MigrateCheckCommand
         return findings.Count == 0 ? ExitCode.Success : ExitCode.ConditionFailed;
     }
 
-    private static List<Finding> CheckContainer(ContainerConfiguration container)
+    private static Task<List<Finding>> RehearseAsync(CommandScope scope, ContainerConfiguration server, string? zooCfg)
     {
-        ShowFolders(container.File.DataDir, container.File.DataLogDir);
-        return [.. ZooCfgCheck.Find(container)];
+        ShowFolders(server.File.DataDir, server.File.DataLogDir);
+        return RehearsalRun.RunAsync(scope, server, zooCfg);
     }
 
-    private static List<Finding> CheckFile(ZooCfg file)
+    private static async Task<List<Finding>> CheckFileAsync(CommandScope scope, ZooCfg file)
     {
+        var container = new Container(Environment.GetEnvironmentVariables());
+        // Silos with a database import the data, and replace no server in place.
+        if (file.DataDir is not null && container["COORDINATION_DATABASE"] is null)
+            return await RehearseAsync(scope, new ContainerConfiguration(container, file), file.Path);
         ShowFolders(file.DataDir, file.DataLogDir);
-        return [.. ZooCfgCheck.Find(file)];
+        List<Finding> findings = [.. ZooCfgCheck.Find(file)];
+        if (file is { DataDir: null, Settings.Count: > 0 })
+            findings.Add(new Finding("dataDir", "is missing, so a silo can apply these settings, but cannot replace their server"));
+        return findings;
     }
 
     private static List<Finding> CheckFolder(string dataDir, string? dataLogDir, CancellationToken cancellationToken)

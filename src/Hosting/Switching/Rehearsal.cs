@@ -1,0 +1,194 @@
+using System.Collections;
+using Coordination.Ensemble.Servers;
+using Coordination.Ensemble.Switching;
+using Coordination.Hosting.Options;
+using Coordination.Hosting.Options.Images;
+using Coordination.Hosting.Ports;
+using Coordination.Migration;
+using Coordination.Migration.Checking;
+using Coordination.Migration.Files;
+using Coordination.Migration.Switching;
+using Coordination.Storage;
+using Coordination.Storage.Backups;
+
+namespace Coordination.Hosting.Switching;
+
+/// <summary>Which of its ports the ZooKeeper server can have while a rehearsal runs.</summary>
+internal enum ZooKeeperPorts
+{
+    None,
+
+    /// <summary>Only a leader listens on its quorum port.</summary>
+    AllButQuorum,
+    All,
+}
+
+/// <summary>Runs the checks with which a silo with <c>--replace-zookeeper</c> starts, and collects their errors. It writes nothing,
+/// and listens on no port, so ZooKeeper can serve meanwhile.</summary>
+internal sealed class Rehearsal
+{
+    private readonly ZooCfg _file;
+    private ZooCfgOptions? _zooCfg;
+
+    private Rehearsal(ZooCfg file, IEnumerable<Finding> findings)
+    {
+        _file = file;
+        Findings = [.. findings];
+    }
+
+    public List<Finding> Findings { get; }
+
+    /// <summary>The options of the silo; null if it rejects them, so that nothing else can be checked.</summary>
+    public SiloOptions? Options { get; private set; }
+
+    /// <summary>The servers of the silo's ensemble; empty if it is standalone.</summary>
+    public IReadOnlyList<EnsembleServer> Servers { get; private set; } = [];
+
+    /// <summary>The silo's own item of <see cref="Servers"/>; null if there is none.</summary>
+    public EnsembleServer? Self => int.TryParse(Options?[KnownOptions.ServerId], out int id)
+        ? Servers.FirstOrDefault(server => server.Id == id)
+        : null;
+
+    /// <summary>ZooKeeper's own settings. It needs <see cref="Options"/>.</summary>
+    public ZooCfgOptions ZooCfg => _zooCfg!;
+
+    /// <summary>Checks the settings.</summary>
+    /// <param name="server">ZooKeeper's settings.</param>
+    /// <param name="zooCfg">The file for <c>--zoo-cfg</c>; null if the variables decide.</param>
+    /// <param name="variables">The environment, which can have options of the silo.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    public static async Task<Rehearsal> BeginAsync(
+        ContainerConfiguration server, string? zooCfg, IDictionary variables, CancellationToken cancellationToken)
+    {
+        var given = new OptionValues();
+        given.Add("environment", new EnvironmentSettings(variables).Options, isOrdered: true);
+        var rehearsal = new Rehearsal(server.File, ZooCfgCheck.Find(server, given.Current));
+        string[] named = zooCfg is null ? [] : [$"{KnownOptions.ZooCfg}={zooCfg}"];
+        try
+        {
+            string[] folders = [AppContext.BaseDirectory, Environment.CurrentDirectory];
+            var sources = OptionSources.Read([$"{KnownOptions.ReplaceZooKeeper}=true", .. named], variables, folders);
+            await rehearsal.ReadOptionsAsync(sources, cancellationToken);
+        }
+        catch (Exception failure) when (IsRejection(failure))
+        {
+            rehearsal.Reject(server.File.Path, failure.Message);
+        }
+        return rehearsal;
+    }
+
+    /// <summary>Checks the secret, the ports and the folders. It needs <see cref="Options"/>.</summary>
+    public void Finish(ZooKeeperPorts held, CancellationToken cancellationToken)
+    {
+        var options = Options!;
+        if (Servers.Count > 0)
+            Try(_file.Path, () => EnsembleOptionsReader.Read(options));
+        Try("ports", () => ListenEndpoints.ExpectFree(options, held == ZooKeeperPorts.None ? [] : ListPortsOfZooKeeper()));
+        if (Self is { } self)
+            Try("ports", () => QuorumPort.ExpectFree(options, self, isHeld: held == ZooKeeperPorts.All));
+        if (Self is { Role: SiloRole.Observer } observer)
+        {
+            Findings.Add(new Finding(
+                $"server.{observer.Id}",
+                "unlike ZooKeeper's leader, that of the silos connects to an observer to send it the data. Let the firewall admit "
+                + $"the voters to {observer.Address}"));
+        }
+        CheckFolders(options, cancellationToken);
+    }
+
+    /// <summary>The port that ZooKeeper has by its own settings; 0 for none. It needs <see cref="Options"/>.</summary>
+    public int PortOfZooKeeper(NumberOption option) => ZooCfg[option] is not { } text
+        ? option.Read(new ConfigurationBuilder().Build())
+        : int.TryParse(text, out int port) ? port : 0;
+
+    private static bool IsRejection(Exception failure) => failure
+        is OptionException or IOException or UnauthorizedAccessException or InvalidDataException or DataFolderException
+        or LogCorruptException or LogUnavailableException;
+
+    private static void ExpectUsable(string folder)
+    {
+        // The start discards what an interrupted import has left.
+        if (!FolderRestore.IsInterrupted(folder))
+            DataFolder.ExpectOurs(folder);
+        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+            folder = parent;
+        FolderAccess.ExpectWritable(folder);
+    }
+
+    private async Task ReadOptionsAsync(OptionSources sources, CancellationToken cancellationToken)
+    {
+        var options = SiloOptionsReader.Read(sources.Configuration);
+        options = await SiloSetup.FindDataAsync(options, sources, static _ => { }, cancellationToken);
+        options = ZooCfgEnsemble.Apply(sources.ZooCfg!.File, options, static _ => { });
+        Servers = options[KnownOptions.Ensemble] is null ? [] : EnsembleOptionsReader.ReadServers(options);
+        _zooCfg = sources.ZooCfg;
+        Options = options;
+    }
+
+    private int[] ListPortsOfZooKeeper() =>
+        [.. new[] { KnownOptions.ClientPort, KnownOptions.SecureClientPort, KnownOptions.HttpPort, KnownOptions.MetricsPort }
+            .Select(PortOfZooKeeper)];
+
+    private void CheckFolders(SiloOptions options, CancellationToken cancellationToken)
+    {
+        int count = Findings.Count;
+        Try("folders", () =>
+        {
+            ZooCfgStart.ExpectOwnFolder(ZooCfg.File, options.DataDir);
+            var plan = SwitchCheck.Run(
+                ZooCfg.File, options, folder => ServerState.LoadRunning(folder, cancellationToken), cancellationToken);
+            if (plan.Problem is { } problem)
+                Findings.Add(new Finding("folders", $"a silo waits, and does not count for the majority: {problem}"));
+            else if (plan.Start == SwitchStart.Join)
+                FindEarlierCopy(options);
+            if (plan.Start == SwitchStart.TakePart)
+                ExpectUsable(options.DataDir);
+        });
+        // The findings about missing volumes say the same more briefly. But the start decides whether they matter.
+        static bool IsVolume(Finding finding) => finding.Subject is "dataDir" or "dataLogDir";
+        if (Findings.Count == count)
+            Findings.RemoveAll(IsVolume);
+        else if (Findings.Exists(IsVolume))
+            Findings.RemoveRange(count, Findings.Count - count);
+    }
+
+    // The start compares the two exactly, but must open the silo's data for that.
+    private void FindEarlierCopy(SiloOptions options)
+    {
+        if (options[KnownOptions.ZooCfgAcceptData] || !ServerFolder.HasData(_file.DataDir!)
+            || new ZooKeeperLock(_file.DataDir!, _file.DataLogDir).IsRecorded
+            || SwitchCheck.ReadData(options.DataDir) == SiloData.Member)
+        {
+            return;
+        }
+        Findings.Add(new Finding(
+            "folders",
+            $"{options.DataDir} has the data of a silo, as after a trial. A silo does not start if ZooKeeper has written since. "
+            + "Move that folder aside, unless you need it"));
+    }
+
+    private void Try(string subject, Action check)
+    {
+        try
+        {
+            check();
+        }
+        catch (Exception failure) when (IsRejection(failure))
+        {
+            Reject(subject, failure.Message);
+        }
+    }
+
+    // The check of the settings has the same errors separately, with the setting as their subject.
+    private void Reject(string subject, string error)
+    {
+        string[] known =
+        [
+            .. Findings.Select(static finding => finding.Problem)
+                .Where(static problem => problem.StartsWith(ZooCfgCheck.Fatal, StringComparison.Ordinal))
+                .Select(static problem => problem[ZooCfgCheck.Fatal.Length..]),
+        ];
+        if (!known.Any(problem => error.EndsWith(problem, StringComparison.Ordinal)))
+            Findings.Add(new Finding(subject, ZooCfgCheck.Fatal + error));
+    }
+}

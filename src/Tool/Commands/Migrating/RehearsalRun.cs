@@ -1,0 +1,83 @@
+using System.Net;
+using Coordination.Client;
+using Coordination.Hosting.Options;
+using Coordination.Hosting.Options.Images;
+using Coordination.Hosting.Switching;
+using Coordination.Inspection;
+using Coordination.Inspection.Servers;
+using Coordination.Migration.Checking;
+using Coordination.Tool.Connecting;
+using Coordination.Tool.Output;
+
+namespace Coordination.Tool.Commands.Migrating;
+
+/// <summary>Rehearses the start of a silo in ZooKeeper's place, and compares that silo with the running server.</summary>
+internal sealed class RehearsalRun(CommandScope scope, Rehearsal rehearsal)
+{
+    public static async Task<List<Finding>> RunAsync(CommandScope scope, ContainerConfiguration server, string? zooCfg)
+    {
+        var rehearsal = await Rehearsal.BeginAsync(server, zooCfg, Environment.GetEnvironmentVariables(), scope.CancellationToken);
+        if (rehearsal.Options is null)
+        {
+            NotCompared("the folders and the running ZooKeeper, because a silo rejects the settings. Correct them first");
+            return rehearsal.Findings;
+        }
+        // First, because its session can make the server begin the log that the folder needs.
+        var held = await new RehearsalRun(scope, rehearsal).CompareAsync();
+        rehearsal.Finish(held, scope.CancellationToken);
+        return rehearsal.Findings;
+    }
+
+    private static void NotCompared(string text) => Messages.Hint(Printable.Line($"Could not compare {text}."));
+
+    private async Task<ZooKeeperPorts> CompareAsync()
+    {
+        // The file can be a copy from another machine, and the server on this one can be any other.
+        if (!ConnectionOptions.AreServersGiven(scope.Arguments) && !ZooCfgCheck.MayHaveData(rehearsal.ZooCfg.File.DataDir!))
+        {
+            NotCompared("with the running ZooKeeper, because its data is not here");
+            return ZooKeeperPorts.All;
+        }
+        var queries = ConnectionOptions.Queries(scope.Arguments);
+        bool isSecureOnly = rehearsal.ZooCfg.ClientPorts is [null, not null];
+        if (isSecureOnly && !queries.UsesTls)
+        {
+            NotCompared("with the running ZooKeeper, because it accepts only TLS. Add --tls, and the certificates of a client");
+            return ZooKeeperPorts.All;
+        }
+        var answer = await AskAsync(queries);
+        var status = new ServerStatus(answer, new ServerAnswer(answer.Server, null));
+        if (status.IsSilo || status.Role is not { } mode)
+        {
+            string reason = status.IsSilo ? $"{answer.Server} is a silo already"
+                : answer.Text is not null ? $"{answer.Server} is another program"
+                : answer.IsReached ? answer.Problem
+                : $"{answer.Problem}. If it runs elsewhere, name it with --servers";
+            NotCompared($"with the running ZooKeeper, because {reason}");
+            return status.IsSilo || (answer.IsReached && answer.Text is null) ? ZooKeeperPorts.All : ZooKeeperPorts.None;
+        }
+        var comparison = new BehaviourComparison(await ObservedServer.ObserveAsync(scope, answer.Server, mode), rehearsal);
+        Messages.Hint($"Compared with ZooKeeper at {answer.Server}.");
+        comparison.Unknown.ForEach(NotCompared);
+        rehearsal.Findings.AddRange(comparison.Findings);
+        return mode == "leader" ? ZooKeeperPorts.All : ZooKeeperPorts.AllButQuorum;
+    }
+
+    // A container for the check has its own loopback address, but reaches the server by the name in its line.
+    private async Task<ServerAnswer> AskAsync(ServerQueries queries)
+    {
+        var token = scope.CancellationToken;
+        if (ConnectionOptions.AreServersGiven(scope.Arguments))
+            return await queries.AskAsync(ConnectionOptions.Servers(scope.Arguments)[0], "srvr", token);
+        bool isSecure = queries.UsesTls && rehearsal.PortOfZooKeeper(KnownOptions.SecureClientPort) != 0;
+        int port = rehearsal.PortOfZooKeeper(isSecure ? KnownOptions.SecureClientPort : KnownOptions.ClientPort);
+        string? listening = rehearsal.ZooCfg[isSecure ? KnownOptions.SecureClientAddress : KnownOptions.ClientAddress];
+        bool isSpecific = IPAddress.TryParse(listening, out var address)
+            && !address.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any);
+        string host = $"{(isSpecific ? address : IPAddress.Loopback)}";
+        var local = await queries.AskAsync(new ServerAddress(host, port), "srvr", token);
+        return local.IsReached || isSpecific || rehearsal.Self is not { IsWildcard: false, IsLoopback: false } self
+            ? local
+            : await queries.AskAsync(new ServerAddress(self.Host, port), "srvr", token);
+    }
+}

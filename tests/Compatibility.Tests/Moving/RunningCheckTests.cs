@@ -1,0 +1,105 @@
+using Coordination.Compatibility.Tests.Moving.Servers;
+using Coordination.Migration;
+using Coordination.Migration.Files;
+
+namespace Coordination.Compatibility.Tests.Moving;
+
+/// <summary><c>migrate check</c> beside a real ZooKeeper that serves.</summary>
+[Trait("Length", "long")]
+public sealed class RunningCheckTests : IDisposable
+{
+    private readonly TemporaryDirectory _folder = new();
+
+    private static SiloOptions ZooKeeper => new() { Command = ApacheZooKeeper.Command };
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Healthy_ensemble_has_no_finding_and_other_servers_are_found()
+    {
+        await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);
+        var leader = await ensemble.FindLeaderAsync();
+        foreach (var server in ensemble.Servers)
+        {
+            var healthy = await CheckAsync(server, static line => line);
+            Assert.Equal((0, ""), (healthy.ExitCode, healthy.Text));
+            Assert.Contains($"Compared with ZooKeeper at {server.HostAndPort}", healthy.Error);
+            Assert.DoesNotContain("Could not compare", healthy.Error);
+        }
+
+        var alone = await CheckAsync(leader, static line => line.StartsWith("server.") ? "" : line);
+        Assert.Contains("is in the mode leader, but the silo would serve alone", alone.Text);
+        int other = Array.FindIndex(ensemble.Servers, server => server != leader) + 1;
+        var renamed = await CheckAsync(leader, line => line.Replace($"server.{other}=", "server.7="));
+        Assert.Contains("has the voters 1, 2, 3, but the silo would have", renamed.Text);
+        var observing = await CheckAsync(
+            ensemble.Servers[other - 1], line => line.StartsWith($"server.{other}=") ? $"{line}:observer" : line);
+        Assert.Contains("is in the mode follower, but the silo would observe", observing.Text);
+    }
+
+    [Fact]
+    public async Task Settings_from_unknown_places_are_found_by_their_effects()
+    {
+        await using var server = SiloProcess.Launch(ZooKeeper with
+        {
+            Environment = new Dictionary<string, string>
+            {
+                ["JAVA_TOOL_OPTIONS"] = "-Dzookeeper.enforce.auth.enabled=true -Dzookeeper.enforce.auth.schemes=digest",
+            },
+        });
+        await server.WaitUntilReadyAsync();
+        int port = FreePort.Take();
+
+        var check = await CheckAsync(
+            server, line => line.StartsWith("4lw") ? "" : line.StartsWith("clientPort=") ? $"clientPort={port}" : line,
+            $"--servers {server.HostAndPort} --digest anna:secret");
+
+        Assert.Equal(4, check.ExitCode);
+        Assert.Contains("rejects a client without a login, but the silo would accept it", check.Text);
+        Assert.Contains("answers ruok, isro, conf, envi, mntr, stat, wchs, but the silo would not", check.Text);
+        Assert.Contains($"listens on {server.ClientEndPoint.Port}, but the silo would listen on {port}", check.Text);
+
+        const string Login = "enforce.auth.enabled=true\nenforce.auth.schemes=digest";
+        var corrected = await CheckAsync(server, static line => line.StartsWith("4lw") ? $"{line}\n{Login}" : line);
+        Assert.Equal((0, ""), (corrected.ExitCode, corrected.Text));
+    }
+
+    [Fact]
+    public async Task Folder_is_checked_while_the_server_writes_logs_and_snapshots()
+    {
+        await using var server = await SiloProcess.StartAsync(ZooKeeperEnsemble.Options);
+        await using var client = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint);
+        Assert.True((await client.CreateAsync("/busy", [])).IsOk);
+        using var ending = new CancellationTokenSource();
+        var writing = Task.Run(async () =>
+        {
+            while (!ending.IsCancellationRequested)
+                Assert.True((await client.SetDataAsync("/busy", new byte[5000])).IsOk);
+        });
+
+        int overlaps = 0;
+        await Wait.UntilAsync(() =>
+        {
+            var folder = ServerFolder.Open(server.DataDirectory, null);
+            using var state = ServerState.LoadRunning(folder, default);
+            Assert.Empty(state.Gaps);
+            overlaps += folder.HasChanged() ? 1 : 0;
+            return overlaps == 30;
+        });
+        Assert.Equal("", (await Migrate.ExpectAsync(0, null, "check", server.DataDirectory)).Text);
+        var check = await CheckAsync(server, static line => line);
+        Assert.Equal((0, ""), (check.ExitCode, check.Text));
+
+        await ending.CancelAsync();
+        await writing;
+    }
+
+    private Task<ToolRun> CheckAsync(SiloProcess server, Func<string, string> change, string arguments = "")
+    {
+        string[] lines = File.ReadAllLines(Path.Combine(server.DataDirectory, "zoo.cfg"));
+        File.WriteAllLines(_folder.Combine("zoo.cfg"), lines.Select(change));
+        File.WriteAllText(_folder.Combine("secret"), new string('s', 32));
+        return ToolRun.RunShellAsync(
+            "", $"cd '{_folder.Path}'\nCOORDINATION_ENSEMBLE_SECRET_FILE=secret coordination migrate check zoo.cfg {arguments}");
+    }
+}
