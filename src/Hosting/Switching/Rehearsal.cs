@@ -9,7 +9,6 @@ using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
-using Coordination.Storage.Backups;
 
 namespace Coordination.Hosting.Switching;
 
@@ -105,16 +104,6 @@ internal sealed class Rehearsal
         is OptionException or IOException or UnauthorizedAccessException or InvalidDataException or DataFolderException
         or LogCorruptException or LogUnavailableException;
 
-    private static void ExpectUsable(string folder)
-    {
-        // The start discards what an interrupted import has left.
-        if (!FolderRestore.IsInterrupted(folder))
-            DataFolder.ExpectOurs(folder);
-        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-            folder = parent;
-        FolderAccess.ExpectWritable(folder);
-    }
-
     private async Task ReadOptionsAsync(OptionSources sources, CancellationToken cancellationToken)
     {
         var options = SiloOptionsReader.Read(sources.Configuration);
@@ -141,8 +130,6 @@ internal sealed class Rehearsal
                 Findings.Add(new Finding("folders", $"a silo waits, and does not count for the majority: {problem}"));
             else if (plan.Start == SwitchStart.Join)
                 FindEarlierCopy(options);
-            if (plan.Start == SwitchStart.TakePart)
-                ExpectUsable(options.DataDir);
         });
         // The findings about missing volumes say the same more briefly. But the start decides whether they matter.
         static bool IsVolume(Finding finding) => finding.Subject is "dataDir" or "dataLogDir";

@@ -82,6 +82,17 @@ internal sealed class SwitchCheck
             : SiloData.None;
     }
 
+    private static void ExpectUsable(string folder)
+    {
+        // The start discards what an interrupted import has left.
+        if (!FolderRestore.IsInterrupted(folder))
+            DataFolder.ExpectOurs(folder);
+        FolderAccess.ExpectWritable(FindExisting(folder));
+    }
+
+    private static string FindExisting(string folder) =>
+        !Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent ? FindExisting(parent) : folder;
+
     // What is left of ZooKeeper's files must not stop a service that no longer needs them.
     private static SwitchState? TryRead(ZooKeeperLock folder)
     {
@@ -216,6 +227,8 @@ internal sealed class SwitchCheck
             throw new OptionException(
                 $"{_dataDir} was locked with the voters {state.Voters}, but {_file.Path} now lists {_voters}. Restore the list");
         }
+        if (start == SwitchStart.TakePart)
+            ExpectUsable(_options.DataDir);
         if (_survey is { } survey)
             ExpectRoom((CopiesOfImport * survey.Bytes) + MinRoom);
         new LockGuard(_dataDir, _lock).Check(state, state);
@@ -224,9 +237,7 @@ internal sealed class SwitchCheck
 
     private void ExpectRoom(long needed)
     {
-        string folder = _options.DataDir;
-        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-            folder = parent;
+        string folder = FindExisting(_options.DataDir);
         if (DiskSpace.Measure(folder, logFile: null) is { IsKnown: true, Available: var available } && available < needed)
         {
             throw new OptionException(
