@@ -11,8 +11,9 @@ internal sealed class CounterCalls(TimeProvider time)
     private const int MaxMoves = 5;
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
-    // Orleans has declared a silo dead by then, but would wait 30 seconds for the response of a call that was sent to it.
-    private static readonly TimeSpan s_firstHeadStart = TimeSpan.FromSeconds(5);
+    // Orleans waits 30 seconds for the response of a frozen silo, even after it has declared that silo dead. That declaration takes
+    // longer with a longer lease, so the attempts keep this interval until the limit.
+    private static readonly TimeSpan s_headStart = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(2);
 
@@ -28,19 +29,15 @@ internal sealed class CounterCalls(TimeProvider time)
         // Earlier attempts continue, so that a silo that is only slow can still respond.
         List<Task<NumberBlock>> running = [];
         Exception? last = null;
-        var headStart = s_firstHeadStart;
         var delay = s_firstDelay;
         for (int moves = 0; !either.IsCancellationRequested;)
         {
             running.Add(Hedging.Observe(attempt(either.Token)));
             Task any = Task.WhenAny(running);
-            await any.WaitAsync(headStart, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await any.WaitAsync(s_headStart, time, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var ended = running.Find(static one => one.IsCompletedSuccessfully) ?? running.Find(static one => one.IsCompleted);
             if (ended is null)
-            {
-                headStart *= 2;
                 continue;
-            }
             running.Remove(ended);
             try
             {
