@@ -80,12 +80,16 @@ internal static class SaslUsersFile
             if (!allowsSecondPassword)
                 throw new FormatException($"line {i + 1}: duplicate user {user}");
             var own = passwords[user];
+            // A script that adds the new password can run twice.
+            if (own.Contains(password))
+                continue;
             own.Add(password);
+            // The errors name no user, because a line with another separator has a part of its password in that place.
             if (own.Count > SaslUsers.MaxPasswords)
-                throw new FormatException($"line {i + 1}: the user {user} has more than two lines: remove the oldest password");
+                throw new FormatException($"line {i + 1}: this user has more than two passwords: remove the oldest one");
             // A script whose variable is not set would otherwise open the account to every client.
             if (own.Contains(""))
-                throw new FormatException($"line {i + 1}: one of the two passwords of the user {user} is empty");
+                throw new FormatException($"line {i + 1}: one of the two passwords of this user is empty");
         }
         return passwords.SelectMany(static user => user.Value.Select(password => (user.Key, password)));
     }

@@ -36,7 +36,7 @@ public sealed class AuthenticationOptionTests
     [InlineData("the file contains no users", "# nobody\n\n")]
     [InlineData("line 2: expected user:password", "anna:secret\nbert\n")]
     [InlineData("line 1: expected user:password", ":secret\n")]
-    [InlineData("line 4: the user anna has more than two lines", "anna:secret\n\nanna:other\nanna:third\n")]
+    [InlineData("line 4: this user has more than two passwords", "anna:secret\n\nanna:other\nanna:third\n")]
     [InlineData("the section Server is missing", "Client { a.DigestLoginModule required user_a=\"b\"; };")]
     [InlineData("line 1: the Krb5LoginModule needs the options keyTab and principal", "Server { a.Krb5LoginModule required; };")]
     [InlineData("unexpected end of the file", "Server { a.DigestLoginModule required user_anna=\"b\"")]
