@@ -129,9 +129,10 @@ internal sealed class PrimaryFinder(IReadOnlyList<ServerSources> servers, Cancel
     private static NpgsqlException NotFound(Task<string?>[] answers)
     {
         var failures = answers.Select(answer => answer.Exception?.InnerException).OfType<Exception>().ToList();
-        string reason = failures.Count == 0
-            ? "all servers are standbys"
-            : $"no server is a primary: {string.Join("; ", failures.Select(PostgresFailures.TextOf))}";
+        string causes = string.Join("; ", failures.Select(PostgresFailures.TextOf).Distinct());
+        string reason = failures.Count == 0 ? "all servers are standbys"
+            : failures.Count == answers.Length ? $"no server accepts a connection: {causes}"
+            : $"no server is a primary: {causes}";
         return new NpgsqlException(reason, failures.FirstOrDefault());
     }
 
