@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Tests the shipped files in the machines of machine.sh: run.sh FOLDER [STAGE]...
-# The stages are `images`, which fills the stand-ins for the later ones, `unit`, and those of scenario.py. `compile` runs only if it
-# is named: it builds both Dockerfiles with the real SDK. The folder keeps the machines and their images for the next run.
+# The stages are `images`, which fills the stand-ins for the later ones, `unit`, `package`, and those of scenario.py. `compile` runs
+# only if it is named: it builds both Dockerfiles with the real SDK. The folder keeps the machines and images for the next run.
 set -uo pipefail
 folder=$(realpath -m "${1:?usage: run.sh FOLDER [STAGE]...}")
 shift
-(($#)) || set -- images image scale ensemble upgrade upgrade-ensemble switch unit
+(($#)) || set -- images image scale ensemble upgrade upgrade-ensemble switch unit package
 cd "$(dirname "$0")/../.." || exit
 
 machine() { tests/Shipped/machine.sh "$1" "$folder" "${@:2}"; }
@@ -22,7 +22,7 @@ run_stage() {
   case $1 in
     images) tests/Shipped/images.sh "$folder" prebuilt aspnet postgres zookeeper ;;
     compile) tests/Shipped/images.sh "$folder" sdk && in_clone 'docker build . && docker build -f samples/Scheduler/Dockerfile .' ;;
-    unit) tests/Shipped/unit.py "$folder" ;;
+    unit | package) "tests/Shipped/$1.py" "$folder" ;;
     *) in_clone "tests/Shipped/scenario.py ${1@Q}" ;;
   esac
 }

@@ -57,8 +57,8 @@ def log(text: str) -> None:
 
 
 def block_of(page: str, text: str) -> str:
-    """Returns the first block of commands in a page of docs/operate that contains a text."""
-    blocks: list[str] = re.findall(r"(?ms)^```sh\n(.*?)^```", (ROOT / "docs/operate" / page).read_text())
+    """Returns the first block of commands in a page of the manual that contains a text."""
+    blocks: list[str] = re.findall(r"(?ms)^```sh\n(.*?)^```", (ROOT / "docs" / page).read_text())
     found = [block for block in blocks if text in block]
     expect(bool(found), f"{page} has no command with '{text}'")
     return found[0]

@@ -1,12 +1,8 @@
 #!/usr/bin/env python3
 """Follows the manual's steps for systemd on three running machines of machine.sh. The argument is their folder."""
-import re
-import shlex
-import sys
-
+from machines import MACHINES, hand_out_release, machine, on
 from steps import attempt, block_of, expect_equal, run, succeeds, wait_until
 
-MACHINES = (1, 2, 3)
 DISK = "/var/lib/private/coordination"
 
 # The disk is a bind mount, which waits while the file /srv/late exists.
@@ -20,24 +16,15 @@ UNINSTALL = f"""set +e; systemctl disable --now coordination; umount {DISK}; : >
 rm -rf /{{opt,etc,usr/local/bin,var/lib,var/lib/private,etc/systemd/system}}/coordination* /srv/{{disk,late}} test.backup"""
 
 
-def machine(action: str, number: int) -> str:
-    return f"tests/Shipped/machine.sh {action} {shlex.quote(sys.argv[1])} {number}"
-
-
-def on(number: int, script: str) -> str:
-    return f"{machine('run', number)} {shlex.quote('set -e; cd; ' + script)}"
-
-
 def manual(text: str) -> str:
-    return block_of("deployment.md", text)
+    return block_of("operate/deployment.md", text)
 
 
 def install() -> None:
-    archive = re.findall(r"\S+\.tar\.gz", manual("/opt/coordination"))[0]
-    run(on(1, f"cd /shared; cp clone/deploy/systemd/* tool; tar -c tool | gzip -1 >{archive}; openssl rand -hex 32 >secret"))
+    hand_out_release()
     run(on(2, ADD_DISK))
     for number in MACHINES:
-        run(on(number, f"cp /shared/secret /shared/{archive} .\n{manual('/opt/coordination')}"))
+        run(on(number, manual("/opt/coordination")))
         run(on(number, manual("SERVER_ID=1").replace("SERVER_ID=1", f"SERVER_ID={number}")))
         run(on(number, manual("LoadCredential=secret")))
         run(on(number, manual("enable --now")))
