@@ -89,9 +89,15 @@ internal sealed class RecordedService : IAsyncDisposable
     public async Task<long> WriteAsync(WriteOperation operation)
     {
         Time.Advance(TimeSpan.FromSeconds(1));
+        // The recorder reads the clock when the replica announces the row, which is after the reply and after the tail has moved.
+        // This handler runs after the recorder's, so the test cannot advance the clock before that.
+        long announced = Replica.Tail.LastZxid;
+        void Note(LogRow row) => Volatile.Write(ref announced, row.AsTail().LastZxid);
+        Replica.RowApplied += Note;
         var reply = await _writer.WriteAsync(operation);
         Assert.Equal(ErrorCode.Ok, reply.Error);
-        await Wait.UntilAsync(() => Replica.Tail.LastZxid >= reply.Zxid);
+        await Wait.UntilAsync(() => Volatile.Read(ref announced) >= reply.Zxid);
+        Replica.RowApplied -= Note;
         return reply.Zxid;
     }
 
