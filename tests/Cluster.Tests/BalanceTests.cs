@@ -57,9 +57,11 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Drain_keeps_all_guarantees_and_needs_force_while_a_server_is_missing()
     {
         await using var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.LongTimeouts);
+        string leader = cluster.Silos[await cluster.FindLeaderAsync()].HostAndPort;
+        // Until its next reading of the table of silos, the leader counts the last one as missing.
+        await Wait.UntilAsync(async () => (await ToolRun.RunAsync(leader, "rebalance")).ExitCode == 0);
         await using var load = await WriteLoad.StartAsync(
             cluster, new LoadOptions { ClientsPerSilo = 4, SessionTimeout = TimeSpan.FromSeconds(30) });
-        string leader = cluster.Silos[await cluster.FindLeaderAsync()].HostAndPort;
 
         // A name of two silos does not say which one to drain.
         int port = FreePort.Take();
