@@ -47,7 +47,10 @@ public sealed class PowerCutTests(ITestOutputHelper output)
     {
         var calls = await s_member.Value;
         await ExpectLossWithoutEachAsync(
-            calls, index => IsCommitOf(calls, index, StepKind.Append, StepKind.Vote, StepKind.Truncation), "the folder has");
+            calls, index => IsCommitOf(calls, index, StepKind.Append, StepKind.Vote), "the folder has");
+        // A truncation shortens the value file after its commit. A cut that keeps only that leaves a row without its value.
+        await ExpectLossWithoutEachAsync(
+            calls, index => IsCommitOf(calls, index, StepKind.Truncation), "the folder has", "is truncated to");
     }
 
     [Fact]
@@ -76,20 +79,20 @@ public sealed class PowerCutTests(ITestOutputHelper output)
         static bool FlushesWal(DiskCall call) => call is { Kind: CallKind.Flush, Path: "log.db-wal" };
     }
 
-    private static async Task ExpectLossWithoutEachAsync(List<DiskCall> calls, Func<int, bool> isChosen, string cause)
+    private static async Task ExpectLossWithoutEachAsync(List<DiskCall> calls, Func<int, bool> isChosen, params string[] causes)
     {
         int[] flushes = [.. Enumerable.Range(0, calls.Count).Where(i => calls[i].Kind == CallKind.Flush).Where(isChosen)];
         Assert.NotEmpty(flushes);
         foreach (int flush in flushes)
-            await ExpectLossAsync([.. calls[..flush], .. calls[(flush + 1)..]], flush, cause);
+            await ExpectLossAsync([.. calls[..flush], .. calls[(flush + 1)..]], flush, causes);
     }
 
-    private static async Task ExpectLossAsync(List<DiskCall> calls, int changed, string cause)
+    private static async Task ExpectLossAsync(List<DiskCall> calls, int changed, params string[] causes)
     {
         using var cutter = new PowerCutter(isMember: true, hasValueFiles: true, ClusterSettings.Seed);
         string loss = await cutter.FindLossAsync(calls, changed)
             ?? $"no loss with COORDINATION_CLUSTER_SEED={ClusterSettings.Seed}";
-        Assert.True(loss.Contains(cause, StringComparison.Ordinal), $"expected '{cause}' after changing call {changed}: {loss}");
+        Assert.True(causes.Any(loss.Contains), $"expected '{string.Join("' or '", causes)}' after changing call {changed}: {loss}");
     }
 
     // A write with a function that flushes.c does not replace would never be cut, so the trace must explain the whole folder.
