@@ -48,6 +48,9 @@ internal sealed class Rehearsal
         ? Servers.FirstOrDefault(server => server.Id == id)
         : null;
 
+    /// <summary>A zxid that the running ZooKeeper has logged before <see cref="Finish"/> reads its folder; 0 if unknown.</summary>
+    public long ServedZxid { get; set; }
+
     /// <summary>ZooKeeper's own settings. It needs <see cref="Options"/>.</summary>
     public ZooCfgOptions ZooCfg => _zooCfg!;
 
@@ -130,6 +133,8 @@ internal sealed class Rehearsal
                 Findings.Add(new Finding("folders", $"a silo waits, and does not count for the majority: {problem}"));
             else if (plan.Start == SwitchStart.Join)
                 FindEarlierCopy(options);
+            else if (plan.State.Stage == SwitchStage.Waiting)
+                FindDeletedLog(plan.Zxid);
         });
         // The findings about missing volumes say the same more briefly. But the start decides whether they matter.
         static bool IsVolume(Finding finding) => finding.Subject is "dataDir" or "dataLogDir";
@@ -137,6 +142,19 @@ internal sealed class Rehearsal
             Findings.RemoveAll(IsVolume);
         else if (Findings.Exists(IsVolume))
             Findings.RemoveRange(count, Findings.Count - count);
+    }
+
+    // A folder whose last log was deleted looks like that of a server that is behind, so the silo counts it. Only the running
+    // server, which continues to write to the deleted file, shows the difference. The zxid that begins an epoch is in no log.
+    private void FindDeletedLog(long lastZxid)
+    {
+        if (ServedZxid <= lastZxid || (uint)ServedZxid == 0)
+            return;
+        Findings.Add(new Finding(
+            "folders",
+            $"ZooKeeper has reached zxid 0x{ServedZxid:x}, but its folder ends at 0x{lastZxid:x}, so a switch can lose writes. "
+            + "Check the dataLogDir. If the last log was deleted, restart this server of an ensemble, but copy the znodes of a "
+            + "standalone one before you stop it"));
     }
 
     // The start compares the two exactly, but must open the silo's data for that.

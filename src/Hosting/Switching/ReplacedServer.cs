@@ -75,6 +75,13 @@ internal sealed class ReplacedServer : IDisposable
         _lock.Store(next);
         if (next.Stage == SwitchStage.Locked)
             _report($"locked {DataDir} at zxid 0x{next.Zxid:x}; ZooKeeper no longer starts on it");
+        if (next is { Stage: SwitchStage.Used, Origin.Zxid: var imported } && next.Zxid > imported && (uint)next.Zxid != 0)
+        {
+            _report(
+                $"{DataDir} is ahead of the import, with zxid 0x{next.Zxid:x} instead of 0x{imported:x}. ZooKeeper has not "
+                + "acknowledged the difference, unless the last log of another server was deleted. If it is large, keep this "
+                + $"folder, and see {SwitchMember.Manual}");
+        }
         return State = next;
     }
 

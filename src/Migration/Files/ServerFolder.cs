@@ -120,7 +120,8 @@ internal sealed class ServerFolder
             return version;
         return System.IO.Path.GetFileName(System.IO.Path.GetFullPath(folder).TrimEnd('/')) == VersionFolder
             ? folder
-            : throw new DirectoryNotFoundException($"{folder} is not a dataDir of ZooKeeper: it contains no folder {VersionFolder}");
+            : throw new DirectoryNotFoundException(
+                $"{folder} is no dataDir or dataLogDir of ZooKeeper: it contains no folder {VersionFolder}");
     }
 
     private static IEnumerable<DataFile> Find(string folder, string prefix, params string[] extensions)

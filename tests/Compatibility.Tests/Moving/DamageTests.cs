@@ -194,6 +194,6 @@ public sealed class DamageTests : IDisposable
         logs.WriteLog(_server.Transactions);
         Assert.Single(ServerFolder.Open(_files.Path, logs.Path).Logs);
         var failure = Assert.Throws<DirectoryNotFoundException>(() => ServerFolder.Open(Path.GetTempPath(), null));
-        Assert.Contains("is not a dataDir of ZooKeeper", failure.Message);
+        Assert.Contains("is no dataDir or dataLogDir of ZooKeeper", failure.Message);
     }
 }

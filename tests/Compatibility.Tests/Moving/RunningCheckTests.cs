@@ -94,6 +94,26 @@ public sealed class RunningCheckTests : IDisposable
         await writing;
     }
 
+    [Fact]
+    public async Task Deleted_last_log_is_found()
+    {
+        await using var server = await SiloProcess.StartAsync(ZooKeeper);
+        await using (var first = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint))
+            Assert.True((await first.CreateAsync("/kept", [])).IsOk);
+        // After a restart, the next session begins a second log.
+        await server.TerminateAsync(Wait.Timeout);
+        server.LaunchAgain();
+        await server.WaitUntilReadyAsync();
+        await using var client = await RawZooKeeperClient.ConnectAsync(server.ClientEndPoint);
+        File.Delete(ServerFolder.Open(server.DataDirectory, null).Logs[^1].Path);
+        Assert.True((await client.CreateAsync("/lost", [])).IsOk);
+
+        var check = await CheckAsync(server, static line => line);
+
+        Assert.Equal(4, check.ExitCode);
+        Assert.Contains("but its folder ends at", check.Text);
+    }
+
     private Task<ToolRun> CheckAsync(SiloProcess server, Func<string, string> change, string arguments = "")
     {
         string[] lines = File.ReadAllLines(Path.Combine(server.DataDirectory, "zoo.cfg"));

@@ -95,6 +95,30 @@ public sealed partial class SwitchTests
     }
 
     [Fact]
+    public async Task Late_silo_says_that_its_folder_is_ahead_of_the_import()
+    {
+        await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);
+        // After a restart, each server begins a second log.
+        foreach (var server in ensemble.Servers)
+            await CreateAsync(server, $"/before-{server.ClientEndPoint.Port}");
+        await ensemble.KillAsync();
+        Array.ForEach(ensemble.Servers, static server => server.LaunchAgain());
+        foreach (var server in ensemble.Servers)
+            await CreateAsync(server, $"/later-{server.ClientEndPoint.Port}");
+        await ensemble.KillAsync();
+        foreach (var server in ensemble.Servers[..2])
+        {
+            File.Delete(ServerFolder.Open(server.DataDirectory, null).Logs[^1].Path);
+            server.LaunchSiloInPlace();
+        }
+        await ensemble.Servers[0].WaitUntilReadyAsync();
+
+        ensemble.Servers[2].LaunchSiloInPlace();
+
+        await ensemble.Servers[2].ExpectOutputAsync("is ahead of the import");
+    }
+
+    [Fact]
     public async Task Silos_that_have_lost_their_folders_name_the_recovery_which_keeps_the_writes()
     {
         await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);

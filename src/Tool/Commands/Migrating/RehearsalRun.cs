@@ -60,6 +60,9 @@ internal sealed class RehearsalRun(CommandScope scope, Rehearsal rehearsal)
         Messages.Hint($"Compared with ZooKeeper at {answer.Server}.");
         comparison.Unknown.ForEach(NotCompared);
         rehearsal.Findings.AddRange(comparison.Findings);
+        // An observer with syncEnabled=false logs nothing, and no observer's folder is imported.
+        if (mode != "observer")
+            rehearsal.ServedZxid = status.Zxid ?? 0;
         return mode == "leader" ? ZooKeeperPorts.All : ZooKeeperPorts.AllButQuorum;
     }
 
