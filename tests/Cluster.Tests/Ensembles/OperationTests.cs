@@ -102,7 +102,7 @@ public sealed class OperationTests(ITestOutputHelper output)
         await Assert.ThrowsAsync<ConnectionLostException>(() => RawZooKeeperClient.ConnectAsync(first.ClientEndPoint));
 
         await ensemble.StartAllAsync();
-        Assert.Equal("ready\n", await http.GetStringAsync("/healthz/ready"));
+        Assert.Equal("ready\n", await Readiness.ReadAfterStartAsync(http));
 
         Task<string> AskAsync(string word) => FourLetterWord.AskAsync(first.ClientEndPoint, word, Wait.Timeout);
     }

@@ -33,6 +33,8 @@ public sealed class OperationsPageTests(ITestOutputHelper output)
         // A row of the log: a position, two zxids, a length.
         Assert.Matches(@"(?m)^\d+ [1-9a-f]0000[0-9a-f]{4} [1-9a-f]0000[0-9a-f]{4} \d+$", data);
 
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{httpPort}") };
+        await Readiness.ReadAfterStartAsync(http);
         string requests = code["sh"].Single().Replace("localhost:8080", $"localhost:{httpPort}", StringComparison.Ordinal);
         string responses = await RunAsync(new ProcessStartInfo("sh", ["-ec", requests]), "curl");
         Assert.StartsWith("ready\n", responses);

@@ -12,6 +12,7 @@ public sealed class HealthTests(HttpSilo silo)
     [InlineData("/healthz", "ready\n")]
     public async Task Healthy_silo_reports_live_and_ready(string page, string expected)
     {
+        await Readiness.ReadAfterStartAsync(silo.Http);
         using var response = await silo.Http.GetAsync(page);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         // Probes may not follow redirects.

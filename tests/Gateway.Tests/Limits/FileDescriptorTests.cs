@@ -33,7 +33,7 @@ public sealed class FileDescriptorTests
             Assert.True((await client.SetDataAsync("/", [1])).IsOk);
             // Some descriptors are reserved for monitoring.
             if (!fillsHttpPort)
-                Assert.Equal("ready\n", await http.GetStringAsync("/healthz/ready"));
+                Assert.Equal("ready\n", await Readiness.ReadAfterStartAsync(http));
             foreach (var connection in crowd)
                 connection?.Dispose();
         }
