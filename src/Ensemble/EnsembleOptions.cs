@@ -15,6 +15,9 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
     /// <summary>The address that the silo advertises to clients.</summary>
     public string ClientAddress { get; init; } = "";
 
+    /// <inheritdoc cref="Members.MemberOptions.AssumedHost"/>
+    public string? AssumedHost { get; init; }
+
     /// <summary>An election starts after one to two of these without a leader.</summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(400);
 

@@ -102,6 +102,12 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
         bool isProbeDue = _rounds.IsDue;
         if (isProbeDue)
             _rounds.Begin();
+        // No other server names an address, and a new container has another host.
+        if (state.Latest.Servers is [{ IsWildcard: true } only])
+        {
+            var named = WildcardHosts.Resolve(only, [only], raft.Options.Servers.Select(AddressBook.NameOf));
+            state.Write(state.Latest.With(WildcardHosts.Assume(named, raft.Options.AssumedHost)));
+        }
         foreach (var server in state.Latest.Servers)
         {
             if (server.AdvertisedAddress is null && server.Member == raft.Id)

@@ -136,7 +136,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         if (server.Id == raft.Id.Server)
         {
             var named = _responses.Values.SelectMany(static response => response.Report.Addresses ?? []);
-            var self = WildcardHosts.Resolve(server, raft.Options.Servers, named);
+            var self = WildcardHosts.Assume(WildcardHosts.Resolve(server, raft.Options.Servers, named), raft.Options.AssumedHost);
             return self.Advertising(raft.Options.ClientAddress) with { Folder = raft.Id.Folder, IsVoter = true };
         }
         return server.Role == SiloRole.Participant && _responses.TryGetValue(server.Id, out var response)

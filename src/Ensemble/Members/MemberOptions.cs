@@ -16,6 +16,9 @@ internal sealed record MemberOptions
     /// <summary>The address that the silo advertises to clients.</summary>
     public required string ClientAddress { get; init; }
 
+    /// <summary>The host at which clients probably reach this machine; null if it is not known.</summary>
+    public string? AssumedHost { get; init; }
+
     /// <summary>Determines all random numbers. It must differ at each start.</summary>
     public required long Seed { get; init; }
 

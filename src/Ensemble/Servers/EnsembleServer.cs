@@ -40,6 +40,11 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecureAddress { get; init; }
 
+    /// <summary>Whether <see cref="Host"/> is only what the server assumes in place of 0.0.0.0. Clients and tools get it, but other
+    /// servers treat it like 0.0.0.0. A leader of an earlier version drops this mark.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsHostAssumed { get; init; }
+
     [JsonIgnore]
     public MemberId Member => new(Id, Folder);
 
@@ -55,7 +60,7 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
 
     /// <summary>Whether other servers cannot use the host. In containers, a server often calls itself 0.0.0.0.</summary>
     [JsonIgnore]
-    public bool IsWildcard => IsWildcardHost(Host);
+    public bool IsWildcard => IsHostAssumed || IsWildcardHost(Host);
 
     [JsonIgnore]
     public bool IsLoopback =>
@@ -71,6 +76,6 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
     internal static bool IsReachable(string address) =>
         address.LastIndexOf(':') is > 0 and var colon && !IsWildcardHost(address[..colon].Trim('[', ']'));
 
-    private static bool IsWildcardHost(string host) =>
+    internal static bool IsWildcardHost(string host) =>
         IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
 }

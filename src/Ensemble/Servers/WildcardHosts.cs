@@ -14,8 +14,16 @@ internal static class WildcardHosts
             return server;
         var found = named.SelectMany(Parse).FirstOrDefault(each => each.Id == server.Id && !each.IsWildcard
             && !listed.Any(other => ServerList.HaveSameAddress(other, each)));
-        return found is null ? server : server with { Host = found.Host, Port = found.Port };
+        return found is null ? server : server with { Host = found.Host, Port = found.Port, IsHostAssumed = false };
     }
+
+    /// <summary>Gives such a server the host of its own machine, until another server has an address for it.</summary>
+    /// <param name="server">The server, which is returned if it has an address or the host is unusable.</param>
+    /// <param name="host">See <see cref="Members.MemberOptions.AssumedHost"/>.</param>
+    public static EnsembleServer Assume(EnsembleServer server, string? host) =>
+        server.IsWildcard && host is not null && !EnsembleServer.IsWildcardHost(host)
+            ? server with { Host = host, IsHostAssumed = true }
+            : server;
 
     private static IReadOnlyList<EnsembleServer> Parse(string address)
     {

@@ -281,6 +281,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
             JoinsOnlyBecause = AwaitsImport ? SwitchCheck.FindLostData(Setup.ZooCfg!.File, Options) : null,
             IgnoresSuccessor = ensemble.IgnoresSuccessor || _hasServed,
             ClientAddress = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : "",
+            AssumedHost = ConfigText.HostOf(Options.AdvertisedClientAddress),
             Tls = Options.SiloTls is { } tls ? new CertificateTls(tls, Options.Cluster, Logging) : ensemble.Tls,
         };
     }

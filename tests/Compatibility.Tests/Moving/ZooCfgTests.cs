@@ -164,6 +164,26 @@ public sealed class ZooCfgTests : IDisposable
         Assert.False(File.Exists(Path.Combine(Data, "founding")));
     }
 
+    [Fact]
+    public async Task Single_line_with_a_wildcard_lists_the_host_for_clients()
+    {
+        int port = FreePort.Take();
+        File.WriteAllText(_folder.Combine("secret"), new string('s', 32));
+        string[] protection = ["--ensemble-secret-file", _folder.Combine("secret"), "--ensemble-address", "127.0.0.1"];
+        SelectSingle($"server.1=0.0.0.0:{port}:1\nclientPortAddress=127.0.0.1", protection);
+        await using var silo = await SiloProcess.StartAsync(new()
+        {
+            DataDirectory = Data,
+            Arguments =
+            [
+                "--zoo-cfg", _folder.Combine("zoo.cfg"), "--silo-port", $"{FreePort.Take()}", "--gateway-port", "0", .. protection,
+            ],
+        });
+
+        await Wait.UntilAsync(async () =>
+            (await ToolRun.RunAsync(silo.HostAndPort, "get", "/zookeeper/config")).Text.StartsWith($"server.1=127.0.0.1:{port}:"));
+    }
+
     [Theory]
     [InlineData("server.1=zk1:2888:3888", "--ensemble-secret-file")]
     [InlineData("server.1=localhost:2888:3888\nsslQuorum=true", "--silo-tls")]

@@ -81,6 +81,28 @@ public sealed partial class CopyTests
         run.AwaitWrites();
     }
 
+    private static void OnlyServerHasWildcard(RepairRun run)
+    {
+        var list = ServerList.Parse("1=0.0.0.0:2888");
+        var only = new SimulatedServer(list[0], list, run.World, run.Network) { PublicHost = "host1" };
+        run.World.Servers.Add(only);
+        run.StartAll();
+        run.Until(() => only.Member?.Log.LatestState is not null, "the ensemble is not founded");
+        Expect(HasAssumedHost(), "list: the only server has stored 0.0.0.0");
+        run.AwaitWrites();
+        // As an earlier version has stored it.
+        run.Add("1=0.0.0.0:2888");
+        run.Until(HasAssumedHost, "the only server keeps the host 0.0.0.0");
+
+        run.Place(new MemberId(2, 1), new SimulatedDisk(), At("host1", "host2")).Start();
+        run.Add("2=host2:2888");
+
+        run.Until(() => run.Servers.All(HasRealHosts), "the assumed host stays although another server has an address");
+        run.AwaitWrites();
+
+        bool HasAssumedHost() => only.Member!.Log.LatestState!.Servers is [{ Host: "container1" }];
+    }
+
     private static bool HasRealHosts(SimulatedServer server) =>
         server.Member?.Log.LatestState?.Servers.All(static each => each.Host == $"host{each.Id}") == true;
 

@@ -24,7 +24,7 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         RandomFaultsEndInRecovery, CopyWithLaterListCallsOriginal, CopyHasMovedStepByStep, CopyCallsSuspendedOriginal,
         SuspendedServerFindsSuccessor, ReturningServerRejectsMovedOne, MovedServerReachesNoOther, StoredAddressChangesFirst,
         ObserverMoves, SuspendedServerHasOldAddressOfLeader, AddressesRotate, MajoritySwapsAddresses, MinoritySwapsAddresses,
-        AddressIsMistyped, FounderHasWildcard, StoredWildcardIsReplaced,
+        AddressIsMistyped, FounderHasWildcard, StoredWildcardIsReplaced, OnlyServerHasWildcard,
     ]).ToDictionary(static scenario => scenario.Method.Name);
 
     public static TheoryData<string> Scenarios => [.. _scenarios.Keys];

@@ -99,6 +99,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
         {
             Servers = Options,
             ClientAddress = $"client{address.Id}:2181",
+            AssumedHost = $"container{address.Id}",
             Seed = world.Random.NextInt64(),
             Time = world,
             ElectionTimeout = world.TicksPerElection,
