@@ -31,6 +31,8 @@ internal static partial class Auditing
         });
     }
 
+    public static OptionException Unwritable(string path, string reason) => new($"cannot write to --audit-file {path}: {reason}");
+
     private static void AddAuditLog(
         this IServiceCollection services, Func<IServiceProvider, Action<IReadOnlyList<string>>> target)
     {
@@ -52,7 +54,7 @@ internal static partial class Auditing
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new OptionException($"cannot write to --audit-file {path}: {e.Message}");
+            throw Unwritable(path, e.Message);
         }
     }
 

@@ -27,11 +27,22 @@ internal static class SiloStore
         }
     }
 
-    public static DataFolder OpenFolder(SiloOptions options) => new FollowerFile(options.DataDir).Exists
-        ? throw new OptionException(
+    public static DataFolder OpenFolder(SiloOptions options)
+    {
+        ExpectNoFollower(options);
+        var znodes = Genesis.Znodes(options.FirstFormatLevel);
+        return DataFolder.Open(options.DataDir, GenesisOf(options), znodes, ValueFilesOf(options));
+    }
+
+    /// <exception cref="OptionException">The data folder is that of <c>migrate follow</c>.</exception>
+    public static void ExpectNoFollower(SiloOptions options)
+    {
+        if (!new FollowerFile(options.DataDir).Exists)
+            return;
+        throw new OptionException(
             $"{options.DataDir} is the copy of a ZooKeeper ensemble that may still accept writes. "
-            + "Continue with 'coordination migrate follow', then 'migrate takeover'")
-        : DataFolder.Open(options.DataDir, GenesisOf(options), Genesis.Znodes(options.FirstFormatLevel), ValueFilesOf(options));
+            + "Continue with 'coordination migrate follow', then 'migrate takeover'");
+    }
 
     public static ValueFileOptions ValueFilesOf(SiloOptions options)
     {

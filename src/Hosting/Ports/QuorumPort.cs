@@ -21,13 +21,18 @@ internal static class QuorumPort
         Open(options, self, isHeld ? 0 : self.Port, static _ => { }).Dispose();
 
     // A name can stand for an address that is translated, or that changes.
+    public static IPAddress AddressOf(SiloOptions options, EnsembleServer self) =>
+        IsAddressSet(options) ? options[KnownOptions.EnsembleAddress]
+        : IPAddress.TryParse(self.Host, out var literal) ? literal
+        : self.IsLoopback ? IPAddress.Loopback
+        : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
+
+    private static bool IsAddressSet(SiloOptions options) => KnownOptions.EnsembleAddress.Text(options.Values) is not null;
+
     private static Socket Open(SiloOptions options, EnsembleServer self, int port, Action<Socket> use)
     {
-        bool isAddressSet = KnownOptions.EnsembleAddress.Text(options.Values) is not null;
-        var address = isAddressSet ? options[KnownOptions.EnsembleAddress]
-            : IPAddress.TryParse(self.Host, out var literal) ? literal
-            : self.IsLoopback ? IPAddress.Loopback
-            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
+        bool isAddressSet = IsAddressSet(options);
+        var address = AddressOf(options, self);
         Socket? socket = null;
         try
         {

@@ -36,7 +36,7 @@ internal static class SecurePort
     }
 
     // A pipe has no length.
-    private static bool IsRegularFile(string path) =>
+    public static bool IsRegularFile(string path) =>
         (File.ResolveLinkTarget(Path.GetFullPath(path), returnFinalTarget: true) ?? new FileInfo(path))
             is FileInfo { Exists: true, Length: > 0 };
 

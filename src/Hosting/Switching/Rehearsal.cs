@@ -1,4 +1,6 @@
 using System.Collections;
+using System.Net;
+using System.Net.Sockets;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Hosting.Options;
@@ -51,6 +53,12 @@ internal sealed class Rehearsal
     /// <summary>A zxid that the running ZooKeeper has logged before <see cref="Finish"/> reads its folder; 0 if unknown.</summary>
     public long ServedZxid { get; set; }
 
+    /// <summary>Whether the running ZooKeeper has answered.</summary>
+    public bool IsZooKeeperServing { get; set; }
+
+    /// <summary>Whether another program has the admin port of the running ZooKeeper.</summary>
+    public bool IsAdminPortForeign { get; set; }
+
     /// <summary>ZooKeeper's own settings. It needs <see cref="Options"/>.</summary>
     public ZooCfgOptions ZooCfg => _zooCfg!;
 
@@ -86,6 +94,9 @@ internal sealed class Rehearsal
         if (Servers.Count > 0)
             Try(_file.Path, () => EnsembleOptionsReader.Read(options));
         Try("ports", () => ListenEndpoints.ExpectFree(options, held == ZooKeeperPorts.None ? [] : ListPortsOfZooKeeper()));
+        Try("ports", () => LaterStages.ExpectPorts(options, Self));
+        Try(KnownOptions.AuditFile.Name, () => LaterStages.ExpectAuditFile(options));
+        CheckBackupFolder(options);
         if (Self is { } self)
             Try("ports", () => QuorumPort.ExpectFree(options, self, isHeld: held == ZooKeeperPorts.All));
         if (Self is { Role: SiloRole.Observer } observer)
@@ -103,6 +114,24 @@ internal sealed class Rehearsal
         ? option.Read(new ConfigurationBuilder().Build())
         : int.TryParse(text, out int port) ? port : 0;
 
+    /// <summary>Returns the HTTP end point that the silo must have, if that is ZooKeeper's admin port and is in use; otherwise
+    /// null. It needs <see cref="Options"/>.</summary>
+    public IPEndPoint? FindBusyAdminPort()
+    {
+        var endPoint = new IPEndPoint(Options![KnownOptions.HttpAddress], Options.HttpPort);
+        if (KnownOptions.HttpPort.Text(Options.Values) is null || endPoint.Port != PortOfZooKeeper(KnownOptions.HttpPort))
+            return null;
+        try
+        {
+            ServerSocket.BoundTo(endPoint).Dispose();
+            return null;
+        }
+        catch (SocketException failure)
+        {
+            return failure.SocketErrorCode == SocketError.AddressAlreadyInUse ? endPoint : null;
+        }
+    }
+
     private static bool IsRejection(Exception failure) => failure
         is OptionException or IOException or UnauthorizedAccessException or InvalidDataException or DataFolderException
         or LogCorruptException or LogUnavailableException;
@@ -118,8 +147,28 @@ internal sealed class Rehearsal
     }
 
     private int[] ListPortsOfZooKeeper() =>
-        [.. new[] { KnownOptions.ClientPort, KnownOptions.SecureClientPort, KnownOptions.HttpPort, KnownOptions.MetricsPort }
-            .Select(PortOfZooKeeper)];
+    [
+        PortOfZooKeeper(KnownOptions.ClientPort), PortOfZooKeeper(KnownOptions.SecureClientPort),
+        PortOfZooKeeper(KnownOptions.MetricsPort), IsAdminPortForeign ? 0 : PortOfZooKeeper(KnownOptions.HttpPort),
+    ];
+
+    // The start does not wait for that folder, so the operator would notice only after the switch.
+    private void CheckBackupFolder(SiloOptions options)
+    {
+        if (options[KnownOptions.BackupDir] is not { } path)
+            return;
+        string? error;
+        try
+        {
+            error = FolderAccess.FindFolderError(FolderAccess.FindExisting(Path.GetFullPath(path)));
+        }
+        catch (IOException failure)
+        {
+            error = failure.Message;
+        }
+        if (error is not null)
+            Findings.Add(new Finding(KnownOptions.BackupDir.Name, $"a silo starts, but cannot write its backups: {error}"));
+    }
 
     private void CheckFolders(SiloOptions options, CancellationToken cancellationToken)
     {
@@ -129,6 +178,7 @@ internal sealed class Rehearsal
             ZooCfgStart.ExpectOwnFolder(ZooCfg.File, options.DataDir);
             var plan = SwitchCheck.Run(
                 ZooCfg.File, options, folder => ServerState.LoadRunning(folder, cancellationToken), cancellationToken);
+            LaterStages.ExpectImport(options, plan);
             if (plan.Problem is { } problem)
                 Findings.Add(new Finding("folders", $"a silo waits, and does not count for the majority: {problem}"));
             else if (plan.Start == SwitchStart.Join)
@@ -160,16 +210,23 @@ internal sealed class Rehearsal
     // The start compares the two exactly, but must open the silo's data for that.
     private void FindEarlierCopy(SiloOptions options)
     {
+        SiloStore.ExpectNoFollower(options);
+        bool isMember = SwitchCheck.ReadData(options.DataDir) == SiloData.Member;
+        if (isMember && Servers.Count == 0)
+        {
+            throw new OptionException(
+                $"{options.DataDir} is the data folder of a server of an ensemble. Move it aside, or list the servers");
+        }
+        // A member can have joined without locking the folder. Only a ZooKeeper that serves shows that the member is outdated.
         if (options[KnownOptions.ZooCfgAcceptData] || !ServerFolder.HasData(_file.DataDir!)
-            || new ZooKeeperLock(_file.DataDir!, _file.DataLogDir).IsRecorded
-            || SwitchCheck.ReadData(options.DataDir) == SiloData.Member)
+            || new ZooKeeperLock(_file.DataDir!, _file.DataLogDir).IsRecorded || (isMember && !IsZooKeeperServing))
         {
             return;
         }
         Findings.Add(new Finding(
             "folders",
-            $"{options.DataDir} has the data of a silo, as after a trial. A silo does not start if ZooKeeper has written since. "
-            + "Move that folder aside, unless you need it"));
+            $"{options.DataDir} has the data of a silo, as after a trial or a rollback. A silo does not start if ZooKeeper has "
+            + "written since. Move that folder aside, unless you need it"));
     }
 
     private void Try(string subject, Action check)

@@ -51,6 +51,8 @@ internal sealed class ReplacedServer : IDisposable
         if (new SwitchRules().HoldsPorts)
             ports.Hold(zooCfg, options);
         var plan = SwitchCheck.Run(zooCfg.File, options, LoadStopped, cancellationToken);
+        if (plan.Start != SwitchStart.Join)
+            LaterStages.Check(options, plan);
         var server = new ReplacedServer(zooCfg, options, plan, report);
         if (plan is { Start: not SwitchStart.Join, State.Stage: not SwitchStage.Waiting })
             server.HoldAgain();

@@ -87,11 +87,8 @@ internal sealed class SwitchCheck
         // The start discards what an interrupted import has left.
         if (!FolderRestore.IsInterrupted(folder))
             DataFolder.ExpectOurs(folder);
-        FolderAccess.ExpectWritable(FindExisting(folder));
+        FolderAccess.ExpectWritable(FolderAccess.FindExisting(folder));
     }
-
-    private static string FindExisting(string folder) =>
-        !Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent ? FindExisting(parent) : folder;
 
     // What is left of ZooKeeper's files must not stop a service that no longer needs them.
     private static SwitchState? TryRead(ZooKeeperLock folder)
@@ -237,7 +234,7 @@ internal sealed class SwitchCheck
 
     private void ExpectRoom(long needed)
     {
-        string folder = FindExisting(_options.DataDir);
+        string folder = FolderAccess.FindExisting(_options.DataDir);
         if (DiskSpace.Measure(folder, logFile: null) is { IsKnown: true, Available: var available } && available < needed)
         {
             throw new OptionException(

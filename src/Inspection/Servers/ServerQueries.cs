@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -16,6 +17,9 @@ internal sealed record ServerAnswer(ServerAddress Server, string? Text, string P
 {
     /// <summary>Whether the server runs, but says that it serves no clients.</summary>
     public bool IsWaiting { get; init; }
+
+    /// <summary>The status with which an admin command has failed; null if there is none.</summary>
+    public HttpStatusCode? HttpError { get; init; }
 }
 
 /// <summary>Asks single servers about themselves, by the four-letter words that they permit or by their admin servers.</summary>
@@ -75,7 +79,7 @@ internal sealed class ServerQueries(CoordinationClientOptions options, IReadOnly
         catch (Exception exception)
             when (exception is SocketException or IOException or AuthenticationException or HttpRequestException)
         {
-            return Unreached(exception.Message);
+            return Unreached(exception.Message) with { HttpError = (exception as HttpRequestException)?.StatusCode };
         }
 
         ServerAnswer Unreached(string reason) => new(server, null, $"{server} does not answer: {reason}", IsReached: false);

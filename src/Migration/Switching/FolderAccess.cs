@@ -2,10 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Migration.Switching;
 
-/// <summary>Finds out whether the silo could lock ZooKeeper's folders, without writing into them.</summary>
+/// <summary>Finds out whether the silo could write to a folder or a file, without writing.</summary>
 internal static class FolderAccess
 {
     private const int ReadWriteSearch = 7;
+    private const int Write = 2;
+    private const int WriteSearch = 3;
+    private const int NotFound = 2;
     private const int AccessDenied = 13;
     private const int CurrentFolder = -100;
     private const int WantsOwner = 8;
@@ -26,6 +29,36 @@ internal static class FolderAccess
         throw new IOException(
             $"cannot write to {folder}: {Marshal.GetPInvokeErrorMessage(error)}. To replace ZooKeeper, {remedy}"
             + (error == AccessDenied ? ". Or give the folder to this user with 'chown -R'" : ""));
+    }
+
+    /// <summary>Returns the folder, or the nearest parent that exists, in which the silo would create it.</summary>
+    /// <exception cref="IOException">A file is in the way.</exception>
+    public static string FindExisting(string folder) =>
+        Directory.Exists(folder) ? folder
+        : File.Exists(folder) ? throw new IOException($"{folder} is a file, but must be a folder")
+        : Path.GetDirectoryName(folder) is { } parent ? FindExisting(parent) : folder;
+
+    /// <summary>Why this process cannot create a file in a folder; null if it can.</summary>
+    public static string? FindFolderError(string folder) =>
+        !Directory.Exists(folder) ? $"the folder {folder} does not exist"
+        : OperatingSystem.IsWindows() || Access(folder, WriteSearch) == 0 ? null
+        : $"{folder}: {Marshal.GetLastPInvokeErrorMessage()}";
+
+    /// <summary>Why this process can neither append to a file nor create it; null if it can.</summary>
+    /// <param name="file">The full path. It is not opened, because it can be a pipe.</param>
+    public static string? FindFileError(string file)
+    {
+        if (Directory.Exists(file))
+            return "it is a folder";
+        if (OperatingSystem.IsWindows())
+            return File.Exists(file) ? null : FindFolderError(Path.GetDirectoryName(file)!);
+        if (Access(file, Write) == 0)
+            return null;
+        if (Marshal.GetLastPInvokeError() is not NotFound and var error)
+            return Marshal.GetPInvokeErrorMessage(error);
+        // Opening a symbolic link creates its target.
+        var target = new FileInfo(file).LinkTarget is null ? null : File.ResolveLinkTarget(file, returnFinalTarget: true);
+        return FindFolderError(Path.GetDirectoryName(target?.FullName ?? file)!);
     }
 
     // Unlike stat, statx has the same layout on all processors.

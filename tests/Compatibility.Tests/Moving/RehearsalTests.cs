@@ -4,6 +4,7 @@ using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Ensemble.Switching;
 using Coordination.Migration.Switching;
+using Coordination.Storage;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -36,6 +37,14 @@ public sealed class RehearsalTests : IDisposable
         ["ZooKeeper's own folder"] = ("is ZooKeeper's folder", static test => test.Set("COORDINATION_DATA_DIR", test._files.Path)),
         ["foreign folder"] = ("neither empty nor", static test => test.BeMember().Set("COORDINATION_DATA_DIR", test._root.Path)),
         ["busy HTTP port"] = ("--http-port", static test => test.OccupyHttpPort()),
+        ["same ports"] = ("and the quorum port are both", static test => test.BeMember().UseQuorumPortForOrleans()),
+        ["foreign address"] = ("no such address", static test => test.UseForeignAdminAddress()),
+        ["missing audit folder"] = ("--audit-file", static test => test.Audit(test._root.Combine("missing/audit.log"))),
+        ["read-only audit file"] = ("--audit-file", static test => test.AuditReadOnly()),
+        ["low format level"] = ("above --format-level 4", static test => test.Set("COORDINATION_FORMAT_LEVEL", "4")),
+        ["high first zxid"] = ("--first-zxid", static test => test.Set("COORDINATION_FIRST_ZXID", "0x1000000000000000")),
+        ["file as data folder"] = ("must be a folder", static test => test.Set("COORDINATION_DATA_DIR", test.ZooCfg)),
+        ["damaged key store"] = ("cannot read the certificates", static test => test.UseDamagedKeyStore()),
         ["read-only volume"] = ("mount it for writing", static test => test.MountReadOnly()),
         ["no room"] = ("but the switch needs", static test => test.MountSmallDisk()),
         ["used folder"] = ("its data folder is empty", static test => test.Lock(SwitchStage.Imported, voters: "")),
@@ -83,8 +92,26 @@ public sealed class RehearsalTests : IDisposable
         var check = await CheckAsync();
         Assert.True(check.ExitCode == 4 && check.Text.Contains(error), $"{check.ExitCode}: {check.Text}{check.Error}");
 
+        var folder = new ZooKeeperLock(_files.Path, dataLogDir: null);
+        bool wasLocked = folder.IsRecorded;
         var silo = await ServeAsync();
         Assert.True(silo.ExitCode == 1 && silo.Error.Contains(error), $"{silo.ExitCode}: {silo.Text}{silo.Error}");
+        Assert.Equal(wasLocked, folder.IsRecorded);
+    }
+
+    [Fact]
+    public async Task Files_that_the_silo_would_create_are_no_finding_but_an_unusable_backup_folder_is()
+    {
+        Audit(Path.Combine(_files.Path, "coordination", "audit.log"));
+        Set("COORDINATION_BACKUP_DIR", _root.Combine("new/backups"));
+        Assert.Equal("", (await CheckAsync()).Text);
+
+        Audit(_root.Combine("audit.log"));
+        Set("COORDINATION_BACKUP_DIR", Path.Combine(ZooCfg, "backups"));
+        var check = await CheckAsync();
+
+        Assert.StartsWith($"backup-dir: a silo starts, but cannot write its backups: {ZooCfg} is a file", check.Text);
+        Assert.False(Path.Exists(_root.Combine("audit.log")) || Path.Exists(_root.Combine("new")));
     }
 
     [Fact]
@@ -95,6 +122,11 @@ public sealed class RehearsalTests : IDisposable
         _files.WriteLog(_server.Transactions);
         Assert.Contains("as after a trial", (await RunAsync($"migrate check '{ZooCfg}'")).Text);
         Assert.Contains("that the silo's data lacks", (await ServeAsync()).Error);
+
+        string member = Path.Combine(_files.Path, "coordination", MemberFile.Name);
+        File.WriteAllText(member, "");
+        Assert.Contains("of an ensemble. Move it aside", (await RunAsync($"migrate check '{ZooCfg}'")).Text);
+        File.Delete(member);
 
         BeMember();
         Assert.Contains("an earlier import", (await RunAsync($"migrate check '{ZooCfg}'")).Text);
@@ -158,7 +190,28 @@ public sealed class RehearsalTests : IDisposable
         Occupy(port);
     }
 
-    private void Set(string variable, string value) => _variables.Add($"{variable}='{value}'");
+    private void UseForeignAdminAddress() => Add("admin.enableServer=true\nadmin.serverAddress=192.0.2.1");
+
+    private void UseQuorumPortForOrleans() => Set("COORDINATION_SILO_PORT", $"{_quorumPort}");
+
+    private void UseDamagedKeyStore() => Add(
+        $"secureClientPort={FreePort.Take()}\nsecureClientPortAddress=127.0.0.1\nssl.clientAuth=none\n"
+        + $"ssl.keyStore.location={Write("server.p12", "no key store")}");
+
+    private void Audit(string file) => Set("COORDINATION_AUDIT_ENABLE", "true").Set("COORDINATION_AUDIT_FILE", file);
+
+    private void AuditReadOnly()
+    {
+        string file = Write("audit.log", "");
+        Audit(file);
+        _mount = $"--bind -o ro '{file}' '{file}'";
+    }
+
+    private RehearsalTests Set(string variable, string value)
+    {
+        _variables.Add($"{variable}='{value}'");
+        return this;
+    }
 
     private void Add(string lines) => File.AppendAllText(ZooCfg, $"{lines}\n");
 

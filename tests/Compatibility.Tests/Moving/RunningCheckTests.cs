@@ -1,6 +1,10 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Compatibility.Tests.Moving.Servers;
 using Coordination.Migration;
 using Coordination.Migration.Files;
+using Coordination.Storage;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -26,6 +30,11 @@ public sealed class RunningCheckTests : IDisposable
             Assert.Contains($"Compared with ZooKeeper at {server.HostAndPort}", healthy.Error);
             Assert.DoesNotContain("Could not compare", healthy.Error);
         }
+
+        string own = Directory.CreateDirectory(Path.Combine(leader.DataDirectory, "coordination")).FullName;
+        File.WriteAllText(Path.Combine(own, MemberFile.Name), "");
+        Assert.Contains("as after a trial or a rollback", (await CheckAsync(leader, static line => line)).Text);
+        Directory.Delete(own, recursive: true);
 
         var alone = await CheckAsync(leader, static line => line.StartsWith("server.") ? "" : line);
         Assert.Contains("is in the mode leader, but the silo would serve alone", alone.Text);
@@ -62,6 +71,63 @@ public sealed class RunningCheckTests : IDisposable
         const string Login = "enforce.auth.enabled=true\nenforce.auth.schemes=digest";
         var corrected = await CheckAsync(server, static line => line.StartsWith("4lw") ? $"{line}\n{Login}" : line);
         Assert.Equal((0, ""), (corrected.ExitCode, corrected.Text));
+    }
+
+    [Fact]
+    public async Task Server_is_compared_through_its_secure_port()
+    {
+        using var authority = new TestAuthority("clients");
+        using var certificate = authority.Sign("CN=localhost");
+        using var key = certificate.GetECDsaPrivateKey()!;
+        string store = _folder.Combine("both.pem");
+        File.WriteAllText(store, $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n");
+        File.WriteAllText(_folder.Combine("root.pem"), authority.Pem);
+        int port = FreePort.Take();
+        await using var server = await SiloProcess.StartAsync(ZooKeeper with
+        {
+            Arguments = ["--secure-client-port", $"{port}", "--tls-key-store", store, "--tls-trust", _folder.Combine("root.pem")],
+        });
+        const string Tls = "--tls-ca root.pem --tls-cert both.pem";
+
+        var healthy = await CheckAsync(server, static line => line, Tls);
+        Assert.Equal((0, ""), (healthy.ExitCode, healthy.Text));
+        Assert.Contains($"Compared with ZooKeeper at 127.0.0.1:{port}", healthy.Error);
+        Assert.DoesNotContain("Could not compare", healthy.Error);
+
+        var changed = await CheckAsync(
+            server, static line => line.StartsWith("4lw") || line.StartsWith("secureClientPort") ? "" : line,
+            $"{Tls} --servers 127.0.0.1:{port}");
+        Assert.Contains($"listens on {port}, but the silo would not", changed.Text);
+        Assert.Contains("answers ruok, isro, conf, envi, mntr, stat, wchs, but the silo would not", changed.Text);
+
+        string ownPorts = $"COORDINATION_CLIENT_PORT={FreePort.Take()} COORDINATION_GATEWAY_PORT=0";
+        var plain = await CheckAsync(server, static line => line.StartsWith("clientPort") ? "" : line, variables: ownPorts);
+        Assert.Contains("because it accepts only TLS", plain.Error);
+        var rejected = await CheckAsync(server, static line => line, "--tls-ca root.pem");
+        Assert.Contains("Could not compare with the running ZooKeeper", rejected.Error);
+        Assert.Equal((0, ""), (rejected.ExitCode, rejected.Text));
+    }
+
+    [Fact]
+    public async Task Admin_port_counts_as_free_only_if_this_server_has_it()
+    {
+        int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
+        await using var server = SiloProcess.Launch(ZooKeeper with { Arguments = ["--http-port", $"{ports[0]}"] });
+        await using var neighbour = SiloProcess.Launch(ZooKeeper with { Arguments = ["--http-port", $"{ports[1]}"] });
+        await Task.WhenAll(server.WaitUntilReadyAsync(), neighbour.WaitUntilReadyAsync());
+        using var silent = new TcpListener(IPAddress.Loopback, ports[2]);
+        silent.Start();
+
+        var own = await CheckAsync(server, static line => line);
+        Assert.Equal((0, ""), (own.ExitCode, own.Text));
+        Assert.DoesNotContain("Could not compare", own.Error);
+        Assert.Contains($"127.0.0.1:{ports[1]} is in use", (await CheckWithAsync(ports[1])).Text);
+        var unknown = await CheckWithAsync(ports[2]);
+        Assert.Equal((0, ""), (unknown.ExitCode, unknown.Text));
+        Assert.Contains("Could not compare the admin port", unknown.Error);
+
+        Task<ToolRun> CheckWithAsync(int port) =>
+            CheckAsync(server, line => line.StartsWith("admin.serverPort") ? $"admin.serverPort={port}" : line);
     }
 
     [Fact]
@@ -114,12 +180,12 @@ public sealed class RunningCheckTests : IDisposable
         Assert.Contains("but its folder ends at", check.Text);
     }
 
-    private Task<ToolRun> CheckAsync(SiloProcess server, Func<string, string> change, string arguments = "")
+    private Task<ToolRun> CheckAsync(SiloProcess server, Func<string, string> change, string arguments = "", string variables = "")
     {
         string[] lines = File.ReadAllLines(Path.Combine(server.DataDirectory, "zoo.cfg"));
         File.WriteAllLines(_folder.Combine("zoo.cfg"), lines.Select(change));
         File.WriteAllText(_folder.Combine("secret"), new string('s', 32));
-        return ToolRun.RunShellAsync(
-            "", $"cd '{_folder.Path}'\nCOORDINATION_ENSEMBLE_SECRET_FILE=secret coordination migrate check zoo.cfg {arguments}");
+        string command = $"{variables} COORDINATION_ENSEMBLE_SECRET_FILE=secret coordination migrate check zoo.cfg {arguments}";
+        return ToolRun.RunShellAsync("", $"cd '{_folder.Path}'\n{command}");
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Coordination.Client;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Options.Images;
@@ -60,10 +61,54 @@ internal sealed class RehearsalRun(CommandScope scope, Rehearsal rehearsal)
         Messages.Hint($"Compared with ZooKeeper at {answer.Server}.");
         comparison.Unknown.ForEach(NotCompared);
         rehearsal.Findings.AddRange(comparison.Findings);
+        rehearsal.IsZooKeeperServing = true;
+        if (rehearsal.FindBusyAdminPort() is { } adminPort)
+            await CheckAdminPortAsync(queries, adminPort, mode);
         // An observer with syncEnabled=false logs nothing, and no observer's folder is imported.
         if (mode != "observer")
             rehearsal.ServedZxid = status.Zxid ?? 0;
         return mode == "leader" ? ZooKeeperPorts.All : ZooKeeperPorts.AllButQuorum;
+    }
+
+    // ZooKeeper's server of an ensemble only warns if its admin port is taken, and a flag can switch the AdminServer off.
+    private async Task CheckAdminPortAsync(ServerQueries queries, IPEndPoint port, string mode)
+    {
+        bool isWildcard = port.Address.Equals(IPAddress.Any) || port.Address.Equals(IPAddress.IPv6Any);
+        var address = new ServerAddress($"{(isWildcard ? IPAddress.Loopback : port.Address)}", port.Port);
+        var answer = await queries.AskAdminAsync(address, port.Port, "configuration", scope.CancellationToken);
+        if (answer.Text is { } text)
+        {
+            rehearsal.IsAdminPortForeign = !IsOwnConfiguration(text, mode);
+        }
+        else if (answer.HttpError == HttpStatusCode.NotFound && rehearsal.ZooCfg.File["admin.commandURL"] is null)
+        {
+            rehearsal.IsAdminPortForeign = true;
+        }
+        else
+        {
+            NotCompared(
+                $"the admin port, because {answer.Problem.TrimEnd('.')}. A silo does not start if another program than this "
+                + $"ZooKeeper has the port {port.Port}");
+        }
+    }
+
+    // Other servers of this machine have another client port, or at least another id. Without a plain port, the value is -1.
+    private bool IsOwnConfiguration(string text, string mode)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(text);
+            int port = rehearsal.ZooCfg.ClientPorts is [null, not null] ? -1 : rehearsal.PortOfZooKeeper(KnownOptions.ClientPort);
+            return Has("client_port", port)
+                && (mode == "standalone" || rehearsal.Self is not { } self || Has("server_id", self.Id));
+
+            bool Has(string name, int number) => json.RootElement is { ValueKind: JsonValueKind.Object } root
+                && root.TryGetProperty(name, out var value) && $"{value}" == $"{number}";
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
     }
 
     // A container for the check has its own loopback address, but reaches the server by the name in its line.
