@@ -213,7 +213,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
         if (raft.Options.Origin is not null)
             return "it has imported ZooKeeper's data, and needs an answer from a majority of the voters. Start their silos";
         if (raft.Options.JoinsOnlyBecause is { } problem)
-            return $"it can only join an ensemble of other silos, because {problem}";
+            return SwitchMember.ExplainJoining(problem);
         if (_responses.Values.FirstOrDefault(static response => response.Report.Switch is not null) is { } switching)
             return $"server {switching.From.Server} replaces ZooKeeper in place, and this one does not. See {SwitchMember.Manual}";
         if (repair.NoFounding)

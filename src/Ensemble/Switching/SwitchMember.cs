@@ -29,6 +29,13 @@ internal sealed class SwitchMember(
     /// <summary>What the other silos receive. Set it only after the folder has stored it.</summary>
     public SwitchState State { get; set; } = state;
 
+    /// <summary>Why its ZooKeeper folder does not count; null if it does. Such a silo looks empty to the others, and goes from
+    /// <see cref="SwitchStage.Waiting"/> to <see cref="SwitchStage.Used"/> when it has found their ensemble.</summary>
+    public string? JoinsOnlyBecause { get; init; }
+
+    /// <inheritdoc cref="Member.HasFoundData"/>
+    public bool HasFoundData => _reports.Values.Any(static each => each.Report.Kind >= FolderKind.Standalone);
+
     private IEnumerable<(int Server, FolderReport Report)> Running =>
         _reports.Where(each => each.Value.Until >= _now).Select(static each => (each.Key, each.Value.Report));
 
@@ -38,6 +45,8 @@ internal sealed class SwitchMember(
         .. Running.Where(each => each.Report.Switch is not null && _voters.Contains(each.Server))
             .Select(static each => (each.Server, each.Report.Switch!)),
     ];
+
+    public static string ExplainJoining(string problem) => $"it can only join an ensemble of other silos, because {problem}";
 
     public void Tick()
     {
@@ -57,9 +66,13 @@ internal sealed class SwitchMember(
         if (message is Probe probe)
         {
             // An empty folder would count for the bootstrap of an import by hand, which could compete with the switch.
-            var report = new FolderReport(FolderKind.Joining, State.Voters, clientAddress, Guid.Empty, 0, ListedFolder: null)
+            // A silo that only joins reports as its member would, so that such an import or a recovered folder can bootstrap.
+            var (kind, voters) = JoinsOnlyBecause is null
+                ? (FolderKind.Joining, State.Voters)
+                : (FolderKind.AwaitsImport, string.Join(", ", _voters));
+            var report = new FolderReport(kind, voters, clientAddress, Guid.Empty, 0, ListedFolder: null)
             {
-                Switch = State,
+                Switch = JoinsOnlyBecause is null ? State : null,
                 Addresses = [.. servers.Where(static server => !server.IsWildcard).Select(Copies.AddressBook.NameOf)],
             };
             peers.Send(new ProbeResponse(new Header(id, probe.From, 0), probe.Number, report));
@@ -84,6 +97,8 @@ internal sealed class SwitchMember(
     /// <summary>What the silo waits for.</summary>
     public string Explain()
     {
+        if (JoinsOnlyBecause is { } problem && Running.All(static each => each.Report.Kind != FolderKind.Member))
+            return ExplainJoining(problem);
         if (FindObjection() is { } objection)
             return objection;
         if (State.Promise is { } promise && Partners.All(each => each.Folder.Lock != promise.Lock))
@@ -114,11 +129,11 @@ internal sealed class SwitchMember(
     {
         if (member is not null)
         {
-            return State.Stage == SwitchStage.Waiting
+            return State.Stage == SwitchStage.Waiting && JoinsOnlyBecause is null
                 ? State with { Stage = SwitchStage.Locked }
                 : State with { Stage = SwitchStage.Used, Origin = member.Origin };
         }
-        if (!_voters.Contains(id.Server) || FindObjection() is not null)
+        if (JoinsOnlyBecause is not null || !_voters.Contains(id.Server) || FindObjection() is not null)
             return null;
         if (State.Stage == SwitchStage.Waiting)
             return rules.MayLock(1 + Partners.Count, _voters.Length) ? State with { Stage = SwitchStage.Locked } : null;

@@ -36,6 +36,19 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
     /// <inheritdoc cref="SwitchMember.Explain"/>
     public string? Obstacle => _obstacle;
 
+    /// <inheritdoc cref="SwitchMember.JoinsOnlyBecause"/>
+    public string? JoinsOnlyBecause { get; init; }
+
+    /// <inheritdoc cref="SwitchMember.HasFoundData"/>
+    public bool HasFoundData
+    {
+        get
+        {
+            lock (_lock)
+                return _member is { HasFoundData: true };
+        }
+    }
+
     /// <summary>Waits, as long as it takes, until this server has to import its folder or can join the ensemble.</summary>
     /// <param name="state">The stored state.</param>
     /// <param name="store">Stores the next state durably, and returns it as it is stored. It may block.</param>
@@ -50,7 +63,10 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var handshakes = new Handshakes(folder.Id, options.Cluster, options.Tls) { ExpectsZooKeeper = true };
         _member = new SwitchMember(
-            folder.Id, options.Servers, options.ClientAddress, extraSessionTime, this, new SwitchRules(), state);
+            folder.Id, options.Servers, options.ClientAddress, extraSessionTime, this, new SwitchRules(), state)
+        {
+            JoinsOnlyBecause = JoinsOnlyBecause,
+        };
         _network = new PeerNetwork(folder.Id, handshakes, this, _log, ending.Token);
         _ = _network.ListenAsync(listener, static (transfer, _) => transfer.Dispose());
         try
@@ -100,7 +116,8 @@ internal sealed class SwitchNode(string path, Func<DataFolder> open, EnsembleOpt
                 member.Tick();
                 if (_storing is null && member.Decide() is { } next)
                     _storing = Task.Run(() => store(next), CancellationToken.None);
-                obstacle = _storing is null ? member.Explain() : "it locks and reads ZooKeeper's folder";
+                obstacle = _storing is null ? member.Explain()
+                    : $"it {(JoinsOnlyBecause is null ? "locks and " : "")}reads ZooKeeper's folder";
             }
             bool dials = ticks < TicksOfFrequentDialling || ticks % TicksBetweenLaterDialling == 0;
             network.Check(others.Where(_ => dials).ToLookup(static server => server.Id));

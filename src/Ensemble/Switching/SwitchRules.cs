@@ -83,6 +83,14 @@ internal class SwitchRules
     /// <summary>For the same reason, a late server whose folder proves lost writes must not complete the first majority.</summary>
     public virtual bool MayJoin(SwitchState folder) => !(folder.AwaitsService && HasOutlivedSwitch(folder));
 
+    /// <summary>A folder that does not count has no zxid that loads, and is never locked. But a gap or damage in one place does not
+    /// weaken a transaction in another, so any transaction in its files is the same proof. That also holds for one that a locked
+    /// folder hides behind the snapshot of a later election. Without such a transaction, a folder proves nothing.</summary>
+    /// <param name="folder">The state with which the silo would join.</param>
+    /// <param name="lastTransaction">The highest zxid of a transaction that the files show; 0 for none.</param>
+    public virtual bool MayJoinWithFiles(SwitchState folder, long lastTransaction) =>
+        MayJoin(folder with { Zxid = lastTransaction });
+
     /// <summary>A promise cannot be taken back, because its receiver may serve already. The same holds for a complete import.
     /// Before that, unlocking is safe: the promises to this folder name its lock, and so never count again.</summary>
     public virtual bool MayUnlock(SwitchStage stage) => stage is <= SwitchStage.Locked or SwitchStage.Importing;
@@ -133,8 +141,10 @@ internal class SwitchRules
             return SwitchStart.Join;
         if (stage == SwitchStage.Imported && data == SiloData.Imported)
             return SwitchStart.Bootstrap;
-        if (IsUsed(stage) || (stage == SwitchStage.Waiting && !counts()))
+        if (IsUsed(stage))
             return SwitchStart.Join;
+        if (stage == SwitchStage.Waiting && !counts())
+            return data == SiloData.None ? SwitchStart.JoinUnlocked : SwitchStart.Join;
         return data == SiloData.None || stage == SwitchStage.Importing ? SwitchStart.TakePart : SwitchStart.Reject;
     }
 }

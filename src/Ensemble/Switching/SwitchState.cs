@@ -4,7 +4,8 @@ namespace Coordination.Ensemble.Switching;
 /// <param name="Voters">The ids of ZooKeeper's voters, as in <see cref="Members.MemberOptions.Participants"/>.</param>
 internal sealed record SwitchState(SwitchStage Stage, string Voters)
 {
-    /// <summary>A random number for this locking of the folder. A folder that was unlocked gets another one.</summary>
+    /// <summary>A random number for this locking of the folder. A folder that was unlocked gets another one. It is 0 if the
+    /// folder is not locked.</summary>
     public long Lock { get; init; }
 
     /// <summary>The last zxid that loads from the folder. It was read after the locking, so it never changes.</summary>
@@ -72,6 +73,10 @@ internal enum SwitchStart
 
     /// <summary>It starts as an ordinary server, which never begins an empty tree.</summary>
     Join,
+
+    /// <summary>Its ZooKeeper folder does not count. It runs a <see cref="SwitchMember"/> only to learn the import of the other
+    /// silos, and then continues as with <see cref="Join"/>.</summary>
+    JoinUnlocked,
 
     /// <summary>It does not start, because its data folder has an import that may be outdated.</summary>
     Reject,

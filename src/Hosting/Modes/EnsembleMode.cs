@@ -78,7 +78,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         var opening = StartMemberAndCatchUpAsync(cancellationToken);
         if (_switch is not null)
             opening = _switch.GuardAsync(opening);
-        while (_switch is { FailsProbes: true } && !opening.IsCompleted && _node is not { HasFoundData: true })
+        while (_switch is { FailsProbes: true } && !opening.IsCompleted)
             await Task.WhenAny(opening, Task.Delay(_poll, CancellationToken.None));
         _store = await WaitAsync(opening, cancellationToken);
         new FoundingFile(Options.DataDir).Delete();
@@ -246,6 +246,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private async Task<EnsembleNode> StartMemberAsync(CancellationToken cancellationToken)
     {
         var ensemble = ReadEnsembleOptions();
+        if (_switch is { FailsProbes: true })
+            Setup.Waiting?.Invoke();
         if (_switch is not null)
             ensemble = await _switch.RunAsync(ensemble, Listen, Logging.CreateLogger<EnsembleNode>(), cancellationToken);
         while (true)

@@ -11,16 +11,21 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
 {
     private static readonly TimeSpan _checkInterval = TimeSpan.FromMilliseconds(200);
 
-    private SwitchStart _start = server.Plan.Start;
+    private volatile SwitchStart _start = server.Plan.Start;
     private volatile SwitchNode? _node;
     private volatile bool _isImporting;
 
     /// <summary>What the switch waits for; null if it does not run.</summary>
     public string? Obstacle => _isImporting ? "it imports ZooKeeper's data" : _node?.Obstacle;
 
-    /// <summary>A silo whose ZooKeeper folder does not count passes no probe. That stops a rolling update while ZooKeeper has its
-    /// majority.</summary>
-    public bool FailsProbes => server.Plan is { Problem: not null, State.Stage: SwitchStage.Waiting };
+    /// <summary>A silo whose ZooKeeper folder does not count passes no probe until it has found a silo with data. That stops a
+    /// rolling update while ZooKeeper has its majority.</summary>
+    public bool FailsProbes => _start == SwitchStart.JoinUnlocked && _node is not { HasFoundData: true };
+
+    private string? JoinsOnlyBecause => server.Plan.Start == SwitchStart.JoinUnlocked
+        ? $"{server.Plan.Problem}. If ZooKeeper still serves, correct that or start ZooKeeper here again, and replace no other "
+            + $"server meanwhile. Otherwise start the other silos, or see {SwitchMember.Manual}"
+        : server.Plan.Problem;
 
     /// <summary>Checks ZooKeeper's folder until a task has ended. A silo can wait for hours with its promise or its vote.</summary>
     /// <exception cref="OptionException">The silo must not continue.</exception>
@@ -37,10 +42,13 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
         EnsembleOptions ensemble, Func<EnsembleOptions, Socket> listen, ILogger<EnsembleNode> logger,
         CancellationToken cancellationToken)
     {
-        if (_start == SwitchStart.TakePart && server.State.Stage < SwitchStage.Importing)
+        if (_start is SwitchStart.TakePart or SwitchStart.JoinUnlocked && server.State.Stage < SwitchStage.Importing)
         {
             using var listener = listen(ensemble);
-            _node = new SwitchNode(options.DataDir, () => SiloStore.OpenFolder(options), ensemble, logger);
+            _node = new SwitchNode(options.DataDir, () => SiloStore.OpenFolder(options), ensemble, logger)
+            {
+                JoinsOnlyBecause = JoinsOnlyBecause,
+            };
             await _node.RunAsync(
                 server.State, next => server.Store(next, cancellationToken), server.ExtraSessionTime, listener, cancellationToken);
             _node = null;
@@ -59,10 +67,7 @@ internal sealed class EnsembleSwitch(ReplacedServer server, SiloOptions options)
             AwaitsImport = server.Rules.ForbidsEmptyEnsemble,
             NoFounding = ensemble.NoFounding && origin is null,
             Origin = origin,
-            JoinsOnlyBecause = FailsProbes
-                ? $"{server.Plan.Problem}. If ZooKeeper still serves, correct that or start ZooKeeper here again, and replace no "
-                    + $"other server meanwhile. Otherwise start the other silos, or see {SwitchMember.Manual}"
-                : server.Plan.Problem,
+            JoinsOnlyBecause = JoinsOnlyBecause,
         };
     }
 

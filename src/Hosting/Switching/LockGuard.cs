@@ -17,8 +17,14 @@ internal sealed class LockGuard(string dataDir, ZooKeeperLock folder)
     public void Check(SwitchState stored, SwitchState next)
     {
         if (!_rules.MayJoin(next))
-            throw Lost($"ZooKeeper has written up to zxid 0x{next.Zxid:x} in {folder.LogFolder} after the import of the silos");
-        if (!(_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next)) || folder.FindChange() is not { } change)
+            throw Outlived(next.Zxid);
+        if (next is { Stage: SwitchStage.Used, AwaitsService: true } && FolderTraces.ReadLastZxid(folder) is var last
+            && !_rules.MayJoinWithFiles(next, last))
+        {
+            throw Outlived(last);
+        }
+        bool checksLock = next.Lock != 0 && (_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next));
+        if (!checksLock || folder.FindChange() is not { } change)
             return;
         throw _rules.MayUnlock(stored.Stage)
             ? new OptionException(
@@ -32,14 +38,17 @@ internal sealed class LockGuard(string dataDir, ZooKeeperLock folder)
     {
         if (!stored.AwaitsService)
             return;
-        string stamp = folder.ReadStamp();
+        string stamp = stored.Lock == 0 ? FolderTraces.ReadStamp(folder) : folder.ReadStamp();
         if (stamp != _stamp)
             Check(stored, stored);
         _stamp = stamp;
     }
 
+    private OptionException Outlived(long zxid) =>
+        Lost($"ZooKeeper has written up to zxid 0x{zxid:x} in {folder.LogFolder} after the import of the silos");
+
     private OptionException Lost(string change) => new(
         $"{change}. The silos can lack acknowledged writes, so this one does not take part. Stop ZooKeeper on all servers, and "
         + "whatever restarts it. If no silo has served yet, stop all silos, and import ZooKeeper's folders by hand. Otherwise move "
-        + $"{folder.Folder} aside, and start this silo again. See {SwitchMember.Manual}");
+        + $"{string.Join(" and ", folder.Folders)} aside, and start this silo again. See {SwitchMember.Manual}");
 }

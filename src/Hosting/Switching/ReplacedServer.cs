@@ -17,6 +17,7 @@ internal sealed class ReplacedServer : IDisposable
     private readonly Action<string> _report;
     private readonly ZooKeeperLock _lock;
     private readonly LockGuard _guard;
+    private readonly LateJoinFile _lateJoin;
     // Keeps 'migrate unlock' away while the silo reports the folder.
     private FolderLock? _held;
     // What was loaded after the locking, for the import.
@@ -28,6 +29,7 @@ internal sealed class ReplacedServer : IDisposable
         (Plan, State, DataDir) = (plan, plan.State, zooCfg.File.DataDir!);
         _lock = new ZooKeeperLock(DataDir, zooCfg.File.DataLogDir);
         _guard = new LockGuard(DataDir, _lock);
+        _lateJoin = new LateJoinFile(options.DataDir);
     }
 
     public SwitchRules Rules { get; } = new();
@@ -74,16 +76,14 @@ internal sealed class ReplacedServer : IDisposable
             next = Lock(next, cancellationToken);
         else
             _guard.Check(State, next);
-        _lock.Store(next);
+        if (next.Lock == 0)
+            _lateJoin.Store(next);
+        else
+            _lock.Store(next);
         if (next.Stage == SwitchStage.Locked)
             _report($"locked {DataDir} at zxid 0x{next.Zxid:x}; ZooKeeper no longer starts on it");
-        if (next is { Stage: SwitchStage.Used, Origin.Zxid: var imported } && next.Zxid > imported && (uint)next.Zxid != 0)
-        {
-            _report(
-                $"{DataDir} is ahead of the import, with zxid 0x{next.Zxid:x} instead of 0x{imported:x}. ZooKeeper has not "
-                + "acknowledged the difference, unless the last log of another server was deleted. If it is large, keep this "
-                + $"folder, and see {SwitchMember.Manual}");
-        }
+        if (next.Stage == SwitchStage.Used)
+            ReportLaterWrites(next.Lock == 0 ? next with { Zxid = FolderTraces.ReadLastZxid(_lock) } : next);
         return State = next;
     }
 
@@ -98,7 +98,8 @@ internal sealed class ReplacedServer : IDisposable
         if (!State.AwaitsService)
             return;
         State = State with { AwaitsService = false };
-        if (_lock.IsRecorded)
+        _lateJoin.Store(State);
+        if (State.Lock != 0 && _lock.IsRecorded)
             _lock.Store(State);
     }
 
@@ -119,6 +120,23 @@ internal sealed class ReplacedServer : IDisposable
         _held?.Dispose();
         _loaded?.Dispose();
         (_held, _loaded) = (null, null);
+    }
+
+    private void ReportLaterWrites(SwitchState folder)
+    {
+        if (Rules.HasOutlivedSwitch(folder))
+        {
+            _report(
+                $"warning: ZooKeeper has written up to zxid 0x{folder.Zxid:x} in {DataDir} after the import, and the silos serve "
+                + $"without those writes. Save what you need, and then move {string.Join(" and ", _lock.Folders)} aside");
+        }
+        else if (folder.Origin is { Zxid: var imported } && folder.Zxid > imported && (uint)folder.Zxid != 0)
+        {
+            _report(
+                $"{DataDir} is ahead of the import, with zxid 0x{folder.Zxid:x} instead of 0x{imported:x}. ZooKeeper has not "
+                + "acknowledged the difference, unless the last log of another server was deleted. If it is large, keep this "
+                + $"folder, and see {SwitchMember.Manual}");
+        }
     }
 
     private void HoldAgain()

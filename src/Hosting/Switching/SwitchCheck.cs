@@ -133,7 +133,12 @@ internal sealed class SwitchCheck
         var servers = EnsembleOptionsReader.ReadServers(_options);
         var data = ReadData(_options.DataDir);
         if (_rules.IgnoresOption(data))
-            return Join(TryRead(_lock) ?? new SwitchState(SwitchStage.Waiting, _voters));
+        {
+            var stored = TryRead(_lock) is { Stage: not SwitchStage.Waiting } locked
+                ? locked
+                : new LateJoinFile(_options.DataDir).Read(_voters);
+            return Join(stored ?? new SwitchState(SwitchStage.Waiting, _voters));
+        }
         ExpectWritable();
         var state = ReadState();
         var start = _rules.ChooseStart(state.Stage, data, () => Counts(cancellationToken));
@@ -143,8 +148,10 @@ internal sealed class SwitchCheck
                 $"{_options.DataDir} has the data of an earlier import or restore, which can lack ZooKeeper's last writes. Move it "
                 + $"aside, or see {SwitchMember.Manual}");
         }
+        if (start == SwitchStart.JoinUnlocked)
+            return new SwitchPlan(start, state) { Problem = _survey!.Problem };
         if (start == SwitchStart.Join)
-            return Join(state) with { Problem = data == SiloData.None ? _survey?.Problem ?? FindLostData(_file, _options) : null };
+            return Join(state) with { Problem = FindLostData(_file, _options) };
         var participants = servers.Where(static each => each.Role == SiloRole.Participant).Select(static each => each.Id);
         if (string.Join(", ", participants.Order()) is var listed && listed != _voters)
         {

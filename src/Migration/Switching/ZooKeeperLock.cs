@@ -30,6 +30,9 @@ internal sealed partial class ZooKeeperLock(string dataDir, string? dataLogDir)
 
     public string LogFolder { get; } = Path.Combine(dataLogDir ?? dataDir, ServerFolder.VersionFolder);
 
+    /// <summary>Those two, or one if they are the same.</summary>
+    public string[] Folders => Folder == LogFolder ? [Folder] : [Folder, LogFolder];
+
     /// <summary>Whether a silo has begun to lock the folder.</summary>
     public bool IsRecorded => File.Exists(RecordFile);
 
@@ -99,7 +102,7 @@ internal sealed partial class ZooKeeperLock(string dataDir, string? dataLogDir)
     }
 
     /// <summary>A value that differs after any change of the folders' files. It reads none of them.</summary>
-    public string ReadStamp() => string.Join('\n', ((string[])[Folder, LogFolder]).Distinct().Where(Directory.Exists)
+    public string ReadStamp() => string.Join('\n', Folders.Where(Directory.Exists)
         .SelectMany(static folder => new DirectoryInfo(folder).EnumerateFiles())
         .Where(static file => file.Name != TemporaryName && file.Exists)
         .Select(static file => $"{file.FullName} {file.Length} {(IsRenewed(file) ? 0 : file.LastWriteTimeUtc.Ticks)}")

@@ -164,6 +164,29 @@ public sealed class SwitchCheckTests : IDisposable
     }
 
     [Theory]
+    [InlineData("log", 1, true)]
+    [InlineData("snapshot", 1, true)]
+    [InlineData("snapshot", 0, false)]
+    public void Member_that_has_not_served_compares_its_unlocked_folder_at_each_start(string kind, int counter, bool isProof)
+    {
+        string own = Directory.CreateDirectory(Path.Combine(_files.Path, "coordination")).FullName;
+        File.WriteAllText(Path.Combine(own, MemberFile.Name), "");
+        var origin = new SwitchOrigin(_server.Zxid, Epoch: 7, ExtraSessionMilliseconds: 0);
+        var state = new SwitchState(SwitchStage.Used, "1, 2, 3") { Origin = origin, AwaitsService = true };
+        new LateJoinFile(own).Store(state);
+        File.WriteAllText(Path.Combine(_files.VersionFolder, "log.700000001"), "damaged");
+        Assert.Equal(state, CheckFile(Three).State);
+
+        File.WriteAllText(Path.Combine(_files.VersionFolder, $"{kind}.8{counter:x8}"), "damaged");
+
+        var failure = Record.Exception(() => CheckFile(Three));
+        Assert.Equal(isProof, failure is not null);
+        Assert.True(failure is null || failure.Message.Contains("written up to zxid 0x800000001"), failure?.Message);
+        new LateJoinFile(own).Store(state with { AwaitsService = false });
+        Assert.Equal(SwitchStart.Join, CheckFile(Three).Start);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Later_transaction_of_the_same_epoch_stops_a_member_only_before_the_service(bool awaitsService)

@@ -46,16 +46,7 @@ public sealed partial class SwitchTests
         await CreateAsync(importer, "/before");
         await ensemble.KillAsync();
         // The third server has promised, and its ZooKeeper has then served with that of the late one.
-        var folder = ServerFolder.Open(importer.DataDirectory, null);
-        var origin = new SwitchOrigin(folder.ReadLastTransaction().Zxid, folder.Epoch, ExtraSessionMilliseconds: 0);
-        var locked = new ZooKeeperLock(importer.DataDirectory, null);
-        locked.Store(new SwitchState(SwitchStage.Importing, "1, 2, 3")
-        {
-            Lock = locked.Lock("1, 2, 3", isSingle: false),
-            Zxid = origin.Zxid,
-            Origin = origin,
-            AwaitsService = true,
-        });
+        var origin = BeginImport(importer);
         WriteLaterLog(late);
 
         importer.LaunchSiloInPlace();
@@ -92,6 +83,44 @@ public sealed partial class SwitchTests
             File.Copy(log, copy);
             File.Move(copy, Path.Combine(VersionFolderOf(server), Path.GetFileName(log)));
         }
+    }
+
+    [Fact]
+    public async Task Folder_that_does_not_count_withholds_its_vote_only_with_proof_of_lost_writes()
+    {
+        await using var ensemble = new ZooKeeperEnsemble(ZooKeeper);
+        var importer = await ensemble.FindLeaderAsync();
+        var late = ensemble.Servers.First(server => server != importer);
+        await CreateAsync(importer, "/before");
+        await ExpectZnodesAsync(late, "/");
+        await ensemble.KillAsync();
+        string damaged = Directory.CreateDirectory(Path.Combine(late.DataDirectory, "damaged")).FullName;
+        foreach (string file in Directory.GetFiles(VersionFolderOf(late)))
+            File.Copy(file, Path.Combine(damaged, Path.GetFileName(file)));
+        File.WriteAllText(Directory.GetFiles(damaged, "log.*")[0], "no transaction log");
+        // The third server has promised, and its ZooKeeper then serves with that of the late one.
+        BeginImport(importer);
+        foreach (var server in ensemble.Servers.Where(server => server != importer))
+            server.LaunchAgain();
+        await CreateAsync(late, "/on-zookeeper");
+        await ensemble.KillAsync();
+        foreach (var snapshot in ServerFolder.Open(late.DataDirectory, null).Snapshots)
+            File.WriteAllText(snapshot.Path, "no snapshot");
+        late.LaunchSiloInPlace();
+        await late.ExpectOutputAsync("it can only join an ensemble of other silos");
+
+        importer.LaunchSiloInPlace();
+
+        Assert.Equal(1, await late.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains(Withholds, late.Output);
+        Assert.DoesNotContain(SiloProcess.StartedText, importer.Output);
+
+        Directory.Move(VersionFolderOf(late), VersionFolderOf(late) + ".proof");
+        Directory.Move(damaged, VersionFolderOf(late));
+        late.LaunchAgain();
+        await ExpectZnodesAsync(late, "/before");
+        Assert.False(new ZooKeeperLock(late.DataDirectory, null).IsRecorded);
+        Assert.False(File.Exists(Path.Combine(FolderOf(late), "late-join")));
     }
 
     [Fact]
@@ -142,6 +171,22 @@ public sealed partial class SwitchTests
         Assert.True(recovery.ExitCode == 0, recovery.Error);
         Array.ForEach(ensemble.Servers, static server => server.LaunchAgain());
         await ExpectZnodesAsync(late, "/before", "/on-silos");
+    }
+
+    // As if another server had promised.
+    private static SwitchOrigin BeginImport(SiloProcess importer)
+    {
+        var folder = ServerFolder.Open(importer.DataDirectory, null);
+        var origin = new SwitchOrigin(folder.ReadLastTransaction().Zxid, folder.Epoch, ExtraSessionMilliseconds: 0);
+        var locked = new ZooKeeperLock(importer.DataDirectory, null);
+        locked.Store(new SwitchState(SwitchStage.Importing, "1, 2, 3")
+        {
+            Lock = locked.Lock("1, 2, 3", isSingle: false),
+            Zxid = origin.Zxid,
+            Origin = origin,
+            AwaitsService = true,
+        });
+        return origin;
     }
 
     /// <summary>Listens as ZooKeeper does. On Linux, both .NET and Java reuse the address.</summary>

@@ -54,6 +54,16 @@ internal sealed partial class SwitchRun
         }
     }
 
+    // Replaces a bare majority. The last of those silos starts beside its ZooKeeper, which keeps its majority and its epoch.
+    private void Surge()
+    {
+        SwitchedServer[] replaced = [.. _servers.OrderBy(_ => _random.Next()).Take((_servers.Length / 2) + 1)];
+        Array.ForEach(replaced[..^1], Stop);
+        _zooKeeper.Elect(withAll: true);
+        (_hasShared, _mayBeStuck) = (true, true);
+        Array.ForEach(replaced, StartSilo);
+    }
+
     private void Stop(SwitchedServer server)
     {
         Trace($"{server.Id} stops");
@@ -99,6 +109,13 @@ internal sealed partial class SwitchRun
         Trace($"{server.Id} loses its logs");
         _mayBeStuck = true;
         (server.Log, server.HasLogs, server.IsWiped) = ([], false, true);
+    }
+
+    // That must not keep the silo from an ensemble that has all writes, so the run may not get stuck.
+    private void LoseEarlierLog(SwitchedServer server)
+    {
+        Trace($"{server.Id} loses an earlier log");
+        server.HasGap = true;
     }
 
     private void MountCopy(SwitchedServer server, SwitchedServer other)

@@ -25,7 +25,7 @@ internal sealed partial class SwitchRun : IPeers
     private readonly ZooKeeperModel _zooKeeper;
     private readonly List<Message> _messages = [];
     private readonly HashSet<(int, int)> _cuts = [];
-    private readonly bool _losesData, _undoes, _sharesVolumes, _importsSlowly;
+    private readonly bool _losesData, _undoes, _sharesVolumes, _surges, _importsSlowly;
     private SiloEnsemble? _serving;
     private SwitchState? _import;
     private bool _hasFaults = true, _mayBeStuck;
@@ -42,6 +42,7 @@ internal sealed partial class SwitchRun : IPeers
         _zooKeeper = new ZooKeeperModel(_servers, _random, Trace);
         (_losesData, _undoes) = (_random.Next(3) == 0, _random.Next(2) == 0);
         (_sharesVolumes, _importsSlowly) = (_random.Next(4) == 0, _random.Next(2) == 0);
+        _surges = _sharesVolumes && _random.Next(3) == 0;
         if (ids.Length == 5 && _random.Next(4) == 0)
             _servers[0].Voters = ids[..3];
         // The other silos cannot contradict a wrong list that its majority shares. Only the folders can.
@@ -83,9 +84,11 @@ internal sealed partial class SwitchRun : IPeers
     private void Play()
     {
         _zooKeeper.Elect(withAll: true);
+        if (_surges)
+            Surge();
         for (; _now < FaultySteps; _now++)
         {
-            if (_random.Next(12) == 0)
+            if (_random.Next(_surges ? 100 : 12) == 0)
                 Disturb(_servers[_random.Next(_servers.Length)]);
             Step();
         }
@@ -109,9 +112,11 @@ internal sealed partial class SwitchRun : IPeers
     {
         if (_zooKeeper.HasMajority)
             _lastMajority = _now;
-        if (_random.Next(_zooKeeper.HasMajority ? 60 : 8) == 0)
+        // A silo passes its checks beside a running ZooKeeper only while that is idle.
+        bool isIdle = _surges && _import is null && _zooKeeper.HasMajority;
+        if (!isIdle && _random.Next(_zooKeeper.HasMajority ? 60 : 8) == 0)
             _zooKeeper.Elect();
-        if (_random.Next(8) == 0 && _zooKeeper.Write())
+        if (!isIdle && _random.Next(8) == 0 && _zooKeeper.Write())
             Expect(_serving is null || _hasShared, "two services: ZooKeeper acknowledges a write after the switch");
         if (_hasFaults && _random.Next(4) == 0)
             StartZooKeeperBesideSilo(_servers[_random.Next(_servers.Length)]);
@@ -139,9 +144,13 @@ internal sealed partial class SwitchRun : IPeers
             Lose(server, losesZooKeeper: true);
             server.StoredId = server.Id;
         }
-        if (server.Record is { } stored && (server.Data != SiloData.Member || stored.AwaitsService) && !Check(server, stored))
+        if (server.Data != SiloData.Member)
+            server.LateJoin = null;
+        if (_hasFaults && _import is not null && server.Record is null && _random.Next(2) == 0)
+            LoseEarlierLog(server);
+        if (server.State is { } stored && (server.Data != SiloData.Member || stored.AwaitsService) && !Check(server, stored))
         {
-            if (!_rules.MayUnlock(server.Stage))
+            if (!_rules.MayUnlock(stored.Stage))
                 return;
             Unlock(server);
         }
@@ -161,17 +170,20 @@ internal sealed partial class SwitchRun : IPeers
             Expect(!_rules.HasOutlivedSwitch(record), "false alarm: a folder is reported although no write is lost");
         }
         server.Silo = start;
-        if (start != SwitchStart.TakePart || server.Stage >= SwitchStage.Importing)
+        if (start is not (SwitchStart.TakePart or SwitchStart.JoinUnlocked) || server.Stage >= SwitchStage.Importing)
             return;
         var state = server.Stage == SwitchStage.Waiting
             ? new SwitchState(SwitchStage.Waiting, string.Join(", ", server.Voters))
             : server.Record!;
         server.Member = new SwitchMember(
             new MemberId(server.Id, server.Folder), [.. server.Voters.Select(LineOf)], "",
-            _rules.ExtraSessionTime(SyncLimit, StepsPerZooKeeperTick), this, _rules, state);
+            _rules.ExtraSessionTime(SyncLimit, StepsPerZooKeeperTick), this, _rules, state)
+        {
+            JoinsOnlyBecause = start == SwitchStart.JoinUnlocked ? "its folder does not count" : null,
+        };
     }
 
-    private bool Counts(SwitchedServer server) => _rules.Counts(isIntact: true, server.Epoch, server.Voters.Length)
+    private bool Counts(SwitchedServer server) => _rules.Counts(isIntact: !server.HasGap, server.Epoch, server.Voters.Length)
         && (server.HasLogs || _rules.CountsWithoutLogs(isConfirmed: false))
         && _rules.ListsAllVoters(server.Voters.Select(static id => (long)id), server.StoredVoters.Select(static id => (long)id));
 
@@ -182,7 +194,9 @@ internal sealed partial class SwitchRun : IPeers
     private bool Check(SwitchedServer server, SwitchState next)
     {
         server.CheckedZxid = server.LastZxid;
-        if (_rules.MayJoin(next) && !((_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next)) && HasChanged(server)))
+        bool checksLock = next.Lock != 0 && (_rules.ChecksLock(next.Stage) || _rules.ChecksUntilServed(next));
+        bool mayJoin = _rules.MayJoin(next) && (next.Stage != SwitchStage.Used || _rules.MayJoinWithFiles(next, server.LastZxid));
+        if (mayJoin && !(checksLock && HasChanged(server)))
             return true;
         Trace($"the silo on {server.Id} finds that ZooKeeper has run");
         server.StopSilo();
@@ -199,8 +213,8 @@ internal sealed partial class SwitchRun : IPeers
             Decide(server, member);
         else if (server.Silo == SwitchStart.TakePart)
             Import(server);
-        else if (server is { Silo: not null, Record.AwaitsService: true } && (server.Ensemble is not null || _random.Next(2) == 0))
-            CheckUntilServed(server, server.Record);
+        else if (server is { Silo: not null, State.AwaitsService: true } && (server.Ensemble is not null || _random.Next(2) == 0))
+            CheckUntilServed(server, server.State);
         else if (server is { Silo: not null, Ensemble: null })
             BootstrapOrJoin(server);
         if (_hasFaults && before != (server.Record, server.IsLocked, server.Data) && _random.Next(6) == 0)
@@ -251,7 +265,11 @@ internal sealed partial class SwitchRun : IPeers
             Expect(_import is null, "two imports: a second import is complete");
             (_import, server.Silo) = (next, SwitchStart.Bootstrap);
         }
-        (server.Record, server.Checked) = (next, null);
+        if (next.Lock == 0)
+            server.LateJoin = next;
+        else
+            server.Record = next;
+        server.Checked = null;
         server.Member?.State = next;
         if (next.Stage >= SwitchStage.Importing)
             server.Member = null;
@@ -285,7 +303,8 @@ internal sealed partial class SwitchRun : IPeers
         var empty = reached.Where(static other => other.Data == SiloData.None).ToList();
         bool begins = server.Silo == SwitchStart.Bootstrap
             ? SwitchRules.IsMajority(1 + empty.Count, server.Voters.Length)
-            : !_rules.ForbidsEmptyEnsemble && empty.Count(static other => other.Silo == SwitchStart.Join) == _servers.Length - 1;
+            : !_rules.ForbidsEmptyEnsemble
+                && empty.Count(static other => other.Silo is SwitchStart.Join or SwitchStart.JoinUnlocked) == _servers.Length - 1;
         if (!begins)
             return;
         Trace($"{server.Id} bootstraps");
@@ -359,8 +378,9 @@ internal sealed partial class SwitchRun : IPeers
     private bool HasSeenLostWrite(SwitchedServer server, SiloEnsemble ensemble)
     {
         long zxid = server.CheckedZxid;
-        return server.Record is { } record && ensemble.Origin is { } origin
+        return ensemble.Origin is { } origin
             && _zooKeeper.Acknowledged.Contains(zxid) && !ensemble.Data.Contains(zxid)
-            && (zxid > record.Zxid || Zxid.EpochOf(zxid) > Math.Max(origin.Epoch, Zxid.EpochOf(origin.Zxid)));
+            && ((server.LateJoin is null && zxid > server.Record?.Zxid)
+                || Zxid.EpochOf(zxid) > Math.Max(origin.Epoch, Zxid.EpochOf(origin.Zxid)));
     }
 }

@@ -11,6 +11,7 @@ namespace Coordination.Simulation.Tests.Switching;
 public sealed class SwitchTests(ITestOutputHelper output)
 {
     private const string SeedVariable = "COORDINATION_SWITCH_SEED";
+    private const string BlocksUnlocked = $"{nameof(SwitchRules.MayJoinWithFiles)} without proof";
     private const int MaxSeedOfMutation = 3000;
 
     [Fact]
@@ -32,6 +33,8 @@ public sealed class SwitchTests(ITestOutputHelper output)
     [InlineData(nameof(SwitchRules.HasLaterTransaction), "stale report")]
     [InlineData(nameof(SwitchRules.ChecksUntilServed), "ignored proof")]
     [InlineData(nameof(SwitchRules.MayJoin), "ignored proof")]
+    [InlineData(nameof(SwitchRules.MayJoinWithFiles), "ignored proof")]
+    [InlineData(BlocksUnlocked, "progress")]
     [InlineData(nameof(SwitchRules.MayImportByHand), "outdated")]
     [InlineData(nameof(SwitchRules.AgreesOnVoters), "rollback")]
     [InlineData(nameof(SwitchRules.CountsFor), "lost write")]
@@ -140,6 +143,13 @@ public sealed class SwitchTests(ITestOutputHelper output)
             rule != nameof(ChecksUntilServed) && base.ChecksUntilServed(folder);
 
         public override bool MayJoin(SwitchState folder) => rule == nameof(MayJoin) || base.MayJoin(folder);
+
+        public override bool MayJoinWithFiles(SwitchState folder, long lastTransaction) => rule switch
+        {
+            nameof(MayJoinWithFiles) => true,
+            BlocksUnlocked when folder is { Lock: 0, AwaitsService: true } => false,
+            _ => base.MayJoinWithFiles(folder, lastTransaction),
+        };
 
         public override bool MayImportByHand(SwitchStage stage) =>
             (rule == nameof(MayImportByHand) && stage == SwitchStage.Used) || base.MayImportByHand(stage);

@@ -21,6 +21,9 @@ internal sealed class SwitchedServer(int id)
 
     public bool HasLogs { get; set; } = true;
 
+    /// <summary>Whether an earlier log is missing or damaged. The last transactions can still be read.</summary>
+    public bool HasGap { get; set; }
+
     /// <summary>The id in ZooKeeper's folder.</summary>
     public int StoredId { get; set; } = id;
 
@@ -31,6 +34,11 @@ internal sealed class SwitchedServer(int id)
 
     /// <summary>The record in ZooKeeper's folder; null if there is none.</summary>
     public SwitchState? Record { get; set; }
+
+    /// <summary>The state in the silo's folder, if it joins without locking ZooKeeper's.</summary>
+    public SwitchState? LateJoin { get; set; }
+
+    public SwitchState? State => LateJoin ?? Record;
 
     public SwitchStage Stage => Record?.Stage ?? SwitchStage.Waiting;
 
@@ -70,5 +78,5 @@ internal sealed class SwitchedServer(int id)
         StopSilo();
     }
 
-    public void LoseSiloFolder() => (Folder, Imported, Ensemble) = (Folder + 2, null, null);
+    public void LoseSiloFolder() => (Folder, Imported, Ensemble, LateJoin) = (Folder + 2, null, null, null);
 }
