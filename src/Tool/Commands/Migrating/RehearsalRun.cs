@@ -55,7 +55,9 @@ internal sealed class RehearsalRun(CommandScope scope, Rehearsal rehearsal)
                 : answer.IsReached ? answer.Problem
                 : $"{answer.Problem}. If it runs elsewhere, name it with --servers";
             NotCompared($"with the running ZooKeeper, because {reason}");
-            return status.IsSilo || (answer.IsReached && answer.Text is null) ? ZooKeeperPorts.All : ZooKeeperPorts.None;
+            // A server that rejects the certificate of the check looks like one that does not run.
+            bool mayRun = answer.Text is null && (answer.IsReached || queries.UsesTls);
+            return status.IsSilo || mayRun ? ZooKeeperPorts.All : ZooKeeperPorts.None;
         }
         var comparison = new BehaviourComparison(await ObservedServer.ObserveAsync(scope, answer.Server, mode), rehearsal);
         Messages.Hint($"Compared with ZooKeeper at {answer.Server}.");
