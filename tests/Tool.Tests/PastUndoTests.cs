@@ -54,9 +54,11 @@ public sealed class PastUndoTests(Servers servers) : IClassFixture<Servers>, IDi
         foreach (string path in Enumerable.Reverse(paths))
             Assert.True((await client.DeleteAsync(path)).IsOk, path);
 
-        string history = (await RunAsync(0, Silo, "history", "/split", "--group", "--change", "deleted")).Text;
+        await CreateAsync(Silo, "/split", "/split/cache");
+
+        string history = (await RunAsync(0, Silo, "history", "/split", "--group")).Text;
         Assert.Contains("delete /split (descendants: 3)\n", history);
-        string last = Regex.Match(history, @"zxid (\w+)").Groups[1].Value;
+        string last = Regex.Match(history, @"delete .*\n  zxid (\w+)").Groups[1].Value;
         string start = Regex.Match(history, @"--before (\w+)").Groups[1].Value;
         var inside = await RunAsync(0, Silo, "undo", "/split", "--before", last, "--dry-run");
         Assert.Matches($"inside the deletion of /split, .* --before {start}", inside.Error);

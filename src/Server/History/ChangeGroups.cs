@@ -11,16 +11,22 @@ namespace Coordination.Server.History;
 /// <param name="Since">The time of the oldest one.</param>
 /// <param name="Descendants">How many descendants were deleted with the newest change, or since its
 /// <see cref="PastChange.DeletionStart"/>.</param>
-internal sealed record ChangeGroup(string Pattern, int Count, DateTimeOffset Since, int Descendants = 0);
+/// <param name="FirstDeletion">The zxid of the oldest deletion, if the group has several.</param>
+internal sealed record ChangeGroup(
+    string Pattern, int Count, DateTimeOffset Since, int Descendants = 0, long? FirstDeletion = null);
 
 /// <summary>Combines the changes of a page by path, so that a few busy znodes do not displace all others.</summary>
 /// <remarks>Queues, locks and jobs create a new name for each item. So siblings are one group if their names differ only in a
-/// sequence number, a GUID or a time.</remarks>
+/// sequence number, a GUID or a time. An operator looks for the first deletion of a mistake, and applications create deleted
+/// znodes again. So each deletion begins a group, except in a series: the deletions of such siblings by one session.</remarks>
 internal sealed partial class ChangeGroups
 {
     private readonly HashSet<string> _searched = [];
+    private readonly HashSet<(string Pattern, long Session)> _searchedSeries = [];
+    // The index of the newest group of each pattern.
     private readonly Dictionary<string, int> _indexes = [];
-    // The indexes of the groups whose newest change is a deletion, by its path.
+    private readonly Dictionary<(string Pattern, long Session), int> _series = [];
+    // The indexes of the groups whose newest change is a deletion, by its path; of several, the oldest so far.
     private readonly Dictionary<string, int> _deletions = [];
     // Hashing every ancestor of a deep path would be quadratic.
     private readonly HashSet<int> _deletedLengths = [];
@@ -31,8 +37,21 @@ internal sealed partial class ChangeGroups
         return GeneratedPart().Replace(path, "*", count: -1, startat: name);
     }
 
+    /// <summary>Whether a change is a deletion that no other kind of change may hide. The end of a session deletes only ephemeral
+    /// znodes, which nothing restores.</summary>
+    public static bool IsShownDeletion(PastChange change) =>
+        change is { Operation: ZnodeUpdateKind.Deleted, Cause: not ChangeCause.SessionEnd };
+
     /// <summary>Whether the search has already found a newer change of the same group.</summary>
-    public bool IsRepeated(in Change change) => !_searched.Add(PatternOf(Encoding.UTF8.GetString(change.Path.Span)));
+    public bool IsRepeated(in LoggedChange logged)
+    {
+        string path = Encoding.UTF8.GetString(logged.Change.Path.Span);
+        string pattern = PatternOf(path);
+        bool isKnown = !_searched.Add(pattern);
+        if (logged.Change.Kind != EntryKind.Delete || logged.Cause == ChangeCause.SessionEnd)
+            return isKnown;
+        return pattern != path && !_searchedSeries.Add((pattern, logged.SessionId));
+    }
 
     /// <summary>Counts the next older change in the group to which it belongs.</summary>
     /// <param name="page">The newest change of each group.</param>
@@ -44,10 +63,17 @@ internal sealed partial class ChangeGroups
             page[top] = page[top] with { Group = page[top].Group! with { Descendants = page[top].Group!.Descendants + 1 } };
             return true;
         }
-        if (!_indexes.TryGetValue(PatternOf(change.Path), out int index))
+        string pattern = PatternOf(change.Path);
+        bool isDeletion = IsShownDeletion(change);
+        bool hasGroup = isDeletion
+            ? _series.TryGetValue((pattern, change.SessionId), out int index)
+            : _indexes.TryGetValue(pattern, out index);
+        if (!hasGroup)
             return false;
         var group = page[index].Group!;
-        page[index] = page[index] with { Group = group with { Count = group.Count + 1, Since = change.Time } };
+        long? first = isDeletion ? change.DeletionStart ?? change.Zxid : group.FirstDeletion;
+        group = group with { Count = group.Count + 1, Since = change.Time, FirstDeletion = first };
+        page[index] = page[index] with { Group = group };
         return true;
     }
 
@@ -72,10 +98,12 @@ internal sealed partial class ChangeGroups
     public void Add(PastChange change, List<PastChange> page)
     {
         string pattern = PatternOf(change.Path);
-        _indexes.Add(pattern, page.Count);
-        if (change.Operation == ZnodeUpdateKind.Deleted)
+        _indexes.TryAdd(pattern, page.Count);
+        if (IsShownDeletion(change))
         {
-            _deletions.Add(change.Path, page.Count);
+            if (pattern != change.Path)
+                _series.Add((pattern, change.SessionId), page.Count);
+            _deletions[change.Path] = page.Count;
             _deletedLengths.Add(change.Path.Length);
         }
         page.Add(change with { Group = new ChangeGroup(pattern, 1, change.Time) });

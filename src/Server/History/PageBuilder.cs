@@ -56,7 +56,7 @@ internal sealed class PageBuilder(
         if (isTaken && new ChangeDraft(logged, data, scope, selector.Filter, needsPastAcl, needsOwner) is { IsHidden: false } taken)
         {
             // A change of the ACL keeps its need for data, on which newer changes of its znode rely.
-            if (groups?.IsRepeated(logged.Change) == true && logged.Change.Kind != EntryKind.SetAcl)
+            if (groups?.IsRepeated(logged) == true && logged.Change.Kind != EntryKind.SetAcl)
                 taken.OmitBefore();
             _drafts.Add(taken);
             later.Add(taken);

@@ -37,7 +37,8 @@ public sealed class HistoryApiTests(SharedServers servers)
         {
             using var reader = console.Api(user);
             var page = (await reader.GetAsync($"history{root}?recursive=true&group=true")).Json;
-            Assert.Equal(count, (int)page["changes"]![0]!["group"]!["count"]!);
+            var items = page["changes"]!.AsArray().Where(one => (string?)one!["path"] != root);
+            Assert.Equal(count, items.Sum(static one => (int)one!["group"]!["count"]!));
         }
         using var api = console.Api("second");
         Assert.Equal(

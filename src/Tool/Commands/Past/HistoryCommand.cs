@@ -34,7 +34,7 @@ internal sealed class HistoryCommand
     private readonly Option<bool> _isAlone = new("--only") { Description = "only the znode, without its descendants" };
     private readonly Option<bool> _withEphemerals = new("--ephemeral", "-e") { Description = "include ephemeral descendants" };
     private readonly Option<bool> _isGrouped =
-        new("--group", "-g") { Description = "print only the newest change of each path, and the number of its changes" };
+        new("--group", "-g") { Description = "print only the deletions, and the newest change of each path with a count" };
 
     private readonly Option<long?> _limit =
         NumberOption.CreateOptional("--limit", "N", $"print at most N changes; without --since, {DefaultLimit} if omitted", 1L);

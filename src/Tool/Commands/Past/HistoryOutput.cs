@@ -23,7 +23,8 @@ internal sealed record HistoryJson(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? DeletionStart,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Pattern,
     [property: JsonIgnore(Condition = WhenWritingNull)] int? Count,
-    [property: JsonIgnore(Condition = WhenWritingNull)] int? Descendants) : JsonRecord;
+    [property: JsonIgnore(Condition = WhenWritingNull)] int? Descendants,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? FirstDeletion) : JsonRecord;
 
 /// <summary>Reads the pages of a history, and prints their changes.</summary>
 internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, long limit)
@@ -69,8 +70,10 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
         output.WriteLine(Printable.Line($"  zxid {ZnodeText.Hex(change.Zxid)}, {AuthorOf(change)}"));
         if (change.DeletionStart is { } start)
             output.WriteLine($"  the deletion of its subtree began earlier; undo all of it with --before {ZnodeText.Hex(start)}");
-        if (change.Group is (var pattern, > 1 and var count, var since, _))
+        if (change.Group is (var pattern, > 1 and var count, var since, _, _))
             output.WriteLine(Invariant($"  {count:N0} changes of {Printable.Line(pattern)} since {TimeOf(since)}"));
+        if (change.Group?.FirstDeletion is { } first)
+            output.WriteLine($"  this session has deleted such znodes since zxid {ZnodeText.Hex(first)}");
         if (change.Operation == ZnodeUpdateKind.AclSet)
         {
             ChangeList.PrintDifference(output, [], [.. change.Acl!.Select(static entry => $"acl {AclText.Format(entry)}")]);
@@ -117,7 +120,8 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
         change.Acl?.Select(static entry =>
             new AclEntryJson(entry.Identity.Scheme, entry.Identity.Id, AclText.Format(entry.Permissions))),
         change.DeletionStart is { } start ? ZnodeText.Hex(start) : null,
-        change.Group?.Pattern, change.Group?.Count, change.Group?.Descendants);
+        change.Group?.Pattern, change.Group?.Count, change.Group?.Descendants,
+        change.Group?.FirstDeletion is { } first ? ZnodeText.Hex(first) : null);
 
     private static JsonElement? ToJson(PastData data) => data switch
     {
@@ -140,18 +144,23 @@ internal sealed class HistoryOutput(PastReader reader, ChangesRequest request, l
     // A group can continue on the next page.
     private async IAsyncEnumerable<PastChange> ReadGroupsAsync()
     {
-        var groups = new OrderedDictionary<string, PastChange>();
+        var groups = new List<PastChange>();
+        var newest = new Dictionary<string, int>();
         await foreach (var change in ReadPagesAsync(() => limit))
         {
-            var (pattern, count, since, _) = change.Group!;
-            if (groups.TryGetValue(pattern, out var newer))
-                groups[pattern] = newer with { Group = newer.Group! with { Count = newer.Group.Count + count, Since = since } };
-            else if (_hasMore = groups.Count == limit)
+            var (pattern, count, since, _, _) = change.Group!;
+            if (!ChangeGroups.IsShownDeletion(change) && newest.TryGetValue(pattern, out int index))
+            {
+                var newer = groups[index];
+                groups[index] = newer with { Group = newer.Group! with { Count = newer.Group.Count + count, Since = since } };
+                continue;
+            }
+            if (_hasMore = groups.Count == limit)
                 break;
-            else
-                groups.Add(pattern, change);
+            newest.TryAdd(pattern, groups.Count);
+            groups.Add(change);
         }
-        foreach (var change in groups.Values)
+        foreach (var change in groups)
             yield return change;
     }
 

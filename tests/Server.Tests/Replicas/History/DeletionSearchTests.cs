@@ -30,6 +30,24 @@ public sealed class DeletionSearchTests : HistoryTest
         Assert.Equal(top.DeletionStart, alone.Changes[0].DeletionStart);
     }
 
+    [Theory]
+    [InlineData("1-/a/x 1-/a/y/z 1-/a/y 1-/a 3+/a 3+/a/y", "/a:3:0")]
+    [InlineData("1-/a/x 3+/a/x 1-/a/x 3+/a/x 1-/a/x 3+/a/x 3=/a/x", "/a/x:4:4 /a/x:2:2 /a/x:0:0")]
+    [InlineData("1-/a/y/z 1-/a/y 3+/a/y 3+/a/y/z 3-/a/y/z 3-/a/y", "/a/y:5:4 /a/y:1:0")]
+    // Generated names are one group for each session.
+    [InlineData(
+        "1+/0000000001 1+/0000000002 1+/0000000003 1-/0000000001 1-/0000000002 3-/0000000003 3+/0000000004",
+        "/0000000003:5:5 /0000000002:4:3")]
+    public async Task Groups_show_each_deletion_with_its_first_step(string steps, string deletions)
+    {
+        List<long> zxids = [.. await RunAsync(steps)];
+
+        var page = await ReadAsync(s_all with { IsGrouped = true });
+
+        Assert.Equal(deletions.Split(' '), page.Changes.Where(ChangeGroups.IsShownDeletion).Select(one =>
+            $"{one.Path}:{zxids.IndexOf(one.Zxid)}:{zxids.IndexOf(one.Group!.FirstDeletion ?? one.DeletionStart ?? one.Zxid)}"));
+    }
+
     [Fact]
     public async Task State_names_the_deletion_only_at_the_moments_inside_it()
     {
