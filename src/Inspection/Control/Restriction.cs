@@ -27,6 +27,14 @@ internal sealed record Restriction(string Client, int Rate, DateTimeOffset Until
         return ParseAddress(text);
     }
 
+    /// <summary>Whether a client that <see cref="ParseClient"/> accepts has a port, which that method drops.</summary>
+    public static bool HasPort(string text)
+    {
+        text = text.Trim();
+        string address = text.StartsWith("ip:", StringComparison.OrdinalIgnoreCase) ? text[3..] : text;
+        return IPEndPoint.TryParse(address, out var endPoint) && endPoint.Port != 0;
+    }
+
     // .NET would also read "10.7" and "010.0.0.1", as other addresses than they seem.
     private static string? ParseAddress(string text)
     {

@@ -110,6 +110,19 @@ public sealed class RestrictionTests
         }
     }
 
+    [SiloFact]
+    public async Task Address_with_a_port_causes_a_warning_that_names_end_session()
+    {
+        await using var silo = await SiloProcess.StartAsync();
+        foreach (var (client, warns) in (ValueTuple<string, bool>[])
+            [("10.0.0.7:4711", true), ("ip:[fd00::7]:4711", true), ("10.0.0.7", false), ("fd00::7:4711", false), ("sasl:a:1", false)])
+        {
+            var run = await ToolRun.RunAsync(silo.HostAndPort, "restrict", client, "--rate", "5", "--for", "1m");
+            Assert.True(run.ExitCode == 0, run.Error);
+            Assert.Matches(warns ? "warning: the port is ignored.*end-session" : "^$", run.Error);
+        }
+    }
+
     private static async Task<string> RestrictAsync(SiloProcess silo, params string[] arguments)
     {
         var run = await ToolRun.RunAsync(silo.HostAndPort, ["restrict", .. arguments, "--digest", "super:pw"]);

@@ -53,6 +53,12 @@ internal sealed class RestrictCommand
     private async Task RunAsync(CommandScope scope)
     {
         var change = ReadChange(scope.Arguments);
+        if (change.Seconds > 0 && Restriction.HasPort(scope.Arguments.GetValue(_client)!))
+        {
+            Messages.Warning(
+                $"the port is ignored, so the restriction of {change.Client} applies to all clients on that host. "
+                + "To disconnect only one client, use 'coordination end-session'");
+        }
         var client = await scope.ConnectAsync(withRoot: false);
         RestrictionList list;
         try
