@@ -54,6 +54,29 @@ public sealed class BackupChainTests : IDisposable
     }
 
     [Fact]
+    public async Task Gap_in_an_earlier_chain_fails_verify_only_on_request()
+    {
+        await using var silo = await StartAsync("--backup-changes", "1s", "--backup-interval", "6000");
+        await SaveAsync(silo.ConnectionString, "/shop");
+        await SaveAsync(silo.ConnectionString, "/shop/first");
+        await SaveAsync(silo.ConnectionString, "/shop/second");
+        string[] early = Copies("*.changes");
+        int backups = Copies("*.backup").Length;
+        await Wait.UntilAsync(() => Copies("*.backup").Length > backups + 1);
+        await SaveAsync(silo.ConnectionString, "/shop/third");
+        await silo.StopAsync();
+        Assert.Empty((await RunAsync(0, "", "verify", Bucket, "--fail-on-gap")).Error);
+
+        Array.ForEach(early, File.Delete);
+
+        await RunAsync(0, "", "verify", Bucket);
+        Assert.Contains("cannot restore the time between", (await RunAsync(4, "", "verify", Bucket, "--fail-on-gap")).Error);
+        Array.ForEach(Copies("*.changes"), File.Delete);
+        Assert.Contains("cannot restore the time between", (await RunAsync(4, "", "verify", Bucket, "--fail-on-gap")).Error);
+        Assert.Contains("needs a folder", (await RunAsync(2, "", "verify", Copies("*.backup")[0], "--fail-on-gap")).Error);
+    }
+
+    [Fact]
     public async Task Gap_is_no_loss_only_if_the_log_reaches_the_last_file()
     {
         await using var silo = await StartAsync("--backup-changes", "1s");

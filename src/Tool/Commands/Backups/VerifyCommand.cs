@@ -22,6 +22,11 @@ internal static class VerifyCommand
     private const string Name = "verify";
     private const string FolderOption = "--in";
 
+    private static readonly Option<bool> _failsOnGap = new("--fail-on-gap")
+    {
+        Description = "in a folder: exit with 4 if any moment since the first backup cannot be restored",
+    };
+
     public static Command Create()
     {
         var file = FileArgument.Create("a backup, or a folder of backups; - for standard input");
@@ -29,6 +34,7 @@ internal static class VerifyCommand
         var command = new Command(Name, "Restore a backup in a temporary process, open it as a silo does, and compare.") { file, folder };
         var options = new ChainOptions();
         options.AddTo(command);
+        command.Options.Add(_failsOnGap);
         BackupCommands.SetAction(command, scope =>
         {
             string name = scope.Arguments.GetValue(file)!;
@@ -45,7 +51,8 @@ internal static class VerifyCommand
         try
         {
             string[] format = scope.IsJson ? ["--output", "json"] : [];
-            string[] arguments = [Name, FolderOption, folder, .. format, .. options.Repeat(scope.Arguments), "--", file];
+            string[] gaps = scope.Arguments.GetValue(_failsOnGap) ? [_failsOnGap.Name] : [];
+            string[] arguments = [Name, FolderOption, folder, .. format, .. gaps, .. options.Repeat(scope.Arguments), "--", file];
             var program = new GuardedProgram(OwnProgram.StartInfo(arguments), TimeSpan.Zero);
             int exitCode = await program.RunAsync(CancellationToken.None, scope.CancellationToken) ?? ExitCode.Failure;
             if (exitCode is > ExitCode.Signal and not (ExitCode.Interrupted or ExitCode.Terminated or ExitCode.ClosedPipe))
@@ -72,6 +79,8 @@ internal static class VerifyCommand
         {
             if (await options.ReadCatalogAsync(scope, file) is { } catalog)
                 return await VerifyChainAsync(scope, catalog, options, folder);
+            if (scope.Arguments.GetValue(_failsOnGap))
+                throw new ToolException(ExitCode.Usage, $"{_failsOnGap.Name} needs a folder, but {file} is none");
             using var input = await BackupInput.OpenAsync(file, scope.CancellationToken);
             using var expected = new TreeDigest();
             var content = await new Restoration(input.Backup, TimeProvider.System).CreateAsync(scope.CancellationToken);
@@ -103,13 +112,19 @@ internal static class VerifyCommand
         int znodes = (await LoadAsync(folder, token)).Count;
         if (znodes != restoration.Znodes)
             throw new ToolException(ExitCode.Failure, $"the restored service has {znodes} znodes instead of {restoration.Znodes}");
-        foreach (var (before, after) in catalog.FindGaps().Where(static gap => !gap.Before.IsBackup || !gap.After.IsBackup))
+        bool failsOnGap = scope.Arguments.GetValue(_failsOnGap);
+        // A gap between two backups is normal without a continuous backup. With one, all change files of a chain are missing.
+        var gaps = catalog.FindGaps().Where(gap => failsOnGap || !gap.Before.IsBackup || !gap.After.IsBackup).ToList();
+        foreach (var (before, after) in gaps)
             Messages.Warning($"--until cannot restore the time between {before} and {after.Name}");
         var result = new ChainJson(
             catalog.Service, ZnodeText.Time(restoration.LastTime.ToUnixTimeMilliseconds()), ZnodeText.Hex(restoration.LastZxid),
             znodes, [.. chain.Files.Select(static file => file.Name)]);
         Report(scope, result);
-        return BackupSummary.ReportOmission(input.Backup);
+        int exitCode = BackupSummary.ReportOmission(input.Backup);
+        if (exitCode == ExitCode.Success && failsOnGap && gaps.Count > 0)
+            throw new ToolException(ExitCode.ConditionFailed, "the latest state can be restored, but not every earlier moment");
+        return exitCode;
     }
 
     private static void Report(CommandScope scope, ChainJson chain)
