@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
@@ -14,6 +15,9 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
     // A child of the program can keep its output open.
     private static readonly TimeSpan _maxOutputWait = TimeSpan.FromSeconds(1);
 
+    // The tasks for which the program has succeeded since the silo has started.
+    private readonly ConcurrentDictionary<BackgroundTask, bool> _proven = new();
+
     /// <param name="file">Its argument.</param>
     /// <param name="task">The calling task, which does not hang while the program is within its time.</param>
     /// <param name="cancellationToken">Kills the program.</param>
@@ -21,6 +25,8 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
     /// <exception cref="IOException">It has failed, or has exceeded its time.</exception>
     public async Task RunAsync(string file, BackgroundTask task, CancellationToken cancellationToken)
     {
+        // Its copies may have been failing for days before a restart, so only a success shows that a failure can be transient.
+        task.IsStuckAtOnce = !_proven.ContainsKey(task);
         using var process = Process.Start(new ProcessStartInfo(path, [file])
         {
             RedirectStandardInput = true,
@@ -42,7 +48,10 @@ internal sealed partial class BackupProgram(string path, TimeSpan timeout, ILogg
         reading.CancelAfter(_maxOutputWait);
         string text = string.Join(' ', await output).Trim();
         if (exitCode == 0)
+        {
+            _proven[task] = true;
             return;
+        }
         cancellationToken.ThrowIfCancellationRequested();
         // The output can contain secrets, so it stays out of the finding, which needs no login.
         if (text.Length > 0)

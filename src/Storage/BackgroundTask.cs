@@ -25,6 +25,9 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     /// <summary>How long a step may take before the task counts as hanging. The usual step takes a fraction of a second.</summary>
     public TimeSpan MaxStep { get; set; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether the task counts as stuck from its first failure on.</summary>
+    public bool IsStuckAtOnce { get; set; }
+
     /// <summary>Runs on the task's thread at the end of <see cref="Progressed"/>. Tests block there to make the task
     /// hang.</summary>
     public Action? OnStep { get; set; }
@@ -52,7 +55,7 @@ internal sealed class BackgroundTask(string name, TimeProvider time)
     public bool IsHanging => StepTime > MaxStep;
 
     /// <summary>Whether it hangs, or has been failing for so long that it is not expected to recover soon.</summary>
-    public bool IsStuck => IsHanging || FailingFor >= StuckAfter;
+    public bool IsStuck => IsHanging || FailingFor >= StuckAfter || (IsStuckAtOnce && Cause is not null);
 
     private TimeSpan StepTime =>
         Volatile.Read(ref _stepBegan) is not NoStep and var began ? time.GetElapsedTime(began) : TimeSpan.Zero;

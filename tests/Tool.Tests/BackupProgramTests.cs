@@ -86,6 +86,20 @@ public sealed class BackupProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task First_failure_after_a_restart_is_a_finding()
+    {
+        WriteProgram("#!/bin/sh\nexit 1");
+        await using var silo = await StartWithDataAsync(Options);
+        await silo.ExpectOutputAsync("has exited with 1");
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        string findings = "";
+        await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains("has exited with 1"), () => findings);
+        // Other tasks are reported after 10 s.
+        Assert.Matches(@"has been failing for \d s", findings);
+    }
+
+    [Fact]
     public async Task Damaged_backup_is_not_copied_and_a_moved_one_is_not_written_again()
     {
         WriteProgram("#!/bin/sh\necho \"$1\" >> \"$0.files\"\nrm \"$1\"");
