@@ -32,6 +32,26 @@ public sealed class ClientNameTests(CoordinatingServers servers) : IClassFixture
         }
     }
 
+    [Theory]
+    [InlineData(ClusterMode.Ensemble)]
+    [InlineData(ClusterMode.Postgres)]
+    public async Task Locks_finds_a_holder_on_another_silo(ClusterMode mode)
+    {
+        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts);
+        var options = new CoordinationClientOptions { ConnectionString = cluster.Silos[1].HostAndPort, ClientName = Name };
+        await using var client = await CoordinationClient.ConnectAsync(options);
+        await using var held = await new DistributedLock(client, "/elsewhere").AcquireAsync();
+        await using (var reader = await cluster.ConnectAsync(0))
+            await reader.SyncAsync("/");
+
+        var run = await ToolRun.RunAsync(cluster.Silos[0].HostAndPort, "locks", "/elsewhere", "-o", "json");
+
+        var holder = Assert.Single(JsonNode.Parse(run.Text)!.AsArray())!;
+        Assert.Equal("", run.Error);
+        Assert.StartsWith("127.0.0.1:", (string?)holder["address"]);
+        Assert.Equal(Name, (string?)holder["clientName"]);
+    }
+
     [Fact]
     public async Task Tool_names_itself_by_machine_and_process()
     {

@@ -20,6 +20,7 @@ internal sealed partial class ConnectionList
 {
     private readonly Dictionary<long, ClientConnection> _connections = [];
     private readonly List<string> _problems = [];
+    private readonly HashSet<string> _asked = [];
 
     private ConnectionList()
     {
@@ -36,21 +37,28 @@ internal sealed partial class ConnectionList
     /// <param name="cancellationToken">Cancels the wait.</param>
     public static async Task<ConnectionList> ReadAsync(ServerQueries queries, int? adminPort, CancellationToken cancellationToken)
     {
-        var servers = await queries.FindServersAsync(cancellationToken);
+        var list = new ConnectionList();
+        await list.AddAsync(queries, adminPort, cancellationToken);
+        return list;
+    }
+
+    /// <summary>Adds the connections of the servers that were not asked yet.</summary>
+    public async Task AddAsync(ServerQueries queries, int? adminPort, CancellationToken cancellationToken)
+    {
+        var servers = (await queries.FindServersAsync(cancellationToken)).Where(server => !_asked.Contains($"{server}")).ToList();
+        _asked.UnionWith(servers.Select(static server => $"{server}"));
         var answers = await Task.WhenAll(servers.Select(server => adminPort is { } port
             ? queries.AskAdminAsync(server, port, "connections", cancellationToken)
             : queries.AskAsync(server, "cons", cancellationToken)));
-        var list = new ConnectionList();
         foreach (var answer in answers)
         {
             if (answer.Text is null)
-                list._problems.Add(answer.Problem);
+                _problems.Add(answer.Problem);
             else if (adminPort is null)
-                list.TakeLines(answer.Server, answer.Text);
+                TakeLines(answer.Server, answer.Text);
             else
-                list.TakeJson(answer.Server, answer.Text);
+                TakeJson(answer.Server, answer.Text);
         }
-        return list;
     }
 
     public ClientConnection? Find(long session) => _connections.GetValueOrDefault(session);

@@ -43,7 +43,9 @@ internal static class ContendersCommand
             .Select(static recipe => RecipeConflict.Describe([.. recipe])).OfType<(string Text, string Action)>().ToList();
         contenders.RemoveAll(contender => !kinds.Contains(contender.Kind));
         var connections = await connecting;
-        if (contenders.Any(contender => contender.Session != 0 && connections.Find(contender.Session) is null))
+        long[] sessions = [.. contenders.Select(static contender => contender.Session).Where(static session => session != 0)];
+        await connections.FindElsewhereAsync(scope, sessions);
+        if (sessions.Any(session => connections.Find(session) is null))
             connections.ExplainMissing("some addresses are unknown");
         if (scope.IsJson)
             JsonOutput.WriteList(contenders.Select(contender => ToJson(contender, connections)));

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Client;
 using Coordination.Inspection.Servers;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
@@ -16,6 +17,23 @@ internal static class ConnectionListOption
 
     public static Task<ConnectionList> ReadAsync(CommandScope scope) => ConnectionList.ReadAsync(
         ConnectionOptions.Queries(scope.Arguments), scope.Arguments.GetValue(AdminPort), scope.CancellationToken);
+
+    /// <summary>Asks the other servers of the cluster, too, unless the given ones have the connections of all sessions.</summary>
+    public static async Task FindElsewhereAsync(this ConnectionList connections, CommandScope scope, IEnumerable<long> sessions)
+    {
+        if (sessions.All(session => connections.Find(session) is not null))
+            return;
+        var queries = ConnectionOptions.Queries(scope.Arguments);
+        try
+        {
+            var servers = await new ServerDiscovery().FindAsync(scope, queries);
+            await connections.AddAsync(queries.For(servers), scope.Arguments.GetValue(AdminPort), scope.CancellationToken);
+        }
+        catch (CoordinationException failure)
+        {
+            Messages.Hint($"Cannot find the other servers; name all of them with --servers: {failure.Message}");
+        }
+    }
 
     /// <summary>Says why connections are missing, if a server is the reason.</summary>
     public static void ExplainMissing(this ConnectionList connections, string consequence)

@@ -7,7 +7,7 @@ using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Operating;
 
-/// <summary>Finds all servers of a cluster from one of them, for <c>status --all</c>.</summary>
+/// <summary>Finds all servers of a cluster from one of them.</summary>
 internal sealed class ServerDiscovery
 {
     private const string Config = "/zookeeper/config";
