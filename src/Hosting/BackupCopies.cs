@@ -18,6 +18,7 @@ internal sealed partial class BackupCopies(
     // A slower check of a backup counts as hanging.
     private const int MinBytesPerSecond = 1 << 20;
 
+    private static readonly TimeSpan _secondAttempt = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(10);
 
     /// <summary>Runs until it is cancelled.</summary>
@@ -27,7 +28,8 @@ internal sealed partial class BackupCopies(
         var (usual, longest) = (Min(schedule.Poll, schedule.Interval), Min(_maxRetryDelay, schedule.ShortestInterval));
         try
         {
-            for (var pause = TimeSpan.FromSeconds(1); ;)
+            // The first attempt does not wait, so that a check right after a restart finds copies that still fail.
+            for (var pause = TimeSpan.Zero; ;)
             {
                 task.Progressed(pause);
                 await backups.WaitForBackupAsync(pause, cancellationToken);
@@ -36,12 +38,13 @@ internal sealed partial class BackupCopies(
                     if (cluster.IsLeader && ClientWrites.AreIn(replica))
                         await CopyAllAsync(task, cancellationToken);
                     task.Succeeded();
-                    pause = usual;
+                    // A silo of a cluster may become the leader a moment after its start.
+                    pause = pause == TimeSpan.Zero ? _secondAttempt : usual;
                 }
                 // Whatever the reason, the silo continues without the copy.
                 catch (Exception e) when (!cancellationToken.IsCancellationRequested)
                 {
-                    pause = Min(2 * pause, longest);
+                    pause = Min(pause == TimeSpan.Zero ? _secondAttempt : 2 * pause, longest);
                     LogFailed(e.Message, pause.TotalSeconds);
                     task.Failed(e);
                 }
