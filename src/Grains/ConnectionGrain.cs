@@ -65,7 +65,11 @@ internal sealed class ConnectionGrain(IConnectionServer server, IHostApplication
 
     private async Task<ConnectionChunk> RespondLaterAsync(Task<ConnectionChunk>? later)
     {
-        var chunk = later is null ? ConnectionChunk.Gone : await later;
+        // The silo of the connection has stopped, and the client's further calls follow. Each would need another activation, and
+        // Orleans warns after two. The last call closes the grain.
+        if (later is null)
+            return ConnectionChunk.Gone;
+        var chunk = await later;
         if (chunk.IsLast)
             DeactivateOnIdle();
         return chunk;
