@@ -35,6 +35,7 @@ public static class GatewayDiscoveryExtensions
 
     internal static IClientBuilder UseDiscovery(this IClientBuilder builder, Func<IServiceProvider, GatewayDiscovery> create)
     {
+        ClientLogFilter.Install(builder.Services);
         builder.Services.AddSingleton(create)
             .AddSingleton<IGatewayListProvider>(static provider => provider.GetRequiredService<GatewayDiscovery>())
             .AddSingleton<ILifecycleParticipant<IClusterClientLifecycle>>(

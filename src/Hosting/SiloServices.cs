@@ -5,6 +5,7 @@ using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Http.ConsoleHosting;
+using Coordination.Hosting.Logging;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
@@ -32,6 +33,7 @@ internal static class SiloServices
         var (builder, options) = (CreateBuilder(), ports.Options);
         builder.Configuration.AddConfiguration(options.Values);
         mode.Setup.AddLogging(builder.Logging);
+        builder.Services.AddSingleton<PlannedStops>().AddSingleton<ILoggerFactory, SiloLogFilter>();
         // The exception that prevents a start is reported in a single line by the program.
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
         builder.Services
@@ -57,6 +59,7 @@ internal static class SiloServices
     {
         var app = builder.Build();
         ending.Register(app.Lifetime.StopApplication);
+        ending.Register(app.Services.GetRequiredService<PlannedStops>().BeginStop);
         var options = app.Services.GetRequiredService<SiloOptions>();
         if (options.HttpPort != 0)
         {

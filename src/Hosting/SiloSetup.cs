@@ -1,6 +1,7 @@
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Options.Images;
 using Coordination.Hosting.Ports;
+using Coordination.Logging;
 
 namespace Coordination.Hosting;
 
@@ -71,6 +72,9 @@ internal sealed record SiloSetup(SiloOptions Options)
     public void AddLogging(ILoggingBuilder logging)
     {
         logging.AddConfiguration(Options.Values.GetSection("Logging"));
+        logging.Services.AddSingleton<LoggerFactory>()
+            .AddSingleton(static provider => new RepetitionLimit(provider.GetRequiredService<LoggerFactory>(), TimeProvider.System))
+            .AddSingleton<ILoggerFactory>(static provider => provider.GetRequiredService<RepetitionLimit>());
         ConfigureLogging?.Invoke(logging);
     }
 }

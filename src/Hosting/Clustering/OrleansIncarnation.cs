@@ -1,4 +1,5 @@
 using Coordination.Gateway.Connections;
+using Coordination.Hosting.Logging;
 using Coordination.Hosting.Options;
 using Orleans.Runtime;
 using OrleansSilo = Orleans.Runtime.Silo;
@@ -127,6 +128,7 @@ internal sealed class OrleansIncarnation(IServiceProvider silo) : IFatalErrorHan
         _failed.Token.Register(lifetime.StopApplication);
         IHostedService[] hosted = [.. Services.GetServices<IHostedService>()];
         _status = new OrleansStatus(Services.GetRequiredService<OrleansSilo>());
+        Services.GetRequiredService<ISiloStatusOracle>().SubscribeToSiloStatusEvents(Services.GetRequiredService<PlannedStops>());
         GatewayCheck.Run(Services);
         return hosted;
     }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Coordination.Hosting.Logging;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
@@ -9,7 +10,7 @@ namespace Coordination.Hosting.Clustering;
 /// <summary>Orleans' membership table, with timeouts for a database that does not respond. A starting silo waits for the database.
 /// A stopping silo waits for some seconds only, since the other silos detect that it is gone.</summary>
 /// <remarks>Without it, the start would fail, and the shutdown would take minutes.</remarks>
-internal sealed class ShutdownMembershipTable : IMembershipTable
+internal sealed partial class ShutdownMembershipTable : IMembershipTable
 {
     // The timeout of a call during the shutdown.
     private static readonly TimeSpan _callTimeout = TimeSpan.FromSeconds(2);
@@ -24,19 +25,24 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
     private readonly ClusterMembershipOptions _membership;
     private readonly StartRetry _retry;
     private readonly OrleansIncarnation _orleans;
+    private readonly PlannedStops _stops;
+    private readonly ILogger _logger;
     private readonly TimeSpan _maxSilence;
     private readonly CancellationToken _stopping;
     private volatile bool _isUnavailable;
 
     public ShutdownMembershipTable(
         IMembershipTable table, IHostApplicationLifetime lifetime, ILocalSiloDetails self,
-        IOptions<ClusterMembershipOptions> membership, StartRetry retry, OrleansIncarnation orleans)
+        IOptions<ClusterMembershipOptions> membership, StartRetry retry, OrleansIncarnation orleans, PlannedStops stops,
+        ILogger<OrleansSupervisor> logger)
     {
         _table = table;
         _self = self;
         _membership = membership.Value;
         _retry = retry;
         _orleans = orleans;
+        _stops = stops;
+        _logger = logger;
         _maxSilence = _membership.IAmAliveTablePublishTimeout * _membership.NumMissedTableIAmAliveLimit;
         _stopping = lifetime.ApplicationStopping;
         // Orleans uses this option for each change of its own status, not only for joining.
@@ -63,8 +69,12 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
     public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken) =>
         WithTimeout(() => _table.ReadRowAsync(key, cancellationToken));
 
-    public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) =>
-        WithTimeout(async () => LoopbackSilo.Reachable(await _table.ReadAllAsync(cancellationToken), _self));
+    public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => WithTimeout(async () =>
+    {
+        var table = LoopbackSilo.Reachable(await _table.ReadAllAsync(cancellationToken), _self);
+        _stops.Note(table);
+        return table;
+    });
 
     public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>
         WithTimeout(() => _table.InsertRowAsync(entry, tableVersion, cancellationToken));
@@ -141,7 +151,7 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
         }
         catch (Exception failure) when (_stopping.IsCancellationRequested && StartRetry.IsOutage(failure))
         {
-            GiveUp();
+            GiveUp(failure);
             throw;
         }
     }
@@ -159,12 +169,23 @@ internal sealed class ShutdownMembershipTable : IMembershipTable
         }
     }
 
-    private void GiveUp()
+    private void GiveUp(Exception cause)
     {
+        // This replaces the errors of each part of Orleans that cannot stop without the table.
+        if (_stops.IsStopping && !_stops.LacksTable)
+        {
+            LogStoppingWithoutTable(_logger, cause.Message);
+            _stops.NoteMissingTable();
+        }
         _isUnavailable = true;
         // Orleans also waits after its last attempt, so it gets none for further changes of its status. Zero means no limit.
         _membership.MaxJoinAttemptTime = TimeSpan.FromTicks(1);
         // Without the table, no silo can be declared dead. A graceful stop would wait for those that are.
         _orleans.Hurry();
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Stopping Orleans without its membership table; the other silos declare this silo dead: {Reason}")]
+    private static partial void LogStoppingWithoutTable(ILogger logger, string reason);
 }

@@ -24,6 +24,9 @@ internal sealed class EnsembleView(Guid identity, SiloRole role, IReadOnlyList<S
     /// <summary>Each server has a checkpoint of its own.</summary>
     public override bool OwnsCheckpoint => true;
 
+    public override bool IsOfRemovedServer(long order) =>
+        Silos.Any(silo => silo.Order == order && store.State.Find(silo.Number) is null);
+
     public override void Update(IReadOnlyList<SiloRecord> entered) => base.Update([.. entered.Select(WithHost)]);
 
     private SiloRecord? SiloOf(int? server) => Silos.LastOrDefault(silo => silo.Number == server);

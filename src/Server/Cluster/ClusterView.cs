@@ -58,6 +58,10 @@ internal class ClusterView
     /// <summary>Whether this silo is the one to update its checkpoint.</summary>
     public virtual bool OwnsCheckpoint => IsLeader;
 
+    /// <summary>Whether the silo with this <see cref="SiloRecord.Order"/> is still in the table, although an operator has removed
+    /// its server from the ensemble.</summary>
+    public virtual bool IsOfRemovedServer(long order) => false;
+
     public virtual void Update(IReadOnlyList<SiloRecord> entered) => _table = Table.Of(entered, _table.Addresses.After(entered));
 
     private sealed record Table(

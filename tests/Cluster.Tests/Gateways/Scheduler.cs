@@ -3,12 +3,13 @@ using Coordination.Client.Recipes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans;
 
 namespace Coordination.Cluster.Tests.Gateways;
 
 /// <summary>An application that connects as the manual says, leads an election of its own, and watches its plan.</summary>
-internal sealed class Scheduler(IHost host) : IAsyncDisposable
+internal sealed class Scheduler(IHost host, ApplicationOutput output) : IAsyncDisposable
 {
     private readonly string _plan = $"/plan-{Guid.NewGuid():n}";
     private LeaderLatch? _election;
@@ -19,16 +20,22 @@ internal sealed class Scheduler(IHost host) : IAsyncDisposable
 
     public IClusterClient Grains => host.Services.GetRequiredService<IClusterClient>();
 
+    public IServiceProvider Services => host.Services;
+
+    public string Output => output.Text;
+
     public static async Task<Scheduler> StartAsync(string connection, params string[] settings)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration.AddCommandLine(settings);
+        var output = new ApplicationOutput();
+        builder.Logging.AddProvider(output);
         builder.AddCoordinationOrleansClient(connection);
         var host = builder.Build();
         try
         {
             await Wait.ForAsync(host.StartAsync());
-            return new Scheduler(host);
+            return new Scheduler(host, output);
         }
         catch
         {
