@@ -27,7 +27,8 @@ internal abstract partial class OrleansLogFilter(ILoggerFactory loggers) : ILogg
 
     /// <summary>Whether the first cause of an exception is a silo or a client that cannot be reached.</summary>
     protected static bool IsUnreachable(Exception? failure) =>
-        failure?.GetBaseException() is SocketException or ConnectionResetException or ConnectionAbortedException or OrleansException;
+        failure?.GetBaseException()
+            is SocketException or ConnectionResetException or ConnectionAbortedException or OrleansException;
 
     /// <summary>Whether a message of Orleans has no cause that could be a defect, or a fault of a disk or a database.</summary>
     protected static bool CanFollowStop(Exception? failure) =>

@@ -5,7 +5,7 @@ using Coordination.Grains;
 
 namespace Coordination.Cluster.Tests.Logging;
 
-/// <summary>A scheduler that has calls in flight whenever a silo stops: through its session, and directly to znode grains.</summary>
+/// <summary>A scheduler that has calls in flight whenever a silo stops: of its session, and to znode grains.</summary>
 internal sealed class BusyScheduler : IAsyncDisposable
 {
     private const int Znodes = 8;

@@ -115,7 +115,9 @@ public sealed class RestrictionTests
     {
         await using var silo = await SiloProcess.StartAsync();
         foreach (var (client, warns) in (ValueTuple<string, bool>[])
-            [("10.0.0.7:4711", true), ("ip:[fd00::7]:4711", true), ("10.0.0.7", false), ("fd00::7:4711", false), ("sasl:a:1", false)])
+        [
+            ("10.0.0.7:4711", true), ("ip:[fd00::7]:4711", true), ("10.0.0.7", false), ("fd00::7:4711", false), ("sasl:a:1", false),
+        ])
         {
             var run = await ToolRun.RunAsync(silo.HostAndPort, "restrict", client, "--rate", "5", "--for", "1m");
             Assert.True(run.ExitCode == 0, run.Error);

@@ -62,7 +62,8 @@ public sealed class SiloLogFilterTests
         var reset = new IOException("outer", ExceptionDispatchInfo.SetCurrentStackTrace(new SocketException(0, "inner")));
         var defect = new OrleansException("outer", ExceptionDispatchInfo.SetCurrentStackTrace(new InvalidCastException()));
 
-        Assert.Matches(@"^failed System.IO.IOException: outer\s+---> \S+SocketException.*inner$", Write(Messaging, "failed", reset).Text);
+        Assert.Matches(
+            @"^failed System.IO.IOException: outer\s+---> \S+SocketException.*inner$", Write(Messaging, "failed", reset).Text);
         Assert.Contains("   at ", Write(Messaging, "failed", defect).Text);
     }
 
