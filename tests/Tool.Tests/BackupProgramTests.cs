@@ -79,8 +79,8 @@ public sealed class BackupProgramTests : IDisposable
         await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains(cause), () => findings);
         Assert.Contains("failing-task", findings);
         Assert.DoesNotContain("the secret", findings);
-        Assert.Contains("the secret", silo.Output);
-        Assert.True(Find("*.backup").Length >= 3);
+        await silo.ExpectOutputAsync("the secret");
+        await Wait.UntilAsync(() => Find("*.backup").Length >= 3, "the backups continue without their copies");
         await File.WriteAllTextAsync(_files.Combine("copy.mended"), "");
         await Wait.UntilAsync(async () => Find("*.copied").Length >= 3 && !(await DiagnoseAsync(silo)).Contains("backup program"));
     }
