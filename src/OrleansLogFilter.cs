@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 
 namespace Coordination.Logging;

@@ -3,7 +3,6 @@ using Coordination.Client.Gateways;
 using Coordination.Grains;
 using Coordination.Hooks;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Messaging;
 using Orleans.Runtime;

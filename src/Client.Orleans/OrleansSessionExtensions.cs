@@ -2,7 +2,6 @@ using Coordination.Client.Gateways;
 using Coordination.Client.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
 using Orleans;
 
 namespace Coordination.Client;

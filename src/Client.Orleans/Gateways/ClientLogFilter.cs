@@ -1,7 +1,6 @@
 using Coordination.Logging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Orleans;
 
 namespace Coordination.Client.Gateways;

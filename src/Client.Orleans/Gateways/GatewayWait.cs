@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Microsoft.Extensions.Logging;
 using Orleans;
 using Orleans.Runtime.Messaging;
 

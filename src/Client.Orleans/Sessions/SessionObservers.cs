@@ -2,7 +2,6 @@ using Coordination.Client.Following;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Client.Sessions;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Coordination.Logging;
-using Coordination.Testing.RawProtocol;
 using Microsoft.Extensions.Logging;
 
 namespace Coordination.Gateway.Tests.Logging;
