@@ -79,10 +79,24 @@ public sealed class BackupProgramTests : IDisposable
         await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains(cause), () => findings);
         Assert.Contains("failing-task", findings);
         Assert.DoesNotContain("the secret", findings);
-        Assert.Contains("the secret", silo.Output);
-        Assert.True(Find("*.backup").Length >= 3);
+        await silo.ExpectOutputAsync("the secret");
+        await Wait.UntilAsync(() => Find("*.backup").Length >= 3, "the backups continue without their copies");
         await File.WriteAllTextAsync(_files.Combine("copy.mended"), "");
         await Wait.UntilAsync(async () => Find("*.copied").Length >= 3 && !(await DiagnoseAsync(silo)).Contains("backup program"));
+    }
+
+    [Fact]
+    public async Task First_failure_after_a_restart_is_a_finding()
+    {
+        WriteProgram("#!/bin/sh\nexit 1");
+        await using var silo = await StartWithDataAsync(Options);
+        await silo.ExpectOutputAsync("has exited with 1");
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        string findings = "";
+        await Wait.UntilAsync(async () => (findings = await DiagnoseAsync(silo)).Contains("has exited with 1"), () => findings);
+        // Other tasks are reported after 10 s.
+        Assert.Matches(@"has been failing for \d s", findings);
     }
 
     [Fact]
