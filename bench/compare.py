@@ -9,8 +9,9 @@ import signal
 import sys
 import tempfile
 
+from comparison.client import CLIENT
 from comparison.contest import Contest, Method, Side
-from comparison.loads import CLIENT, DEFAULT_LOADS, group_by_servers, parse_loads
+from comparison.loads import DEFAULT_LOADS, group_by_servers, parse_loads
 from comparison.machine import PROFILES, ROOT, Failure, compile_tools
 from comparison.report import WITHOUT_VALUE_FILES, ZOOKEEPER, Result, print_report
 from comparison.servers import (JARS, SERVER_COUNTS, SILO, can_use_value_files, find_other_zookeeper, find_postgres,
@@ -46,7 +47,7 @@ def parse_options():
     parser.add_argument("--seconds", type=positive, default=Method().seconds, help="the length of a turn; default: %(default)s")
     parser.add_argument("--starts", type=positive, default=1, help="repeats the loads on new silos, in separate rows; default: 1")
     parser.add_argument("--quick", action="store_true", help="a short warm-up, which does not wait for the compilers")
-    parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="a built checkout instead of this one; can be repeated")
+    parser.add_argument("--silo", action="append", metavar="CHECKOUT", help="takes the silo from a built checkout; can be repeated")
     parser.add_argument("--value-files", choices=("true", "false", "both"), default="true",
                         help="for the modes and checkouts that have this option; default: true")
     parser.add_argument("--zookeeper", type=other_zookeeper, action="append", default=[], metavar="FOLDER",
@@ -61,8 +62,8 @@ def parse_options():
 
 
 def check_prerequisites(options):
-    builds = [SILO, *([CLIENT.relative_to(ROOT)] if any(load.is_orleans for load in options.loads) else [])]
-    for assembly in (checkout / build for checkout in options.checkouts.values() for build in builds):
+    clients = [CLIENT] if any(load.is_orleans for load in options.loads) else []
+    for assembly in (*(checkout / SILO for checkout in options.checkouts.values()), *clients):
         if not assembly.exists():
             sys.exit(f"{assembly} is missing: run dotnet build -c Release")
     for is_present, what in ((shutil.which("gcc"), "gcc"),

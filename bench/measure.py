@@ -15,8 +15,8 @@ import time
 from pathlib import Path
 
 from compare import other_zookeeper
+from comparison.client import CLIENT
 from comparison.contest import Contest
-from comparison.loads import CLIENT
 from comparison.machine import ROOT, Failure, compile_tools
 from comparison.report import ZOOKEEPER
 from comparison.servers import JARS, SILO, find_postgres, knows_value_files

@@ -8,7 +8,7 @@ import textwrap
 
 from comparison.chart import draw_ratios
 from comparison.machine import ROOT
-from comparison.report import RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, find_baseline, format_number, format_ratio
+from comparison.report import MEAN, RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, find_baseline, format_number, format_ratio
 from comparison.steps import IDLE, ROUNDS, ZNODES, Line
 
 RECORD = ROOT / "bench/published.json"
@@ -24,7 +24,7 @@ TABLES = {
     "regions": ("servers", "The median time in ms, after a short warm-up. The client uses a follower or the observer, unless the "
                 "load names the leader. With an observer, the three voters are close to each other."),
     "failover": ("fault", "Disks and links have no added delay."),
-    "orleans": ("load", f"Operations per second, as the median of {ROUNDS} measurements after a short warm-up:"),
+    "orleans": ("load", f"Operations per second, as the median of {ROUNDS} measurements:"),
     "scaling": ("ensemble", f"The CPU time of the busiest silo for each write in µs, as the median of {ROUNDS} measurements:"),
     "tree": ("server", "One run without a warm-up. Memory is the maximum resident size, and ZooKeeper has a heap of 2 GB."),
     "neighbours": ("the neighbour sends", "The p99 in ms, from one run:"),
@@ -32,6 +32,16 @@ TABLES = {
     "backup": ("command", f"One run, directly after the creation of {ZNODES:,} znodes:"),
     "migration": ("step of `migrate`", f"One run with {ZNODES:,} znodes:"),
 }
+# What readers of a block must know about the method of the run of one version.
+CAVEATS = {"0.6.0": {
+    "zones, per second": "On PostgreSQL, a single writer is faster than this run shows. The measurements of `set 1x1` ended before "
+                         "the silo stopped forwarding its writes to the log grain.",
+    "zones, disk B/B": "The ratios for three servers are too low, because this run counted the bytes that ZooKeeper's leader sends "
+                       "to the followers.",
+    "independent": "The run of version 0.6.0 does not include these loads.",
+    "idle": "This run measured shortly after the loads, so its figures can include the compilers' work.",
+    "orleans": "This run warmed the client for only 2 s, which lowers the ratios.",
+}}
 
 Runs = list[dict[str, float]]
 # By the load, the mode and the servers.
@@ -68,9 +78,14 @@ def ratio_of(series: dict[str, Runs], figure: str, with_range: bool = False) -> 
     return str(format_ratio(series["silos"], find_baseline(series), figure, with_range))
 
 
-def read_ratios(record: list[Line], profile: str) -> dict[str, dict[str, float]]:
-    return {load: {MODES[mode]: float(ratio_of(series, RATE)) for mode, series in modes.items()}
-            for load, modes in read_results(record, profile).items() if load != IDLE}
+def select(results: Results, figure: str) -> Results:
+    """Returns the loads that have a figure."""
+    return {load: modes for load, modes in results.items() if all(figure in series["silos"][0] for series in modes.values())}
+
+
+def read_ratios(record: list[Line], figure: str) -> dict[str, dict[str, float]]:
+    return {load: {MODES[mode]: float(ratio_of(series, figure)) for mode, series in modes.items()}
+            for load, modes in select(read_results(record, "zones"), figure).items()}
 
 
 def format_table(heading: str, rows: dict[str, dict[str, str]]) -> str:
@@ -79,17 +94,19 @@ def format_table(heading: str, rows: dict[str, dict[str, str]]) -> str:
     return "\n".join([f"| {heading} | {' | '.join(columns)} |", "|---" * (1 + len(columns)) + "|", *lines]) if lines else ""
 
 
-def format_modes(record: list[Line], profile: str, figure: str) -> str:
+def format_modes(results: Results, figure: str) -> str:
     return format_table("load", {
         load: {MODES[mode]: f"{median_of(series['silos'], figure)} ({ratio_of(series, figure, with_range=True)})"
-               for mode, series in modes.items() if figure in series["silos"][0]}
-        for load, modes in read_results(record, profile).items()})
+               for mode, series in modes.items()}
+        for load, modes in select(results, figure).items()})
 
 
 def read_mode(record: list[Line], mode: str) -> dict[str, float]:
-    """Returns the ratios of a mode in three zones. Each load counts once: with value files, if the mode has them."""
-    return {load: ratios[mode] for load, ratios in read_ratios(record, "zones").items()
-            if mode in ratios and not load.endswith(WITHOUT_VALUE_FILES)}
+    """Returns the speed of a mode in three zones, as a multiple of ZooKeeper's. Each load counts once: with value files, if the
+    mode has them."""
+    rates = {load: ratios[mode] for load, ratios in read_ratios(record, RATE).items()
+             if mode in ratios and not load.endswith(WITHOUT_VALUE_FILES)}
+    return rates | {load: 1 / ratios[mode] for load, ratios in read_ratios(record, MEAN).items() if mode in ratios}
 
 
 def find_losses(ratios: dict[str, float]) -> list[str]:
@@ -132,15 +149,24 @@ def format_figures(record: list[Line], table: str) -> str:
     return f"{textwrap.fill(caption, LINE_LENGTH)}\n\n{format_table(heading, rows)}" if rows else ""
 
 
-def format_block(record: list[Line], name: str) -> str:
+def format_content(record: list[Line], name: str) -> str:
     if name == "run":
         return format_run(record[0])
     if name == "losses":
         return format_losses(record)
     if name == "idle":
         return format_idle(record)
+    if name == "independent":
+        return format_modes(read_results(record, "zones"), MEAN)
+    if name in TABLES:
+        return format_figures(record, name)
     profile, _, figure = name.partition(", ")
-    text = format_figures(record, name) if name in TABLES else format_modes(record, profile, figure)
+    return format_modes(select(read_results(record, profile), RATE), figure)
+
+
+def format_block(record: list[Line], name: str) -> str:
+    caveat = CAVEATS.get(record[0]["version"], {}).get(name, "")
+    text = "\n\n".join(filter(None, [format_content(record, name), textwrap.fill(caveat, LINE_LENGTH)]))
     if not text:
         sys.exit(f"{RECORD.name} has no figures for '{name}'")
     return text
@@ -170,7 +196,7 @@ def publish(only_check: bool) -> None:
         sys.exit(f"{RECORD.name} has a failed measurement: {failed[0]}")
     texts = {
         PAGE: BLOCK.sub(lambda block: block[1] + format_block(record, block[2]) + block[4], PAGE.read_text("utf-8")),
-        CHART: draw_ratios(read_ratios(record, "zones"), [*MODES.values()]),
+        CHART: draw_ratios(read_ratios(record, RATE), [*MODES.values()]),
         **{readme: format_readme(record, readme.read_text("utf-8")) for readme in READMES}}
     for file, text in texts.items():
         if not only_check:

@@ -9,7 +9,7 @@ import sys
 import tempfile
 
 from comparison import wire
-from comparison.loads import CLIENT
+from comparison.client import CLIENT
 from comparison.machine import PROFILES, ROOT, Failure, Machine, compile_tools
 from comparison.servers import JARS, SILO, Servers, Silos, ZooKeepers, status_of
 

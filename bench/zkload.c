@@ -13,6 +13,8 @@
 //   -l N      handoff: locks over which the sessions are spread (default 1)
 //   -t SEC    measured seconds (default 10)    -w SEC warm-up seconds (default 3)
 //   -p PID[,PID...]  server processes: their CPU time per operation and RSS are printed
+//   -r N      operations per second in all, at random times and in random sessions, whatever the responses do. A latency counts
+//             from the planned time, also if the operation had to wait because a session had -d operations in flight
 //   -n N      operations in all, instead of -t and -w;  fanout: rounds;  hold: seconds to hold
 //   -T MS     session timeout asked for (default 30000)
 //   -R NAME   root znode of this run (default zkload)
@@ -21,8 +23,10 @@
 // with the exit code 1 and without a result. SIGTERM ends the measured seconds early.
 #define _GNU_SOURCE
 #include <signal.h>
+#include <sys/prctl.h>
 
 #include "zkload/loads.h"
+#include "zkload/plan.h"
 
 // A latency is counted in one of 2^FRACTION_BITS buckets between two powers of two.
 enum { FRACTION_BITS = 8, FRACTIONS = 1 << FRACTION_BITS, MAX_PROCESSES = 64 };
@@ -32,15 +36,19 @@ typedef struct {
 } Usage;
 
 static const Load *load;
-static double seconds = 10, warm_up_seconds = 3;
+static double seconds = 10, warm_up_seconds = 3, rate;
 static long count_option, begun, completed, measured, busy_workers, missing_events;
 static int is_measuring, is_stopping, processes[MAX_PROCESSES], process_count;
-static uint64_t latencies[64 * FRACTIONS], last_completion;
+static uint64_t latencies[64 * FRACTIONS], latency_sum, last_completion;
+// With -r: when the load began, and the index of the next operation of the plan.
+static uint64_t plan_start;
+static long next_planned;
 static volatile sig_atomic_t is_terminated;
 
 static void on_terminate(int number) { is_terminated = 1; }
 
 static void record_latency(uint64_t nanoseconds) {
+  latency_sum += nanoseconds;
   if (nanoseconds < FRACTIONS) nanoseconds = FRACTIONS;
   int exponent = 63 - __builtin_clzll(nanoseconds) - FRACTION_BITS;
   latencies[exponent * FRACTIONS + (nanoseconds >> exponent) - FRACTIONS]++;
@@ -81,6 +89,7 @@ static void begin(Worker *worker, uint64_t time) {
   if (is_stopping || (count_option && begun == count_option)) return;
   begun++;
   busy_workers++;
+  worker->is_busy = 1;
   worker->began = time;
   load->begin(worker);
 }
@@ -89,15 +98,68 @@ static void complete(Worker *worker) {
   last_completion = now();
   completed++;
   busy_workers--;
+  worker->is_busy = 0;
+  if (rate) {
+    // Also if it completes after the measured seconds, because the last stall would otherwise be missing.
+    if (worker->began >= plan_start + warm_up_seconds * SECOND) record_latency(last_completion - worker->began);
+    return;
+  }
   if (is_measuring) record_latency(last_completion - worker->began);
   begin(worker, last_completion);
 }
 
-static void run_for(double length) {
+static void verify_progress(void) {
+  if (now() - last_completion > MAX_SILENT_SECONDS * SECOND) fail("no operation has completed in %d s", MAX_SILENT_SECONDS);
+}
+
+static void run_workers_for(double length) {
   for (uint64_t start = now(); busy_workers && !is_terminated && now() - start < length * SECOND;) {
     poll_sessions();
-    if (now() - last_completion > MAX_SILENT_SECONDS * SECOND) fail("no operation has completed in %d s", MAX_SILENT_SECONDS);
+    verify_progress();
   }
+}
+
+static Worker *find_free_worker(int session) {
+  for (Worker *worker = &workers[session * depth]; worker < &workers[(session + 1) * depth]; worker++)
+    if (!worker->is_busy) return worker;
+  return NULL;
+}
+
+// Begins each operation that is planned before this second of the load, however late that is.
+static void run_plan_until(double second) {
+  uint64_t end = plan_start + second * SECOND;
+  while (!is_terminated) {
+    uint64_t due = next_planned < plan_length ? plan_start + plan[next_planned].nanoseconds : end;
+    if (due >= end && now() >= end) return;
+    if (!busy_workers) last_completion = now();
+    verify_progress();
+    poll_sessions_until(due < end ? due : end);
+    if (due >= end || now() < due) continue;
+    Worker *worker = find_free_worker(plan[next_planned].session);
+    if (!worker) {
+      poll_sessions();
+      continue;
+    }
+    next_planned++;
+    begin(worker, due);
+    flush(worker->session);
+  }
+}
+
+static void warm_up(void) {
+  if (rate) {
+    extend_plan(rate, 0, warm_up_seconds);
+    extend_plan(rate, warm_up_seconds, seconds);
+    // By default, Linux ends a wait up to 50 us late.
+    prctl(PR_SET_TIMERSLACK, 1);
+    plan_start = last_completion = now();
+    run_plan_until(warm_up_seconds);
+    return;
+  }
+  last_completion = now();
+  for (int i = 0; i < session_count * depth; i++) begin(&workers[i], now());
+  for (int i = 0; i < session_count; i++) flush(&sessions[i]);
+  if (!count_option) run_workers_for(warm_up_seconds);
 }
 
 static void measure_load(void) {
@@ -105,14 +167,14 @@ static void measure_load(void) {
   drain();
   announce_start();
   if (!count_option) signal(SIGTERM, on_terminate);
-  last_completion = now();
-  for (int i = 0; i < session_count * depth; i++) begin(&workers[i], now());
-  for (int i = 0; i < session_count; i++) flush(&sessions[i]);
-  if (!count_option) run_for(warm_up_seconds);
+  warm_up();
   Usage before = read_usage();
   uint64_t start = now();
   is_measuring = 1;
-  run_for(count_option ? 1e9 : seconds);
+  if (rate)
+    run_plan_until(warm_up_seconds + seconds);
+  else
+    run_workers_for(count_option ? 1e9 : seconds);
   double elapsed = (double)(now() - start) / SECOND;
   Usage after = read_usage();
   is_measuring = 0;
@@ -123,10 +185,11 @@ static void measure_load(void) {
   close_sessions();
   if (!measured) fail("no operation has completed in the measured time");
   printf("{\"op\":\"%s\",\"sessions\":%d,\"depth\":%d,\"value\":%d,\"ops\":%ld,\"all_ops\":%ld,\"seconds\":%.2f,\"ops_per_s\":%.1f,"
-         "\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"p999_ms\":%.4f,\"max_ms\":%.3f,\"server_cpu_us_per_op\":%.4f,\"server_rss_mb\":%.1f}\n",
-         load->name, session_count, depth, value_size, measured, completed, elapsed, measured / elapsed, percentile_ms(0.5),
-         percentile_ms(0.99), percentile_ms(0.999), percentile_ms(1), (after.cpu_seconds - before.cpu_seconds) * 1e6 / measured,
-         after.resident_mb);
+         "\"mean_ms\":%.4f,\"p50_ms\":%.4f,\"p99_ms\":%.4f,\"p999_ms\":%.4f,\"max_ms\":%.3f,"
+         "\"server_cpu_us_per_op\":%.4f,\"server_rss_mb\":%.1f}\n",
+         load->name, session_count, depth, value_size, measured, completed, elapsed, measured / elapsed,
+         latency_sum / 1e6 / measured, percentile_ms(0.5), percentile_ms(0.99), percentile_ms(0.999), percentile_ms(1),
+         (after.cpu_seconds - before.cpu_seconds) * 1e6 / measured, after.resident_mb);
 }
 
 static void count_event(Session *session) {
@@ -187,7 +250,7 @@ static void parse_servers(char *list) {
 // Returns the name of the load.
 static const char *parse_options(int count, char **arguments) {
   const char *name = "get", *hosts = "127.0.0.1:2181";
-  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:n:T:R:l:je")) > 0;) switch (option) {
+  for (int option; (option = getopt(count, arguments, "h:o:c:d:k:s:t:w:p:r:n:T:R:l:je")) > 0;) switch (option) {
     case 'h': hosts = optarg; break;
     case 'o': name = optarg; break;
     case 'c': session_count = atoi(optarg); break;
@@ -199,6 +262,10 @@ static const char *parse_options(int count, char **arguments) {
     case 's': value_size = atoi(optarg); break;
     case 't': seconds = atof(optarg); break;
     case 'w': warm_up_seconds = atof(optarg); break;
+    case 'r':
+      rate = atof(optarg);
+      if (!(rate > 0)) fail("-r must be a positive number");
+      break;
     case 'n': count_option = atol(optarg); break;
     case 'T': session_timeout_ms = atoi(optarg); break;
     case 'R': root = optarg; break;
@@ -215,6 +282,8 @@ static const char *parse_options(int count, char **arguments) {
   for (size_t i = 0; i < sizeof loads / sizeof *loads; i++)
     if (!strcmp(name, loads[i].name)) load = &loads[i];
   if (!load && strcmp(name, "fanout") && strcmp(name, "hold")) fail("unknown load %s", name);
+  if (rate && (!load || count_option)) fail("-r cannot be combined with -n, fanout or hold");
+  if (rate && !(seconds > 0 && warm_up_seconds >= 0)) fail("-r needs a positive -t, and -w must not be negative");
   if (!load || load->needs_depth_one) depth = 1;
   return name;
 }

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple, TypeVar
 
-from .loads import CLIENT, Load, Series
+from .loads import Load, Series
 from .machine import PROFILES, ROOT, Failure, Machine
 from .report import OTHER_SIDES
 from .servers import SILO, Silos, ZooKeepers
@@ -71,7 +71,7 @@ class Contest:
                    else Silos(machine, side.mode, side.checkout / SILO, side.value_files, size=side.size))
         servers.start()
         servers.wait_for_log_grain()
-        self.running[side] = Series(servers, side.checkout / CLIENT.relative_to(ROOT), side.loaded)
+        self.running[side] = Series(servers, side.loaded)
         return self.running[side]
 
     def measure(self, sides: Sequence[Side], load: Load, method: Method) -> list[Turn]:

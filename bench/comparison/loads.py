@@ -8,14 +8,15 @@ import subprocess
 import threading
 import time
 
-from .machine import ROOT, Failure
-from .report import BUSIEST, IDLE_AFTER, RATE
-from .warming import ROUND_SECONDS, warm
+from .client import MAX_EXTRA_SECONDS, Client
+from .machine import Failure
+from .report import BUSIEST, IDLE_AFTER, MEAN, RATE
+from .warming import ROUND_SECONDS, measure_without_compilers, warm
 
-CLIENT = ROOT / "bench/Client/bin/Release/net10.0/Coordination.Client.Benchmark.dll"
 # Creates are last, because a large tree makes ZooKeeper's snapshots more expensive under every later load.
 DEFAULT_LOADS = """idle 20, get 1x1, get 50x1, get 50x16, set 1x1, set 1x1 leader, set 3x1, set 50x1, set 50x16, mix 50x1,
     mix 50x16, locks 1x50, handoff 50x1, queue 10x1, register 8x1, register 50x1, multi 50x1, missing 50x1, duplicate 50x1,
+    independent 30, independent 300, independent 3000,
     fanout 1000, set 50x4 10kB, set 1x1 100kB, set 10x2 100kB, set 4x1 900kB, get 10x2 100kB, create 50x16, create 50x4 10kB,
     orleans-get 3x1, orleans-get 3x50, orleans-set 3x1, orleans-set 3x50, restart 1000000, kill 10x2 100kB"""
 NUMBER = "[1-9][0-9]*"
@@ -24,7 +25,7 @@ FORMS = (
     rf"(get|set|create|kill) ({NUMBER})x({NUMBER})() ({NUMBER})kB(?: json)?",
     rf"(handoff|register) ({NUMBER})x(1)( leader)?",
     rf"(orleans-get|orleans-set|orleans-lock) ({NUMBER})x({NUMBER})()",
-    rf"(fanout|idle|restart|crash) ({NUMBER})()()",
+    rf"(independent|fanout|idle|restart|crash) ({NUMBER})()()",
 )
 # Lets all workers get into their rhythm before the measured seconds.
 RAMP_SECONDS = 0.25
@@ -35,8 +36,12 @@ VALUES_TIME_FACTOR = 2
 FANOUT_ROUNDS = 200
 # One lock would need more than a minute for the operations of a warm-up.
 WARM_UP_LOCKS = 10
-# In addition to the length of a load.
-MAX_EXTRA_SECONDS = 180
+INDEPENDENT_SESSIONS = 30
+# For each session. Further writes wait in the load generator, and that time counts.
+MAX_INDEPENDENT_IN_FLIGHT = 200
+# Their turns are longer, because a mean of few writes says little.
+INDEPENDENT_TIME_FACTOR = 2
+MIN_INDEPENDENT_WRITES = 120
 MIN_CREATES_PER_SECOND = 1000
 # Of loads with their own size of values: the data of all znodes that are read or set, and of those that a turn creates.
 VALUES_BYTES = 10_000_000
@@ -44,7 +49,8 @@ CREATED_BYTES = 100_000_000
 
 
 class Load(collections.namedtuple("Load", "name kind size depth is_at_leader value_bytes")):
-    """size: the sessions, the seconds of idle, or the znodes of restart and crash. value_bytes: 0 for the default."""
+    """size: the sessions, the rate of independent, the seconds of idle, or the znodes of restart and crash.
+    value_bytes: 0 for the default."""
 
     @property
     def is_orleans(self):
@@ -57,7 +63,8 @@ class Load(collections.namedtuple("Load", "name kind size depth is_at_leader val
     @property
     def warm_up_kinds(self):
         """`delete` runs the code of creates without growing the tree."""
-        small = {"create": "delete", "restart": "delete", "crash": "delete", "idle": "set", "kill": "set"}.get(self.kind, self.kind)
+        small = {"create": "delete", "restart": "delete", "crash": "delete", "idle": "set", "kill": "set",
+                 "independent": "set"}.get(self.kind, self.kind)
         large = ["large get" if self.kind == "get" else "large set"] if self.value_bytes else []
         return ["set", small, *large]
 
@@ -95,9 +102,10 @@ def group_by_servers(loads):
 class Series:
     """Measures loads on one set of servers, one after the other. Each measurement ends when the servers are idle."""
 
-    def __init__(self, servers, client, loaded):
+    def __init__(self, servers, loaded):
         self.servers = servers
-        self.client = client
+        # The .NET clients of the current load, by their transport.
+        self.clients = {}
         self.loaded = loaded or len(servers.ports)
         self.warm_kinds = set()
         self.roots = set()
@@ -105,6 +113,12 @@ class Series:
 
     def warm_up(self, load, is_quick):
         """Lets both runtimes compile the code of a load. Yields each kind of request that was cold, and the rates of its rounds."""
+        while self.clients:
+            self.clients.popitem()[1].close()
+        if load.is_orleans:
+            for transport in load.transports:
+                yield f"{load.kind}, {transport}", self.start_warm_client(load, transport, is_quick)
+            return
         for kind in load.warm_up_kinds:
             if kind not in self.warm_kinds:
                 rates = warm(self.servers, self.loaded, lambda: self.run_warm_up_round(kind), is_quick)
@@ -112,32 +126,45 @@ class Series:
                 self.servers.wait_until_idle(IDLE_WINDOW_SECONDS)
                 yield kind, rates
 
+    def start_warm_client(self, load, transport, is_quick):
+        """Returns the rates of the rounds, which warm the servers too."""
+        gateways = ",".join(f"127.0.0.1:{port}" for port in self.servers.gateway_ports)
+        target = self.servers.hosts() if transport == "TCP" else f"orleans:{gateways}"
+        client = Client(self.servers.machine, target, load.kind.removeprefix("orleans-"), f"{load.size}x{load.depth}")
+        self.clients[transport] = client
+
+        def run_round():
+            result = client.run(ROUND_SECONDS)
+            return result["ops_per_s"], result["all_ops"]
+        rates = warm(self.servers, self.loaded, run_round, is_quick, [client.process.pid])
+        self.servers.wait_until_idle(IDLE_WINDOW_SECONDS)
+        return rates
+
     def run_warm_up_round(self, kind):
         """Returns the rate and the number of operations."""
         root, sessions = f"warm-up-{kind}", 50
         if kind == "fanout":
             result, _ = self.run(self.zkload(kind, sessions, 1, root, "-n", FANOUT_ROUNDS))
             return 1000 / result["mean_ms"], sessions * FANOUT_ROUNDS
-        if kind.startswith("orleans-"):
-            command = self.client_load(kind, 15, 10, 1, "Orleans")
-        else:
-            values = ("-s", 10_000, "-k", 2) if kind.startswith("large ") else ()
-            command = self.zkload(kind.removeprefix("large "), sessions, 4, root, "-w", 0, "-t", ROUND_SECONDS,
-                                  "-l", WARM_UP_LOCKS, *values)
+        values = ("-s", 10_000, "-k", 2) if kind.startswith("large ") else ()
+        command = self.zkload(kind.removeprefix("large "), sessions, 4, root, "-w", 0, "-t", ROUND_SECONDS,
+                              "-l", WARM_UP_LOCKS, *values)
         result, _ = self.run(command)
         return result["ops_per_s"], result["all_ops"]
 
     def measure(self, load, seconds, transport=""):
         """Yields the name of each row, and its figures."""
         if load.is_orleans:
-            command = self.client_load(load.kind, load.size, load.depth, seconds, transport)
-            yield load.name, self.measure_operations(command, seconds)
+            before = self.servers.usages()
+            yield load.name, self.figures_of(self.clients[transport].run(seconds), before, IDLE_WINDOW_SECONDS)
         elif load.znodes:
             yield from self.measure_restart(load)
         elif load.kind == "kill":
             yield load.name, self.measure_kill(load, VALUES_TIME_FACTOR * seconds)
         elif load.kind == "idle":
             yield load.name, self.measure_idle(load.size)
+        elif load.kind == "independent":
+            yield load.name, self.measure_independent(load.size, seconds)
         elif load.kind == "fanout":
             yield load.name, self.measure_fanout(load.size)
         elif load.value_bytes:
@@ -155,11 +182,6 @@ class Series:
         self.roots.add(root)
         return [self.servers.machine.tools / "zkload", "-h", self.servers.hosts(leader_only, self.loaded), "-o", kind,
                 "-c", sessions, "-d", depth, "-R", root.replace(" ", "-"), *keys_exist, *options]
-
-    def client_load(self, kind, sessions, depth, seconds, transport):
-        gateways = ",".join(f"127.0.0.1:{port}" for port in self.servers.gateway_ports)
-        target = self.servers.hosts() if transport == "TCP" else f"orleans:{gateways}"
-        return ["dotnet", self.client, target, kind.removeprefix("orleans-"), f"{sessions}x{depth}", seconds, "json"]
 
     def run(self, command, seconds=0):
         """Returns the result of a load generator, and the usages of the servers when its load began."""
@@ -188,6 +210,16 @@ class Series:
         return {RATE: result["ops_per_s"], "p50 ms": result["p50_ms"], "p99 ms": result["p99_ms"], "CPU us/op": sum(costs),
                 BUSIEST: max(costs[:len(self.servers.ports)]), IDLE_AFTER: busy_seconds}
 
+    def measure_independent(self, rate, seconds):
+        seconds = max(INDEPENDENT_TIME_FACTOR * seconds, MIN_INDEPENDENT_WRITES / rate)
+        command = self.zkload("set", INDEPENDENT_SESSIONS, MAX_INDEPENDENT_IN_FLIGHT, "independent", "-r", rate,
+                              "-w", RAMP_SECONDS, "-t", seconds)
+        result, usages = self.run(command, seconds)
+        figures = self.figures_of(result, usages, IDLE_WINDOW_SECONDS)
+        # The load sets the rate, so the latency is the result.
+        del figures[RATE]
+        return {MEAN: result["mean_ms"], **figures}
+
     def zkload_of_values(self, kind, load, *extent):
         return self.zkload(kind, load.size, load.depth, load.name, "-s", load.value_bytes, "-k", load.keys,
                            *extent, *(["-j"] if load.name.endswith(" json") else []))
@@ -213,10 +245,7 @@ class Series:
         return {"last event ms": result["mean_ms"], "CPU us/event": result["server_cpu_us_per_event"]}
 
     def measure_idle(self, seconds):
-        began, before = time.monotonic(), self.servers.usages()
-        time.sleep(seconds)
-        percents = [100 * (new.cpu_seconds - old.cpu_seconds) / (time.monotonic() - began)
-                    for old, new in zip(before, self.servers.usages())]
+        percents = measure_without_compilers(self.servers, seconds)
         return {"% of a core, busiest": max(percents[:len(self.servers.ports)]), "% of a core, all": sum(percents)}
 
     def measure_restart(self, load):

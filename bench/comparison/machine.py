@@ -40,7 +40,8 @@ def usage_of(process):
         # The CPU clock of the process, as clock_getcpuclockid computes it. The ticks in /proc are too coarse for idle servers.
         cpu = time.clock_gettime(~process << 3 | 2)
         ticks_of_ended_children = sum(map(int, (folder / "stat").read_text().rpartition(")")[2].split()[13:15]))
-        written = int((folder / "io").read_text().partition("wchar:")[2].split()[0])
+        # Unlike wchar, this excludes sockets, to which Java writes with the same system call as to files.
+        written = int((folder / "io").read_text().partition("\nwrite_bytes:")[2].split()[0])
         children = children_of(process)
     except OSError:
         return None

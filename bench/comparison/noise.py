@@ -10,7 +10,7 @@ from itertools import repeat
 from typing import NamedTuple, cast
 
 from . import wire
-from .loads import CLIENT
+from .client import CLIENT
 
 LARGE = os.urandom(500_000)
 LONG_PATH = "/noisy/" + "p" * 200

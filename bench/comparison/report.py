@@ -8,6 +8,7 @@ Result = collections.namedtuple("Result", "row servers figures")
 ZOOKEEPER = "ZooKeeper"
 WITHOUT_VALUE_FILES = " without value files"
 RATE = "per second"
+MEAN = "mean ms"
 BUSIEST = "CPU us/op, busiest"
 IDLE_AFTER = "idle after s"
 OTHER_SIDES = "other sides, % of a core"

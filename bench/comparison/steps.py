@@ -14,9 +14,10 @@ from .loads import Load, parse_loads
 from .machine import ROOT, Failure
 from .report import BUSIEST, RATE, WITHOUT_VALUE_FILES, ZOOKEEPER, format_ratio
 
-SMALL_SETS = "set 3x1, set 50x1, set 50x16"
-SMALL_LOADS = f"get 50x16, set 1x1, {SMALL_SETS}, locks 1x50, handoff 50x1, register 8x1, register 50x1, set 50x1 1kB"
-LARGE_SETS = "set 50x4 10kB, set 1x1 100kB, set 10x2 100kB, set 4x1 900kB"
+SMALL_LOADS = """get 50x16, set 1x1, set 3x1, set 50x1, set 50x16, locks 1x50, handoff 50x1, register 8x1, register 50x1,
+    set 50x1 1kB"""
+LARGE_SETS = "set 50x4 10kB, set 1x1 100kB, set 4x1 900kB"
+INDEPENDENT = "independent 30, independent 300, independent 3000"
 IDLE = "idle 10"
 # Each further round makes the run six minutes longer.
 ROUNDS = 3
@@ -49,7 +50,7 @@ def measure_regions(side: Side, contest: Contest) -> Iterator[Line]:
 
 
 def measure_orleans(sides: list[Side], load: Load, contest: Contest) -> Iterator[Line]:
-    turns = contest.measure(sides, load, Method(ROUNDS, is_quick=True))
+    turns = contest.measure(sides, load, Method(ROUNDS))
     for side in sides:
         rounds = {transport: figures_of(turns, side, transport) for transport in load.transports}
         rates = {transport: statistics.median(figures[RATE] for figures in rounds[transport]) for transport in rounds}
@@ -155,10 +156,10 @@ def plan_steps(jars: dict[str, list[Path]]) -> dict[str, Step]:
     # Creates are last, because they grow the tree.
     add_loads("zones one", [*one, without_value_files("standalone")], f"{LARGE_SETS}, create 50x4 10kB")
     three = [*sides_of("ensemble", "zones"), Side("silos", "postgres", "zones")]
-    add_loads("zones three", three, SMALL_LOADS)
+    add_loads("zones three", three, f"{SMALL_LOADS}, {INDEPENDENT}")
     add_loads("zones three", [*three, without_value_files("ensemble")], LARGE_SETS)
     add_loads("zones three", three, IDLE, rounds=1)
-    add_loads("local", sides_of("standalone", "local"), SMALL_SETS)
+    add_loads("local", sides_of("standalone", "local"), "set 3x1, set 50x16")
     for mode in FAILOVER_ROUNDS:
         add_program(f"failover {mode}", measure_failover, mode)
     on_postgres = [Side(f"PostgreSQL, {size} silo{'s' * (size > 1)}", "postgres", "local", size=size) for size in ORLEANS_SILOS]

@@ -1,11 +1,11 @@
-"""Decides when servers are warm. The rule is the same for all systems."""
+"""Decides when servers and clients are warm. The rule is the same for all systems."""
 import contextlib
-import os
 import pathlib
 import statistics
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Sequence
 
-from .machine import Failure
+from .machine import Failure, usage_of
 from .servers import Servers
 
 ROUND_SECONDS = 2
@@ -16,20 +16,31 @@ MAX_GROWTH = 1.05
 # The noise of a shared machine can hide a rate that still grows. It does not hide a busy compiler.
 MAX_COMPILER_SHARE = 0.05
 MAX_ROUNDS = 150
+MAX_IDLE_COMPILING_SECONDS = 600
 # Linux shortens the names of threads to 15 characters.
 COMPILER_THREADS = ("C1 CompilerThre", "C2 CompilerThre", ".NET Tiered Com")
 
 
-def read_compiler_seconds(servers: Servers) -> dict[str, float]:
-    """Returns the CPU time of each thread that compiles."""
-    seconds = {}
-    for process in servers.processes:
-        for thread in pathlib.Path(f"/proc/{process.pid}/task").iterdir():
+class Compilers:
+    """Counts the CPU time that the compilers of some processes use from now on."""
+
+    def __init__(self, process_ids: Sequence[int]) -> None:
+        self.process_ids = process_ids
+        self.first = self.read_threads()
+        self.last = dict(self.first)
+
+    def read_threads(self) -> dict[str, float]:
+        seconds = {}
+        for thread in (thread for id in self.process_ids for thread in pathlib.Path(f"/proc/{id}/task").glob("*")):
             with contextlib.suppress(OSError):
-                name, _, fields = (thread / "stat").read_text().rpartition(")")
-                if name.endswith(COMPILER_THREADS):
-                    seconds[thread.name] = sum(map(int, fields.split()[11:13])) / os.sysconf("SC_CLK_TCK")
-    return seconds
+                if (thread / "comm").read_text().strip() in COMPILER_THREADS:
+                    seconds[thread.name] = int((thread / "schedstat").read_text().split()[0]) / 1e9
+        return seconds
+
+    def read_seconds(self) -> float:
+        """Call it at least every ROUND_SECONDS, because .NET's compiler thread ends after 4 s without work."""
+        self.last.update(self.read_threads())
+        return sum(seconds - self.first.get(thread, 0) for thread, seconds in self.last.items())
 
 
 def has_stopped_growing(rates: list[float]) -> bool:
@@ -37,18 +48,37 @@ def has_stopped_growing(rates: list[float]) -> bool:
     return len(earlier) == COMPARED_ROUNDS and statistics.mean(last) <= MAX_GROWTH * statistics.mean(earlier)
 
 
-def warm(servers: Servers, loaded: int, run_round: Callable[[], tuple[float, int]], is_quick: bool) -> list[float]:
+def warm(servers: Servers, loaded: int, run_round: Callable[[], tuple[float, int]], is_quick: bool,
+         client_ids: Sequence[int] = ()) -> list[float]:
     """Repeats a round of a load on `loaded` servers, which returns its rate and its operations. Returns the rates of all rounds."""
+    def read_cpu_seconds() -> float:
+        return float(servers.cpu_seconds() + sum(usage.cpu_seconds for usage in map(usage_of, client_ids) if usage))
     rates: list[float] = []
     missing = MIN_OPERATIONS_PER_SERVER * loaded
     while len(rates) < MAX_ROUNDS:
-        cpu_before = servers.cpu_seconds()
-        before = read_compiler_seconds(servers)
+        cpu_before = read_cpu_seconds()
+        compilers = Compilers([*(process.pid for process in servers.processes), *client_ids])
         rate, operations = run_round()
         rates.append(rate)
         missing -= operations
-        compiling = sum(seconds - before.get(thread, 0) for thread, seconds in read_compiler_seconds(servers).items())
-        is_steady = has_stopped_growing(rates) and compiling <= MAX_COMPILER_SHARE * (servers.cpu_seconds() - cpu_before)
+        compiling = compilers.read_seconds()
+        is_steady = has_stopped_growing(rates) and compiling <= MAX_COMPILER_SHARE * (read_cpu_seconds() - cpu_before)
         if missing <= 0 and (is_quick or is_steady):
             return rates
     raise Failure(f"the servers are not warm after {MAX_ROUNDS} rounds: {rates}")
+
+
+def measure_without_compilers(servers: Servers, seconds: int) -> list[float]:
+    """Returns the percent of a core that each server and then the database use, in the first period in which the compilers rest.
+    The code that runs without clients is called rarely, so a silo optimizes it minutes after the code of a load."""
+    deadline = time.monotonic() + MAX_IDLE_COMPILING_SECONDS
+    while (began := time.monotonic()) < deadline:
+        before = servers.usages()
+        compilers = Compilers([process.pid for process in servers.processes])
+        for _ in range(seconds):
+            time.sleep(1)
+            compiling = compilers.read_seconds()
+        used = [new.cpu_seconds - old.cpu_seconds for old, new in zip(before, servers.usages())]
+        if compiling <= MAX_COMPILER_SHARE * sum(used[:len(servers.processes)]):
+            return [100 * cpu_seconds / (time.monotonic() - began) for cpu_seconds in used]
+    raise Failure(f"the idle servers still compile after {MAX_IDLE_COMPILING_SECONDS} s")

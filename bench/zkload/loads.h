@@ -5,7 +5,7 @@
 
 struct Worker {
   Session *session;
-  int id;
+  int id, is_busy;
   uint64_t began;
   char path[MAX_PATH];
   // The number of its sequential znode.

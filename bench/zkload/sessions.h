@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -11,7 +12,7 @@
 #include "wire.h"
 
 #define SECOND 1000000000ull
-enum { MAX_SERVERS = 64, MAX_SILENT_SECONDS = 60, READ_SIZE = 1 << 16 };
+enum { MAX_SERVERS = 64, MAX_SILENT_SECONDS = 60, READ_SIZE = 1 << 16, MAX_POLL_MS = 20 };
 
 typedef struct Worker Worker;
 typedef struct {
@@ -181,14 +182,24 @@ static void ping_if_due(void) {
   }
 }
 
-static void poll_sessions(void) {
+static void handle_events(int timeout_ms) {
   struct epoll_event events[256];
-  int count = epoll_wait(epoll, events, 256, 20);
+  int count = epoll_wait(epoll, events, 256, timeout_ms);
   for (int i = 0; i < count; i++) {
     if (events[i].events & ~EPOLLOUT) receive(events[i].data.ptr);
     flush(events[i].data.ptr);
   }
   ping_if_due();
+}
+
+static void poll_sessions(void) { handle_events(MAX_POLL_MS); }
+
+// The timeout of epoll_wait has whole milliseconds, which would delay planned requests.
+static void poll_sessions_until(uint64_t end) {
+  uint64_t time = now(), wait = end > time ? end - time : 0, max_wait = MAX_POLL_MS * 1000000ull;
+  struct timespec timeout = {0, wait < max_wait ? wait : max_wait};
+  ppoll(&(struct pollfd){epoll, POLLIN}, 1, &timeout, NULL);
+  handle_events(0);
 }
 
 // Sends what is buffered, and runs until the counter is zero.
