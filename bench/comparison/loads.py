@@ -33,6 +33,8 @@ RAMP_SECONDS = 0.25
 IDLE_WINDOW_SECONDS = 0.25
 # Loads with their own size of values have longer turns, so that a turn can contain checkpoints and garbage collections.
 VALUES_TIME_FACTOR = 2
+# A silo counts as idle 10 s after its last write.
+QUIET_SECONDS = 11
 FANOUT_ROUNDS = 200
 # One lock would need more than a minute for the operations of a warm-up.
 WARM_UP_LOCKS = 10
@@ -109,6 +111,7 @@ class Series:
         self.loaded = loaded or len(servers.ports)
         self.warm_kinds = set()
         self.roots = set()
+        self.quiet_since = time.monotonic()
         self.create_numbers = itertools.count()
 
     def warm_up(self, load, is_quick):
@@ -200,6 +203,7 @@ class Series:
             return json.loads(lines[-1]), usages
         finally:
             timeout.cancel()
+            self.quiet_since = time.monotonic()
 
     def measure_operations(self, command, seconds, window=IDLE_WINDOW_SECONDS):
         return self.figures_of(*self.run(command, seconds), window)
@@ -245,6 +249,7 @@ class Series:
         return {"last event ms": result["mean_ms"], "CPU us/event": result["server_cpu_us_per_event"]}
 
     def measure_idle(self, seconds):
+        time.sleep(max(0, self.quiet_since + QUIET_SECONDS - time.monotonic()))
         percents = measure_without_compilers(self.servers, seconds)
         return {"% of a core, busiest": max(percents[:len(self.servers.ports)]), "% of a core, all": sum(percents)}
 

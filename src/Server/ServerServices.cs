@@ -22,6 +22,7 @@ internal static class ServerServices
     {
         services.AddSingleton(store.Log).AddSingleton(store.Checkpoint).AddSingleton(store.Notices);
         services.AddSingleton(replica).AddSingleton(tracker).AddSingleton(permission).AddSingleton<BackgroundTasks>();
+        services.AddSingleton(replica.Idle);
         services.AddSingleton<CommitLoop>().AddSingleton<SiloWriter>().AddSingleton<QuotaLog>();
         services.AddSingleton<WriteAdmission>().AddSingleton<GrainAdmission>().AddSingleton<SlowedClients>();
         services.AddSingleton<SessionAdmission>();

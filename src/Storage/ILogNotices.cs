@@ -11,8 +11,9 @@ internal interface ILogNotices
     void Announce(long zxid);
 
     /// <summary>Waits for a notice.</summary>
-    /// <param name="longest">The timeout. If the database cannot be reached, the call takes this time too.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="longest">The timeout. If notices were probably lost, as while the database cannot be reached, the call takes
+    /// this time or 100 ms, whichever is shorter.</param>
+    /// <param name="cancellationToken">Cancels the wait. A later call still receives the notices.</param>
     /// <returns>The highest zxid in the notices, which can be this silo's own; 0 if there were none.</returns>
     Task<long> WaitAsync(TimeSpan longest, CancellationToken cancellationToken);
 }

@@ -8,7 +8,7 @@ namespace Coordination.Server.Checkpoints;
 /// <summary>Measures the disk of the data folder regularly, so that the diagnosis and the checkpoint never wait for it.</summary>
 /// <param name="measure">Returns null if the data is not in a folder.</param>
 internal sealed partial class DiskSpaceMonitor(
-    Func<DiskSpace?> measure, BackgroundTasks tasks, TimeProvider time, ILogger<DiskSpaceMonitor> logger)
+    Func<DiskSpace?> measure, BackgroundTasks tasks, IdleDetector idle, TimeProvider time, ILogger<DiskSpaceMonitor> logger)
 {
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
 
@@ -28,7 +28,7 @@ internal sealed partial class DiskSpaceMonitor(
         {
             _task.Progressed(_interval);
             Refresh();
-            await Polling.PauseAsync(_interval, time, cancellationToken);
+            await idle.PauseAsync(_interval, time, cancellationToken);
         }
         while (Latest is not null || _task.Cause is not null);
         _task.Idle();

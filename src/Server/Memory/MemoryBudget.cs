@@ -1,4 +1,5 @@
 using Coordination.Engine.Watches;
+using Coordination.Server.Background;
 
 namespace Coordination.Server.Memory;
 
@@ -24,6 +25,7 @@ internal sealed class MemoryBudget
 
     private readonly MemoryLimits _limits;
     private readonly SharedEvents _events;
+    private readonly IdleDetector _idle;
     private readonly Lock _lock = new();
     private readonly HashSet<MemoryAccount> _accounts = [];
     private readonly ReservationQueue _waiting = new();
@@ -43,6 +45,7 @@ internal sealed class MemoryBudget
     {
         _limits = limits;
         _events = replica.State.Watches.Events;
+        _idle = replica.Idle;
         _limit = limits.ClientsBeside(limits.Base);
         LogReads = new LogReadRoom(() => Limit);
         Backups = new BackupRoom(limits.Backups);
@@ -122,7 +125,11 @@ internal sealed class MemoryBudget
         Volatile.Write(ref _peak, Math.Max(_peak, Used));
         // A connection has bytes in transit while it has a backlog, or while the silo waits for its client.
         if (Volatile.Read(ref _transit) > 0 || IsUnderPressure)
+        {
+            // The rules count checks instead of time.
+            _idle.NoteActivity();
             Apply(DisconnectRules.Check);
+        }
         lock (_lock)
             GrantWaiting();
     }
@@ -276,6 +283,8 @@ internal sealed class MemoryBudget
         _transit += account.CountedTransit - counted;
         _largeTransit += account.LargeTransit - large;
         _waiting.Count(account, account.LargeTransit - large);
+        if (account.Bytes > bytes)
+            _idle.NoteActivity();
     }
 
     private bool HasRoomFor(MemoryAccount account, long bytes)

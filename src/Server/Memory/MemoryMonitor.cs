@@ -44,7 +44,7 @@ internal sealed partial class MemoryMonitor(
             task.Progressed();
             Check(MeasureState());
             clients.Check(Use);
-            await Polling.PauseAsync(DisconnectRules.CheckInterval, time, cancellationToken)
+            await replica.Idle.PauseAsync(DisconnectRules.CheckInterval, time, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -137,7 +137,8 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
 
         var disk = new DiskSpaceMonitor(
             static () => new DiskSpace(200 * Megabyte, 40 * Megabyte, LogFile: 4 * Megabyte),
-            new BackgroundTasks(TimeProvider.System), TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
+            new BackgroundTasks(TimeProvider.System), new IdleDetector(), TimeProvider.System,
+            NullLogger<DiskSpaceMonitor>.Instance);
         disk.Refresh();
         var trim = new TrimSignal();
         var checkpointer = new Checkpointer(

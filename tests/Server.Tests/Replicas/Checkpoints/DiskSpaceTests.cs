@@ -96,7 +96,7 @@ public sealed class DiskSpaceTests : CheckpointTest
     {
         var disk = new DiskSpaceMonitor(
             () => new DiskSpace(200 * Megabyte, available(), LogFile: 4 * Megabyte), new BackgroundTasks(TimeProvider.System),
-            TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
+            new IdleDetector(), TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
         disk.Refresh();
         var options = _eager with { LogRetention = 256 * Megabyte };
         return (new(_log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, TimeProvider.System, logger, disk: disk), disk);

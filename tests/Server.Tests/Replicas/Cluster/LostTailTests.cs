@@ -20,7 +20,7 @@ public sealed class LostTailTests
         using var stopping = new CancellationTokenSource();
         var following = new LogFollower(
             ReaderOf(silo), new TestNotices(), silo.Replica, silo.Pipeline, permission, TimeSpan.FromMinutes(5),
-            NullLogger<LogFollower>.Instance).RunAsync(stopping.Token);
+            TimeProvider.System, NullLogger<LogFollower>.Instance).RunAsync(stopping.Token);
         await Wait.UntilAsync(() => _log.TailReads > 1);
         Assert.False(permission.MayServe(permission.Now));
 

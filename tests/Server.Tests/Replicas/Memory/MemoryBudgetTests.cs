@@ -1,4 +1,5 @@
 using Coordination.Engine;
+using Coordination.Server.Background;
 using Coordination.Server.Memory;
 
 namespace Coordination.Server.Tests.Replicas.Memory;
@@ -219,6 +220,29 @@ public sealed class MemoryBudgetTests
         account.Dispose();
         account.Update(200 * Megabyte);
         Assert.Equal((0, 50 * Megabyte, 0), (_budget.Used, _budget.TakePeak(), _budget.TakePeak()));
+    }
+
+    [Fact]
+    public void Silo_is_not_idle_while_a_client_has_bytes_in_transit()
+    {
+        var time = new ManualTimeProvider();
+        var account = Open("reader", megabytes: 1);
+        Assert.True(BecomesIdle(out var activity));
+
+        account.Update(Megabyte, transit: Megabyte);
+        Assert.True(activity.IsCancellationRequested);
+        Assert.False(BecomesIdle(out _));
+
+        account.Update(Megabyte);
+        Assert.True(BecomesIdle(out _));
+
+        bool BecomesIdle(out CancellationToken next)
+        {
+            _replica.Idle.IsIdle(time, out _);
+            time.Advance(IdleDetector.QuietTime);
+            Check(1);
+            return _replica.Idle.IsIdle(time, out next);
+        }
     }
 
     private void Check(int times)

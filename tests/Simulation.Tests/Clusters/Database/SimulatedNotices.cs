@@ -30,7 +30,7 @@ internal sealed class SimulatedNotices(SimulatedProcess process, List<SimulatedN
     {
         var noticed = _noticed = new TaskCompletionSource<long>();
         process.Schedule(longest, () => noticed.TrySetResult(0));
-        return noticed.Task;
+        return noticed.Task.WaitAsync(cancellationToken);
     }
 
     private void NoticeAfter(TimeSpan delay, long zxid) => process.Schedule(delay, () => _noticed?.TrySetResult(zxid));

@@ -236,7 +236,7 @@ internal sealed class SimulatedSilo
                 _silos, Tail, Replica, Tracker, Permission, cluster, _lease, time,
                 NullLogger<SiloLiveness>.Instance).RunAsync(default),
             new LeaseGuard(Tracker, Permission, _lease, time, NullLogger<LeaseGuard>.Instance).RunAsync(default),
-            new LogFollower(Tail, notices, Replica, Pipeline, Permission, SyncLimit, NullLogger<LogFollower>.Instance)
+            new LogFollower(Tail, notices, Replica, Pipeline, Permission, SyncLimit, time, NullLogger<LogFollower>.Instance)
                 .RunAsync(default),
             new ServingMonitor(Serving, ReadOnlySessions, time).RunAsync(default),
             new SessionExpiry(Tracker, Sessions, time, NullLogger<SessionExpiry>.Instance).RunAsync(default),
