@@ -13,6 +13,9 @@ internal sealed partial class MemberLogger(ILogger<EnsembleNode> logger)
         Level = LogLevel.Warning, Message = "Slow log write: the disk of this server took {Milliseconds} ms to flush in {Folder}")]
     public partial void SlowFlush(long milliseconds, string folder);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: this server stores no writes until there is room: {Cause}")]
+    public partial void WaitingForRoom(string cause);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Waiting for the ensemble: {Obstacle}")]
     public partial void Waiting(string obstacle);
 

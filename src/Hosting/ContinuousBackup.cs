@@ -186,7 +186,7 @@ internal sealed partial class ContinuousBackup(
     private partial void LogChangesNotCopied(string cause);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Beginning a new chain of backups, because the log lacks the rows of the "
-        + "next change file. Check the speed of --backup-dir, or raise --log-retention: {Cause}")]
+        + "next change file. Check the free space and the speed of --backup-dir, or raise --log-retention: {Cause}")]
     private partial void LogChangesTrimmed(string cause);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Stopping, although the copies of the backup can lack the writes from zxid "

@@ -19,6 +19,7 @@ internal sealed partial class ScheduledBackups(
     private static readonly TimeSpan _minInterval = TimeSpan.FromSeconds(1);
     // A backup may take one interval, within these limits.
     private static readonly (double Min, double Max) _allowedSeconds = (20, 3600);
+    private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromMinutes(10);
 
     private readonly SemaphoreSlim _written = new(0, 1);
     private volatile Progress _progress = new(null, null);
@@ -61,15 +62,16 @@ internal sealed partial class ScheduledBackups(
         var task = tasks.Get(TaskName);
         try
         {
-            while (true)
+            for (var retryDelay = TimeSpan.Zero; ;)
             {
                 var pause = schedule.Poll;
                 task.Progressed();
                 try
                 {
                     if (cluster.IsLeader)
-                        pause = await WriteIfDueAsync(task, cancellationToken);
+                        pause = Min(pause, await WriteIfDueAsync(task, cancellationToken));
                     task.Succeeded();
+                    retryDelay = TimeSpan.Zero;
                 }
                 // Whatever the reason, the silo continues without the backup.
                 catch (Exception e) when (!cancellationToken.IsCancellationRequested)
@@ -77,16 +79,25 @@ internal sealed partial class ScheduledBackups(
                     if (task.Cause is null)
                         LogFailed(e);
                     task.Failed(e);
+                    pause = retryDelay = Lengthen(retryDelay);
                 }
                 _progress = _progress with { Started = null };
-                task.Progressed(schedule.Poll);
-                await Task.Delay(pause < schedule.Poll ? pause : schedule.Poll, time, cancellationToken);
+                task.Progressed(Max(pause, schedule.Poll));
+                await Task.Delay(pause, time, cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
         }
     }
+
+    private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    // Each attempt can read the whole tree, and take most of the free space for a while.
+    private TimeSpan Lengthen(TimeSpan retryDelay) =>
+        Max(schedule.Poll, Min(2 * retryDelay, Min(schedule.Interval, _maxRetryDelay)));
 
     // Returns the time until the next backup is due.
     private async Task<TimeSpan> WriteIfDueAsync(BackgroundTask task, CancellationToken cancellationToken)
@@ -104,14 +115,22 @@ internal sealed partial class ScheduledBackups(
         bool isNeeded = changes is not null && await OnThreadAsync(() => changes.NeedsBackup(cancellationToken));
         var now = time.GetUtcNow();
         _progress = _progress with { Latest = folder.FindLatest(now) };
-        var interval = _wasEmpty ? _minInterval : isNeeded ? schedule.ShortestInterval : schedule.Interval;
-        if (_progress.Latest is { } latest && latest + interval > now)
+        var scheduled = _wasEmpty ? now : (folder.FindLatestScheduled(now) + schedule.Interval) ?? now;
+        var due = scheduled;
+        if (_progress.Latest is { } latest)
+        {
+            if (isNeeded && latest + schedule.ShortestInterval < due)
+                due = latest + schedule.ShortestInterval;
+            if (due < latest + _minInterval)
+                due = latest + _minInterval;
+        }
+        if (due > now)
         {
             TrimIfNeeded(now);
-            return latest + interval - now;
+            return due - now;
         }
         task.Progressed(AllowedTime);
-        string file = await OnThreadAsync(() => WriteAsync(now, cancellationToken)).Unwrap();
+        string file = await OnThreadAsync(() => WriteAsync(now, isExtra: scheduled > now, cancellationToken)).Unwrap();
         (_wasEmpty, _needsTrim) = (false, true);
         _progress = _progress with { Latest = now };
         TrimIfNeeded(now);
@@ -132,7 +151,7 @@ internal sealed partial class ScheduledBackups(
     private static Task<T> OnThreadAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private async Task<string> WriteAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    private async Task<string> WriteAsync(DateTimeOffset now, bool isExtra, CancellationToken cancellationToken)
     {
         BackupHeader? header = null;
         string file = await folder.WriteAsync(now, async stream =>
@@ -142,7 +161,7 @@ internal sealed partial class ScheduledBackups(
             stream.Position = 0;
             using var written = await BackupReader.OpenAsync(stream, "the new backup", cancellationToken);
             header = written.Header;
-        });
+        }, isExtra);
         bool hasSkippedRows = changes?.AddBackup(now, header!.State) ?? false;
         if (hasSkippedRows)
             LogChangesUnreadable(file);
@@ -167,7 +186,7 @@ internal sealed partial class ScheduledBackups(
 }
 
 /// <param name="Interval">The time between two backups.</param>
-/// <param name="Kept">How many backups are kept.</param>
+/// <param name="Kept">How many scheduled backups are kept.</param>
 /// <param name="ChangeInterval">The time between two change files; null if there are none.</param>
 /// <param name="HasProgram">Whether a program copies the files.</param>
 internal sealed record BackupSchedule(TimeSpan Interval, int Kept, TimeSpan? ChangeInterval, bool HasProgram)

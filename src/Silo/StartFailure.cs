@@ -18,7 +18,7 @@ internal static class StartFailure
             + "'coordination backup FILE --data-dir DIR --accept-loss' saves what is intact in a folder",
         OptionException or DataFolderException or DatabaseException or LogUnavailableException or LogHistoryChangedException
             or SiloIsolatedException or IOException or UnauthorizedAccessException or InvalidDataException
-            or OrleansException or OrleansConfigurationException or PlatformNotSupportedException => failure.Message,
+            or OrleansException or OrleansConfigurationException or PlatformNotSupportedException => FullVolume.Explain(failure),
         // For an unexpected failure, the type can be the only hint at the cause.
         _ => $"unexpected error: {failure.Message} ({failure.GetType().Name})",
     };

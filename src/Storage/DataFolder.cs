@@ -37,6 +37,9 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
         _space.DeleteTemporary();
         Margin = log.Margin = new DiskMargin(_space, TimeProvider.System);
         TicketKey = log.ReadTicketKey();
+        // Last, because the start may need that room.
+        log.AllocateWalIndex();
+        checkpoint?.AllocateWalIndex();
         _renewal = new FileRenewal(path);
     }
 
@@ -52,6 +55,9 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     public ICheckpoint Checkpoint => _checkpoint ?? throw new LogCorruptException($"the checkpoint in {Path} is damaged");
 
     public DiskMargin Margin { get; }
+
+    /// <inheritdoc cref="SqliteCheckpoint.UsedBytes"/>
+    public long CheckpointBytes => _checkpoint?.UsedBytes ?? 0;
 
     public ReadOnlyMemory<byte> TicketKey { get; }
 
@@ -71,7 +77,7 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
 
     public bool MoveValuesBack()
     {
-        // The way back must not take the last room from appends: a full disk stops the member of an ensemble.
+        // The way back must not take the last room from appends: a full disk stalls the member of an ensemble.
         var space = MeasureDisk()!.Value;
         long needed = Math.Min(space.TrimLimit, RoomForWayBack);
         if (AllowsReferences && space.Available < needed)
@@ -180,18 +186,22 @@ internal sealed class DataFolder : IDataStore, IValueFileStore
     /// <summary>Closes the files, and replaces them by those in a subfolder. No other thread may use them.</summary>
     /// <param name="subfolder">Has both files, or only a checkpoint that belongs to this log.</param>
     /// <param name="damaged">The names of the files to keep in <see cref="DamagedFiles"/>.</param>
+    /// <param name="run">Runs each step that needs room, and may repeat it after a full disk. By default, it runs once.</param>
     /// <returns>The folder with the new files, which takes over the lock.</returns>
-    public async Task<DataFolder> ReplaceFilesAsync(string subfolder, params string[] damaged)
+    public async Task<DataFolder> ReplaceFilesAsync(string subfolder, string[]? damaged = null, Action<Action>? run = null)
     {
-        IncomingFiles.Accept(Path, subfolder);
+        run ??= static step => step();
+        run(() => IncomingFiles.Accept(Path, subfolder));
         await CloseFilesAsync();
-        if (damaged.Length > 0)
+        if (damaged is { Length: > 0 })
         {
             DamagedFiles.DeleteEarlier(Path);
-            DamagedFiles.SetAside(Path, damaged);
+            run(() => DamagedFiles.SetAside(Path, damaged));
         }
-        IncomingFiles.Complete(Path);
-        return OpenFiles(new Files(Path), _lock, _values);
+        run(() => IncomingFiles.Complete(Path));
+        DataFolder? opened = null;
+        run(() => opened = OpenFiles(new Files(Path), _lock, _values));
+        return opened!;
     }
 
     public async ValueTask DisposeAsync()

@@ -1,5 +1,3 @@
-using Coordination.Storage.Values;
-
 namespace Coordination.Storage;
 
 /// <summary>Keeps the margin of a data folder's disk free, because a checkpoint and a trim need room to free any.</summary>
@@ -7,7 +5,7 @@ namespace Coordination.Storage;
 /// <para>Each append takes its bytes from an allowance, which costs no system call and no lock. When the allowance is used up and a
 /// new measurement gives none, the append waits for a cleanup. A disk that the cleanup leaves within the margin
 /// <see cref="IsFull"/>.</para>
-/// <para>The figures of a file system can be wrong. So a probe, which is a real file, must confirm a shortage before a write is
+/// <para>The figures of a file system can be wrong. So a probe, which is a real file, must confirm them before a write is
 /// rejected. And a write that fails for lack of space causes a cleanup whatever the figures say, for which the margin file has kept
 /// room.</para>
 /// <para>The appender, the disk monitor and the cleanup share one <see cref="MarginState"/>. They use the disk without a lock, and
@@ -15,7 +13,7 @@ namespace Coordination.Storage;
 /// </remarks>
 internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
 {
-    // Enough for the readers that follow small writes, such as the continuous backup.
+    // Enough for the readers that follow small writes, such as resumed watches.
     private const long MinHistory = 1 << 20;
     // Appends wait while the rows of log.db are copied, and the copy is in memory.
     private const long MaxCopied = 32 << 20;
@@ -23,8 +21,12 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     private const long MinCopied = 4 << 20;
 
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
+    // An append that waits must notice room that another program has freed, even if no cleanup runs.
+    private static readonly TimeSpan _measurementInterval = TimeSpan.FromMilliseconds(250);
     // Between the cleanups for which no append waits, and after a probe that has failed.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(2);
+    // The other side of a transfer waits three times as long.
+    private static readonly TimeSpan _maxWaitOfTransfer = TimeSpan.FromSeconds(10);
 
     // Guards the replacement of _state and _due, and is never held during I/O.
     private readonly Lock _lock = new();
@@ -77,10 +79,47 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         _allowance -= bytes;
     }
 
+    /// <summary>Checks that further bytes of a transfer leave the margin free. It waits for a cleanup if that can help.</summary>
+    /// <exception cref="IOException">They do not, or the disk cannot be examined.</exception>
+    public void AdmitTransfer(long bytes, CancellationToken cancellationToken)
+    {
+        var state = Refresh();
+        if (!MarginRules.HasRoomForTransfer(state, bytes) && folder.DeleteMarginFile())
+            state = Refresh();
+        if (!MarginRules.HasRoomForTransfer(state, bytes) && MarginRules.CanMakeRoomForTransfer(state.Space, bytes))
+        {
+            AwaitCleanupForTransfer(bytes, cancellationToken);
+            state = Refresh();
+        }
+        if (!MarginRules.HasRoomForTransfer(state, bytes))
+        {
+            throw new IOException($"the volume of this server's data folder has {state.Space.Available >> 20} MB free, but needs "
+                + $"{(bytes >> 20) + 1} MB beside its margin of {state.Space.Margin >> 20} MB: enlarge it, or delete other files");
+        }
+    }
+
+    /// <summary>Limits a trim of rows that the retention would keep to what <see cref="MarginRules.ChooseTrim"/> allows.</summary>
+    /// <param name="firstKept">The first row that the caller would keep.</param>
+    /// <param name="firstUnsaved">The first row that a change file still needs.</param>
+    /// <returns>The first row to keep; 0 for all rows.</returns>
+    public long LimitTrim(long firstKept, long firstUnsaved = long.MaxValue)
+    {
+        firstKept = Math.Min(firstKept, folder.CheckpointPosition);
+        firstUnsaved = Math.Min(firstUnsaved, firstKept);
+        long saved = folder.MeasureTrim(0, firstUnsaved);
+        long unsaved = folder.MeasureTrim(firstUnsaved, firstKept);
+        return MarginRules.ChooseTrim(_state, saved, unsaved) switch
+        {
+            TrimScope.All => firstKept,
+            TrimScope.Saved => firstUnsaved,
+            _ => 0,
+        };
+    }
+
     /// <summary>Requests a cleanup if a write to the folder has failed for lack of space.</summary>
     public void ReportFailure(Exception failure)
     {
-        if (failure is not LogUnavailableException { IsDiskFull: true } && !FileErrors.IsDiskFull(failure))
+        if (!FullVolume.IsCauseOf(failure))
             return;
         Change(MarginRules.AfterFailedWrite);
         RequestUnlessRecent();
@@ -138,6 +177,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         // A cleanup that is running may not include the last rows.
         int earlier = _state.BegunCleanups;
         var seen = (folder.CheckpointPosition, _state.LastCleanup);
+        long measured = began;
         long allowance = MeasureAllowance();
         while (allowance < bytes)
         {
@@ -147,13 +187,28 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
                 return Math.Max(bytes, StepBytes);
             Change(state => MarginRules.AfterRequest(state, cleanup));
             cancellationToken.WaitHandle.WaitOne(_poll);
-            if ((folder.CheckpointPosition, _state.LastCleanup) is var current && current != seen)
+            var current = (folder.CheckpointPosition, _state.LastCleanup);
+            if (current != seen || time.GetElapsedTime(measured) >= _measurementInterval)
             {
-                seen = current;
+                (seen, measured) = (current, time.GetTimestamp());
                 allowance = MeasureAllowance();
             }
         }
         return allowance;
+    }
+
+    private void AwaitCleanupForTransfer(long bytes, CancellationToken cancellationToken)
+    {
+        long began = time.GetTimestamp();
+        // A cleanup that is running may have passed the steps that free the room.
+        int earlier = _state.BegunCleanups;
+        while (_state.LastCleanup is var last && !(last?.Number > earlier) && time.GetElapsedTime(began) < _maxWaitOfTransfer)
+        {
+            Change(state => MarginRules.WhileTransferWaits(state, bytes, last));
+            if (cancellationToken.WaitHandle.WaitOne(_poll))
+                break;
+        }
+        Change(MarginRules.AfterTransferWaited);
     }
 
     private long MeasureAllowance()
@@ -186,10 +241,10 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
         if (_state.HasFailedWrite)
         {
             Change(MarginRules.BeforeExaminingFailure);
-            if (!folder.CanStore(MarginRules.RoomForAppend))
+            if (MarginRules.ExplainsFailure(TryRefresh()) || !folder.CanStore(MarginRules.RoomForAppend))
                 ConfirmFailure();
         }
-        if (!IsRecent(_state.FailedProbe) && (IsFull || NeedsSpace()))
+        if (!IsRecent(_state.FailedProbe) && (IsFull || MarginRules.IsNearMargin(TryRefresh())))
             TryProveRoom();
     }
 
@@ -236,7 +291,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
 
     private bool BecomesFull() => !IsFull && MarginRules.IsFull(TryRefresh(), wasFull: false);
 
-    private bool NeedsSpace() => MarginRules.IsNearMargin(TryRefresh());
+    private bool NeedsSpace() => MarginRules.NeedsSpace(TryRefresh(), _state.Wanted);
 
     private void ReturnUnused()
     {
@@ -247,6 +302,8 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     // Far more than the margin, so that the folder can grow for a while before the next probe.
     private bool TryProveRoom()
     {
+        if (!MarginRules.NeedsProbe(_state))
+            return false;
         long margin = _state.Space.Margin;
         long bytes = margin + Math.Max(margin, MarginRules.RoomForAppend);
         try

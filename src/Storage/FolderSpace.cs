@@ -50,6 +50,8 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
         }
     }
 
+    public long MeasureTrim(long first, long firstKept) => first < firstKept ? log.MeasureTrim(first, firstKept) : 0;
+
     public bool CanStore(long bytes)
     {
         try

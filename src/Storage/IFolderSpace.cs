@@ -19,6 +19,13 @@ internal interface IFolderSpace
     /// <exception cref="IOException">The log cannot be read.</exception>
     long MeasureLag();
 
+    /// <summary>Returns the bytes that a trim of some rows would free, or at least <see cref="MarginRules.MaxNeededGain"/>. A value
+    /// file counts only with its last row.</summary>
+    /// <param name="first">The first of the rows.</param>
+    /// <param name="firstKept">The row after them.</param>
+    /// <exception cref="LogUnavailableException">The log cannot be read.</exception>
+    long MeasureTrim(long first, long firstKept);
+
     /// <summary>Writes and deletes a file, to find out whether the disk has room for it. Appends wait meanwhile.</summary>
     bool CanStore(long bytes);
 

@@ -8,7 +8,7 @@ internal interface ILogCleaner
     /// <returns>False if it has failed.</returns>
     Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken);
 
-    /// <summary>Trims rows that the checkpoint contains.</summary>
+    /// <summary>Trims rows that the checkpoint contains, as far as <see cref="DiskMargin.LimitTrim"/> allows.</summary>
     /// <param name="maxKept">The most bytes of history that may remain. The retention can be less.</param>
     /// <param name="cancellationToken">Checked between two transactions.</param>
     Task TrimAsync(long maxKept, CancellationToken cancellationToken);

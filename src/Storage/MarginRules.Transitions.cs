@@ -21,6 +21,9 @@ internal static partial class MarginRules
         {
             Evidence = evidence,
             Space = space,
+            ReportedAvailable = measurement.Reported.Available,
+            HaveFiguresChanged = state.HaveFiguresChanged
+                || (state.ReportedAvailable is { } earlier && earlier != measurement.Reported.Available),
             MaxLag = Math.Max(FindAllowance(space, lag: 0), FindStepBytes(space)),
             IsFull = state.IsFull && IsFull(space, wasFull: true),
         };
@@ -43,14 +46,14 @@ internal static partial class MarginRules
     /// <param name="now">The timestamp of the probe.</param>
     public static MarginState AfterConfirmedFailure(MarginState state, DiskSpace space, long now) => state with
     {
-        Evidence = space is { IsKnown: false } or { Available: >= RoomForAppend } ? SpaceEvidence.Quota : state.Evidence,
+        Evidence = ExplainsFailure(space) ? state.Evidence : SpaceEvidence.Quota,
         FailedProbe = now,
     };
 
     public static MarginState AfterFailedProbe(MarginState state, long now) => state with { FailedProbe = now };
 
     public static MarginState AfterSuccessfulProbe(MarginState state, long capacity) =>
-        state with { Evidence = new SpaceEvidence.Proof(capacity) };
+        state with { Evidence = new SpaceEvidence.Proof(capacity), FailedProbe = null };
 
     /// <summary>Whether the latest measurement or a failed write calls for a cleanup.</summary>
     public static bool NeedsCleanup(MarginState state) =>
@@ -59,6 +62,12 @@ internal static partial class MarginRules
     /// <summary>Requests a cleanup, unless one runs, or one has ended that the caller has not seen.</summary>
     public static MarginState AfterRequest(MarginState state, EndedCleanup? seen) =>
         state.Phase == CleanupPhase.Idle && state.LastCleanup == seen ? state with { Phase = CleanupPhase.Due } : state;
+
+    /// <summary>A transfer waits for room. The cleanup for it may give up the history, as for an append.</summary>
+    public static MarginState WhileTransferWaits(MarginState state, long bytes, EndedCleanup? seen) =>
+        AfterRequest(state with { Wanted = Math.Max(state.Wanted, bytes) }, seen);
+
+    public static MarginState AfterTransferWaited(MarginState state) => state with { Wanted = 0 };
 
     public static MarginState BeforeCleanup(MarginState state) =>
         state with { Phase = CleanupPhase.Running, BegunCleanups = state.BegunCleanups + 1 };

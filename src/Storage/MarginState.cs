@@ -19,8 +19,17 @@ internal sealed record MarginState
     /// <summary>Whether a write has failed for lack of space, and no cleanup has examined that yet.</summary>
     public bool HasFailedWrite { get; init; }
 
-    /// <summary>The timestamp of the last probe that found no room; null if there was none.</summary>
+    /// <summary>The timestamp of the last probe if it found no room; otherwise null.</summary>
     public long? FailedProbe { get; init; }
+
+    /// <summary>The free space that the file system has reported last; null before the first measurement.</summary>
+    public long? ReportedAvailable { get; init; }
+
+    /// <summary>Whether that figure has ever changed. Some file systems report a constant.</summary>
+    public bool HaveFiguresChanged { get; init; }
+
+    /// <summary>The bytes beside the margin for which a transfer waits; 0 if none waits.</summary>
+    public long Wanted { get; init; }
 
     public CleanupPhase Phase { get; init; }
 

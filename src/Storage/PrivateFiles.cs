@@ -12,12 +12,16 @@ internal static class PrivateFiles
         OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, ForFolder);
 
     /// <summary>Opens a file without a buffer, in a mode that can create it.</summary>
-    public static FileStream Open(string path, FileMode mode, FileShare share = FileShare.None)
+    public static FileStream Open(string path, FileMode mode, FileShare share = FileShare.None) =>
+        new(path, OptionsOf(mode, share));
+
+    /// <summary>The options of <see cref="Open"/>.</summary>
+    public static FileStreamOptions OptionsOf(FileMode mode, FileShare share)
     {
         var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = share, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = ForFile;
-        return new FileStream(path, options);
+        return options;
     }
 
     /// <summary>Gives a file the mode of another, which an operator may have changed.</summary>

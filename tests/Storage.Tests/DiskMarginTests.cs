@@ -205,6 +205,53 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
         Assert.False(_margin.Measure().IsFull);
     }
 
+    [Fact]
+    public async Task Lasting_or_repeated_shortage_is_probed_only_once()
+    {
+        for (int second = 0; second < 60; second++)
+        {
+            bool isShort = second % 20 >= 5;
+            _tree = isShort ? Volume - Megabyte : 0;
+            _margin.Measure();
+            if (isShort)
+                _margin.ReportFailure(new LogUnavailableException("the disk is full") { IsDiskFull = true });
+            if (_margin.CleanupDue.IsCompleted)
+                await _margin.CleanUpAsync(this, default);
+            Assert.Equal(isShort, _margin.IsFull);
+            _time.Advance(TimeSpan.FromSeconds(1));
+        }
+        Assert.InRange(_probes, 0, 1);
+    }
+
+    [Fact]
+    public async Task Waiting_append_notices_room_without_a_cleanup()
+    {
+        _tree = Volume;
+        var append = Task.Run(() => _margin.Admit(100, committed: 1, Wait.Timeout, default));
+        await Wait.ForAsync(_margin.CleanupDue);
+
+        _tree = 0;
+        _time.Advance(TimeSpan.FromSeconds(1));
+
+        await Wait.ForAsync(append);
+    }
+
+    [Fact]
+    public async Task Transfer_costs_the_history_only_if_it_then_fits()
+    {
+        (_tree, _history) = (Volume - (400 * Megabyte), 300 * Megabyte);
+        _margin.AdmitTransfer(60 * Megabyte, default);
+        var failure = Assert.Throws<IOException>(() => _margin.AdmitTransfer(380 * Megabyte, default));
+        Assert.Contains("has 100 MB free", failure.Message);
+        Assert.False(_margin.IsUrgent);
+
+        var transfer = Task.Run(() => _margin.AdmitTransfer(300 * Megabyte, default));
+        await CleanUpWhenDueAsync();
+
+        await Wait.ForAsync(transfer);
+        Assert.Equal((0, false), (_history, _margin.IsFull));
+    }
+
     DiskSpace IFolderSpace.Measure()
     {
         _measurements++;
@@ -215,6 +262,8 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     long IFolderSpace.MeasureFiles() => Files;
 
     long IFolderSpace.MeasureLag() => _lag;
+
+    long IFolderSpace.MeasureTrim(long first, long firstKept) => first < firstKept ? _history : 0;
 
     bool IFolderSpace.CanStore(long bytes)
     {

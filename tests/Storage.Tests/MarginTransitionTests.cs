@@ -17,6 +17,38 @@ public sealed class MarginTransitionTests
         Assert.Same(proven, MarginRules.AfterMeasurement(proven, late));
     }
 
+    // The margin is 32 MB. The sizes are in kB.
+    [Theory]
+    [InlineData(false, 20_000, 3_000, 0, "None")]
+    [InlineData(false, 20_000, 9_000, 0, "Saved")]
+    [InlineData(false, 20_000, 0, 100_000, "None")]
+    [InlineData(true, 20_000, 20, 20, "None")]
+    [InlineData(true, 20_000, 100_000, 7_000, "Saved")]
+    [InlineData(true, 20_000, 0, 9_000, "All")]
+    [InlineData(true, 0, 900, 7_000, "None")]
+    [InlineData(true, 0, 1_100, 7_000, "Saved")]
+    public void Trim_destroys_rows_only_for_a_gain_that_matters(
+        bool isTrimmingAll, long available, long saved, long unsaved, string scope)
+    {
+        var state = new MarginState
+        {
+            Space = new DiskSpace(Volume, available << 10, 0),
+            Phase = isTrimmingAll ? CleanupPhase.TrimmingAll : CleanupPhase.Running,
+        };
+        Assert.Equal(Enum.Parse<TrimScope>(scope), MarginRules.ChooseTrim(state, saved << 10, unsaved << 10));
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(10_000)]
+    [InlineData(1_000_000)]
+    public void Backup_leaves_the_margin_and_causes_no_early_trim(long megabytes)
+    {
+        var space = new DiskSpace(megabytes * Megabyte, 0, 0);
+        Assert.Equal(space.Margin, MarginRules.FindRoomAfterBackup(space, hasDataFolder: false));
+        Assert.False((space with { Available = MarginRules.FindRoomAfterBackup(space, hasDataFolder: true) }).IsAlmostFull);
+    }
+
     [Fact]
     public void Random_events_keep_the_invariants_and_reach_every_state()
     {
@@ -48,7 +80,7 @@ public sealed class MarginTransitionTests
             _now++;
             var before = State;
             bool isCleaning = before.Phase >= CleanupPhase.Running;
-            switch (_random.Next(6))
+            switch (_random.Next(7))
             {
                 case 0:
                     _inFlight.Add(new SpaceMeasurement(before.Evidence, PickSpace(), PickBytes()));
@@ -65,6 +97,9 @@ public sealed class MarginTransitionTests
                     State = MarginRules.AfterRequest(before, before.LastCleanup);
                     Check(State.Phase == (isCleaning ? before.Phase : CleanupPhase.Due), "a request is lost, or ends a cleanup");
                     break;
+                case 4:
+                    ContinueTransfer();
+                    break;
                 default:
                     State = isCleaning ? ContinueCleanup() : MarginRules.BeforeCleanup(before);
                     break;
@@ -72,6 +107,7 @@ public sealed class MarginTransitionTests
             Check(State.MaxLag >= MarginRules.MinStepBytes, "no append could continue");
             Check(before.IsFull || !State.IsFull || isCleaning, "the disk is full without a cleanup");
             Check(!before.HasFailedWrite || State.HasFailedWrite || isCleaning, "a failed write is forgotten");
+            CheckYielding();
             int running = State.Phase >= CleanupPhase.Running ? 1 : 0;
             Check(State.BegunCleanups == (State.LastCleanup?.Number ?? 0) + running, "the phase contradicts the count");
         }
@@ -84,6 +120,35 @@ public sealed class MarginTransitionTests
             state = MarginRules.AfterMeasurement(state, new SpaceMeasurement(state.Evidence, new DiskSpace(Volume, Volume, 0), 0));
             state = MarginRules.AfterCleanup(state, hasAdvanced: true, _now);
             Check(state.Evidence == SpaceEvidence.Reported && !MarginRules.NeedsCleanup(state), "an empty disk stays short");
+        }
+
+        private void ContinueTransfer()
+        {
+            if (_random.Next(2) == 0)
+            {
+                State = MarginRules.AfterTransferWaited(State);
+                bool isNear = MarginRules.IsNearMargin(State.Space);
+                Check(MarginRules.NeedsSpace(State.Space, State.Wanted) == isNear, "an ended transfer still costs history");
+                return;
+            }
+            long bytes = PickBytes();
+            State = MarginRules.WhileTransferWaits(State, bytes, State.LastCleanup);
+            Check(State.Phase != CleanupPhase.Idle, "a transfer waits for no cleanup");
+            bool isServed = MarginRules.HasRoomForTransfer(State, bytes) || MarginRules.NeedsSpace(State.Space, State.Wanted);
+            Check(isServed, "the cleanup would free nothing for a transfer");
+        }
+
+        private void CheckYielding()
+        {
+            var (saved, unsaved) = (PickBytes() / 4, PickBytes() / 4);
+            var scope = MarginRules.ChooseTrim(State, saved, unsaved);
+            Check(scope != TrimScope.Saved || saved >= Megabyte, "history goes for nothing");
+            Check(scope != TrimScope.None || saved < MarginRules.MaxNeededGain, "a large history does not yield");
+            Check(scope != TrimScope.All || unsaved >= State.Space.Margin / 4, "a backup breaks for a small gain");
+            Check(scope != TrimScope.All || State.Phase == CleanupPhase.TrimmingAll, "a backup breaks before the last step");
+            bool isConfirmed = State is { HaveFiguresChanged: true, FailedProbe: not null };
+            Check(isConfirmed || MarginRules.NeedsProbe(State), "unconfirmed figures are believed");
+            Check(State.Evidence != SpaceEvidence.Quota || MarginRules.NeedsProbe(State), "no probe would end a quota");
         }
 
         private void CompleteMeasurement()

@@ -31,7 +31,7 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
     public async Task<bool> TryAdvanceCheckpointAsync(CancellationToken cancellationToken) =>
         folder.Damage == Messages.Damage.None && await TryAsync(files => advance(files.Folder, folder.Commit, cancellationToken));
 
-    // The server has no clients yet, so it keeps no history.
+    // The server has no clients yet, so it keeps no history if that frees space.
     public Task TrimAsync(long maxKept, CancellationToken cancellationToken) =>
         TryAsync(files => TrimUpToCheckpointAsync(files, cancellationToken));
 
@@ -54,7 +54,7 @@ internal sealed class CatchUpTrim(MemberFolder folder, MemberLogger log, Advance
         if (!margin.IsTrimmingAll && !margin.Measure().IsAlmostFull)
             return;
         long first = await rows.ReadFirstPositionAsync(cancellationToken);
-        if (FindFirstKept((await checkpoint.ReadStateAsync(cancellationToken)).Position, margin) <= first)
+        if (margin.LimitTrim(FindFirstKept((await checkpoint.ReadStateAsync(cancellationToken)).Position, margin)) <= first)
             return;
         long firstKept = FindFirstKept((await checkpoint.FlushAsync(cancellationToken)).Position, margin);
         if (!_hasReported)

@@ -32,14 +32,14 @@ internal sealed class CheckpointReceiver(MemberFolder folder, MemberGate gate, M
             var header = TransferHeader.Read(connection.Read());
             temporary = ReceivedFolder.Create(folder.Files);
             string file = Path.Combine(temporary, CheckpointFile.Name);
-            TransferredFiles.ReceiveFile(connection, file, header.FileLength);
+            TransferredFiles.ReceiveFile(connection, file, header.FileLength, Admit);
             if (header.Term == 0)
             {
                 Repair(temporary, CheckpointScan.VerifyCopy(file, stopping));
             }
             else
             {
-                var checkpoint = TransferredFiles.ReceiveLog(connection, header, temporary);
+                var checkpoint = TransferredFiles.ReceiveLog(connection, header, temporary, Admit);
                 // It replaces files that may be the last good ones. A sender of an earlier version has not verified it.
                 CheckpointScan.VerifyCopy(file, stopping);
                 if (gate.Call(member => member.Receive(new Header(sender, member.Id, header.Term), checkpoint)))
@@ -58,6 +58,8 @@ internal sealed class CheckpointReceiver(MemberFolder folder, MemberGate gate, M
         Volatile.Write(ref _isRunning, 0);
     }
 
+    private void Admit(long bytes) => folder.Files.Folder.Margin.AdmitTransfer(bytes, stopping);
+
     private void Repair(string subfolder, CheckpointStateRow row)
     {
         for (int polls = 0; folder.Commit < row.State.Position && polls < MaxPollsForCommit; polls++)
@@ -68,7 +70,7 @@ internal sealed class CheckpointReceiver(MemberFolder folder, MemberGate gate, M
         }
         try
         {
-            if (folder.TryReplaceCheckpoint(subfolder, row))
+            if (folder.TryReplaceCheckpoint(subfolder, row, stopping))
                 return;
         }
         catch (Exception failure)

@@ -24,9 +24,15 @@ internal sealed class CheckpointSender(
     private static readonly TimeSpan _maxRetention = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan _minRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _maxRetryDelay = TimeSpan.FromSeconds(30);
+    // A cheap failure is retried soon after the disk has room, because the majority may need the recipient.
+    private static readonly TimeSpan _maxBackoff = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(10);
 
     private readonly ConcurrentDictionary<MemberId, bool> _running = [];
+    // The delay after the last transfer to a server, if that has failed.
+    private readonly ConcurrentDictionary<int, TimeSpan> _backoff = [];
+    // Two copies at once would both count on the same free space.
+    private readonly Lock _copying = new();
 
     /// <summary>Starts a transfer, unless one to that member is running, whose end the member is notified of.</summary>
     /// <param name="header">Has the term 0 for a repair.</param>
@@ -49,9 +55,13 @@ internal sealed class CheckpointSender(
             CheckpointState copied;
             using (files.Use())
             {
-                copying.Start();
-                copied = Copy(header, files.Folder, copy);
-                copying.Stop();
+                lock (_copying)
+                {
+                    files.Folder.Margin.AdmitTransfer(files.Folder.CheckpointBytes, stopping);
+                    copying.Start();
+                    copied = Copy(header, files.Folder, copy);
+                    copying.Stop();
+                }
                 if (header.Term != 0)
                     Send(header, files.Folder, copy, copied);
             }
@@ -60,12 +70,14 @@ internal sealed class CheckpointSender(
                 Send(header, files.Folder, copy, copied);
             // Raft may have asked for a transfer meanwhile, which a repair does not replace.
             isSent = header.Term != 0;
+            _backoff.TryRemove(header.To.Server, out _);
         }
         catch (Exception failure) when (TransferConnection.IsTransferFailure(failure))
         {
             folder.Retained.Release(header.To.Server);
-            retryDelay = new TimeSpan(
-                Math.Clamp(PausePerCopyTime * copying.Elapsed.Ticks, _minRetryDelay.Ticks, _maxRetryDelay.Ticks));
+            var backoff = _backoff.AddOrUpdate(
+                header.To.Server, _minRetryDelay, static (_, last) => 2 * last < _maxBackoff ? 2 * last : _maxBackoff);
+            retryDelay = new TimeSpan(Math.Clamp(PausePerCopyTime * copying.Elapsed.Ticks, backoff.Ticks, _maxRetryDelay.Ticks));
             if (!stopping.IsCancellationRequested)
                 log.TransferFailed(header.To.Server, failure.Message);
         }

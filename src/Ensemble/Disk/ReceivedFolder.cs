@@ -22,7 +22,11 @@ internal static class ReceivedFolder
         }
         // SQLite reports no error if it cannot copy the WAL into the file when it closes the file.
         if (new DirectoryInfo(path).EnumerateFiles("*-wal").Any(static wal => wal.Length > 0))
-            throw new IOException($"{path} cannot be completed: the disk is full, or a write has failed");
+        {
+            throw FullVolume.FindLack(path) is { } lack
+                ? new LogUnavailableException($"{path} cannot be completed: {lack}") { IsDiskFull = true }
+                : new IOException($"{path} cannot be completed: the disk is full, or a write has failed");
+        }
     }
 
     public static void Delete(string? path)

@@ -9,16 +9,18 @@ using Coordination.Storage.Sqlite;
 namespace Coordination.Ensemble.Disk;
 
 /// <summary>Writes the frames of a transfer to files, which are durable when a method returns.</summary>
+/// <remarks>Each method calls <c>admit</c> with the bytes that it still needs, which throws if the disk lacks them.</remarks>
 internal static class TransferredFiles
 {
     // A single flush of the whole file would delay those of the log, and take longer than the sender waits.
     private const int ChunksPerFlush = 16;
 
-    public static void ReceiveFile(TransferConnection connection, string path, long length)
+    public static void ReceiveFile(TransferConnection connection, string path, long length, Action<long> admit)
     {
         using var file = PrivateFiles.Open(path, FileMode.CreateNew);
         for (int chunks = 1; file.Position < length; chunks++)
         {
+            admit(length - file.Position);
             file.Write(connection.Read());
             if (chunks % ChunksPerFlush == 0)
                 DiskSync.Flush(file);
@@ -26,11 +28,13 @@ internal static class TransferredFiles
         DiskSync.Flush(file);
     }
 
-    public static ReceivedCheckpoint ReceiveLog(TransferConnection connection, TransferHeader header, string path)
+    public static ReceivedCheckpoint ReceiveLog(
+        TransferConnection connection, TransferHeader header, string path, Action<long> admit)
     {
         var rows = ReadRows(connection, header.Start, out var state);
         if (rows.Count == 0)
             throw new MalformedRecordException("the transfer contains no row");
+        admit(MeasureRoom(rows));
         LogFile.Create(Path.Combine(path, LogFile.Name), header.Incarnation, new LogStart(header.Start, rows[0]), header.TicketKey);
         var tail = rows[0].AsTail();
         rows.RemoveAt(0);
@@ -38,6 +42,7 @@ internal static class TransferredFiles
         {
             while (state is null)
             {
+                admit(MeasureRoom(rows));
                 received.SqliteLog.Replace(rows, tail, raft: null);
                 tail = rows.Count > 0 ? rows[^1].AsTail() : tail;
                 rows = ReadRows(connection, tail, out state);
@@ -45,6 +50,9 @@ internal static class TransferredFiles
         });
         return new ReceivedCheckpoint(tail, state!, path);
     }
+
+    // A row is in the WAL and in log.db.
+    private static long MeasureRoom(List<LogRow> rows) => 2 * rows.Sum(static row => (long)row.Body.Length);
 
     /// <summary>Reads a frame with rows, or the last one, which has the state.</summary>
     private static List<LogRow> ReadRows(TransferConnection connection, LogTail tail, out EnsembleState? state)

@@ -89,6 +89,7 @@ internal static class ServiceSettings
         if (schedule.ChangeInterval is { } interval)
         {
             services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram)).AddChecks<BackupChecks>();
+            services.AddSingleton<UnsavedRows>();
             services.AddSingleton<ChangeRecorder>().AddSingleton<ContinuousBackup>().AddSingleton(provider =>
             {
                 var checkpointer = provider.GetRequiredService<Checkpointer>();

@@ -6,9 +6,11 @@ using Coordination.Storage.Backups.Changes;
 namespace Coordination.Server.Backups;
 
 /// <summary>Writes the rows that the leader has applied to a chain of change files, and decides when that needs a backup.</summary>
-/// <remarks>It only reads the log and never holds back its trimming, so no write waits for it. A new backup displaces a good one.
-/// So it asks for one only if the log can no longer supply the rows that the chain lacks. The methods block their thread.</remarks>
-internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder folder, ChangeOptions options, TimeProvider time)
+/// <remarks>It only reads the log, and holds back only an early trim: see <see cref="UnsavedRows"/>. A new backup costs time and
+/// space. So it asks for one only if the log can no longer supply the rows that the chain lacks. The methods block their
+/// thread.</remarks>
+internal sealed class ChangeRecorder(
+    ILog log, Replica replica, ChangeFolder folder, ChangeOptions options, UnsavedRows unsavedRows, TimeProvider time)
 {
     private const long MinFileBytes = 64 << 10;
     private const long MaxFileBytes = 64 << 20;
@@ -33,6 +35,8 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
     private (long Position, DateTimeOffset Name)? _uncopiedRepair;
     // Since the last file: whether the last check has found unreadable rows, and whether a backup has replaced such rows.
     private bool _hasUnreadableRows, _hasSkippedRows;
+    // While another silo leads: a row, and the timestamp at which it was the last one.
+    private (long Position, long Seen)? _followed;
 
     public uint Chain => _chain;
 
@@ -143,10 +147,21 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
             Uncopied.Stop();
             _source.ForgetFailures();
             (_end, _uncopiedRepair, _hasUnreadableRows, _hasSkippedRows) = (null, null, false, false);
+            FollowLeader();
         }
     }
 
     private static long? FindCopiedEnd(List<ChainLink> links) => ChainLink.FindEnd(links.Where(static link => link.IsCopied))?.To;
+
+    // This silo may have to continue the chain. It does not know the leader's files, but they usually have all older rows.
+    private void FollowLeader()
+    {
+        long first = unsavedRows.First;
+        if (_followed is { } old && time.GetElapsedTime(old.Seen) >= options.Overlap)
+            (first, _followed) = (old.Position + 1, null);
+        _followed ??= (replica.Tail.Position, time.GetTimestamp());
+        unsavedRows.AssumeFrom(first);
+    }
 
     private LogTail Begin(CancellationToken cancellationToken)
     {
@@ -185,7 +200,11 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
             zxid: (lastCopied?.LastZxid + 1) ?? 0, waiting.Select(static link => link.Time).Append(time.GetUtcNow()).Min());
     }
 
-    private void ContinueAt(LogTail end) => (_end, _searched, _unsaved) = (end, end, null);
+    private void ContinueAt(LogTail end)
+    {
+        (_end, _searched, _unsaved, _followed) = (end, end, null, null);
+        unsavedRows.RecordFrom(end.Position + 1);
+    }
 
     // The skipped rows count until a backup with them is copied.
     private void SkipTo(LogTail tail)
@@ -218,7 +237,7 @@ internal sealed class ChangeRecorder(ILog log, Replica replica, ChangeFolder fol
     {
         if (replica.Tail.Position <= end.Position)
             return false;
-        if (end.Position < _due || replica.AppliedBytes - _appliedBytesAtEnd >= FileBytes)
+        if (end.Position < _due || unsavedRows.AreRequested || replica.AppliedBytes - _appliedBytesAtEnd >= FileBytes)
             return true;
         return _unsaved is { } write
             && (write.Position <= urgentThrough || _lastFile is not { } last || time.GetElapsedTime(last) >= options.Interval);

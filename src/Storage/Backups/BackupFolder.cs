@@ -16,6 +16,8 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     public const string Copied = ".copied";
     // Likewise while the program runs, and after it has moved the backup and failed.
     public const string Copying = ".copying";
+    // Likewise for a backup that was not scheduled: see BackupRetention.
+    public const string Extra = ".extra";
 
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const int ServiceIdLength = 4;
@@ -26,6 +28,9 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     public string Location => Path.GetFullPath(path);
 
     public string Name => name;
+
+    /// <summary>The data folder of the silo, whose history a backup must not cost; none for a database.</summary>
+    public IReadOnlyList<string> DataFolders { get; init; } = [];
 
     /// <summary>The end of the file names, which distinguishes services of one name. Other files are ignored.</summary>
     public string Service => _service ?? FindService() ?? services[0];
@@ -41,7 +46,10 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
         string place = store is DataFolder folder ? Path.TrimEndingDirectorySeparator(folder.Path) : "";
         // Earlier versions have included a trailing separator. A service that has such files keeps their id.
         string[] places = place == "" ? [place] : [place, place + Path.DirectorySeparatorChar];
-        return new BackupFolder(path, Uri.EscapeDataString(cluster), Array.ConvertAll(places, IdOf));
+        return new BackupFolder(path, Uri.EscapeDataString(cluster), Array.ConvertAll(places, IdOf))
+        {
+            DataFolders = store.Log.Margin is null ? [] : [store.Description],
+        };
 
         string IdOf(string text) => Convert.ToHexStringLower(
             HMACSHA256.HashData(store.TicketKey.Span, Encoding.UTF8.GetBytes($"backups of {text}")), 0, ServiceIdLength);
@@ -59,6 +67,10 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     /// <remarks>A backup still counts if the program has moved it. The files are listed in the order of their creation.</remarks>
     public DateTimeOffset? FindLatest(DateTimeOffset now) => Endings.SelectMany(Files)
         .Where(file => file.Time <= now).Max(static file => (DateTimeOffset?)file.Time);
+
+    /// <summary>Like <see cref="FindLatest"/>, but without extra backups, which must not postpone the scheduled ones.</summary>
+    public DateTimeOffset? FindLatestScheduled(DateTimeOffset now) => Endings.SelectMany(Files).Select(static file => file.Time)
+        .Except(ExtraTimes()).Where(time => time <= now).Max(static time => (DateTimeOffset?)time);
 
     /// <summary>Lists the backups that were not copied, the latest first.</summary>
     public List<string> FindUncopied() =>
@@ -91,8 +103,9 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     /// <summary>Writes a backup. The file gets its name when it is complete and durable.</summary>
     /// <param name="time">The time for its name.</param>
     /// <param name="write">Writes the content.</param>
+    /// <param name="isExtra">Whether it is not the scheduled one.</param>
     /// <returns>The path of the file.</returns>
-    public async Task<string> WriteAsync(DateTimeOffset time, Func<Stream, Task> write)
+    public async Task<string> WriteAsync(DateTimeOffset time, Func<Stream, Task> write, bool isExtra = false)
     {
         PrivateFiles.CreateFolder(path);
         // A silo that was killed may have left one.
@@ -102,11 +115,15 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
         string written = file + Temporary;
         try
         {
-            await using (var stream = PrivateFiles.Open(written, FileMode.CreateNew, FileShare.Read))
+            var options = PrivateFiles.OptionsOf(FileMode.CreateNew, FileShare.Read);
+            await using (var stream = new BackupFile(written, options, DataFolders))
             {
                 await write(stream);
                 DiskSync.Flush(stream);
             }
+            // First, so that the backup never counts as a scheduled one.
+            if (isExtra)
+                Mark(file + Extra);
             DiskRename.Move(written, file);
             written = file;
             DiskSync.FlushFolder(path);
@@ -116,24 +133,33 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
         {
             // Also after the rename: the next attempt would take the file for a durable backup, and report success.
             File.Delete(written);
+            if (isExtra)
+                File.Delete(file + Extra);
             throw;
         }
     }
 
-    /// <summary>Deletes all backups except the latest ones.</summary>
-    /// <param name="kept">How many are kept.</param>
+    /// <summary>Deletes the backups that <see cref="BackupRetention"/> does not keep.</summary>
+    /// <param name="kept">How many scheduled ones are kept.</param>
     /// <param name="now">Backups with a later time are ignored. Otherwise they would displace every new one.</param>
     public void Trim(int kept, DateTimeOffset now)
     {
+        var extra = ExtraTimes();
         foreach (string ending in Endings)
         {
-            foreach (var (file, _) in Files(ending).Where(file => file.Time <= now).Skip(kept))
+            var files = Files(ending);
+            var times = BackupRetention.FindKept(files.Select(file => (file.Time, extra.Contains(file.Time))), kept, now);
+            foreach (var (file, _) in files.Where(file => file.Time <= now).ExceptBy(times, static file => file.Time))
                 File.Delete(file);
         }
+        foreach (var time in extra.Except(Endings.SelectMany(Files).Select(static file => file.Time)))
+            File.Delete(StemOf(time) + Suffix + Extra);
     }
 
     // It is not flushed: without it, the backup is only written or copied again.
     public static void Mark(string file) => PrivateFiles.Open(file, FileMode.Create, FileShare.Read).Dispose();
+
+    private HashSet<DateTimeOffset> ExtraTimes() => [.. Files(Ending + Extra).Select(static mark => mark.Time)];
 
     // The one with the latest file. Without any file the choice stays open, because the volume may be mounted later.
     private string? FindService()

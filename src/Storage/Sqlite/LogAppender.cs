@@ -238,6 +238,9 @@ internal sealed class LogAppender : IDisposable
         Values.TakeOver();
     }
 
+    /// <inheritdoc cref="SqliteDatabase.AllocateWalIndex"/>
+    public void AllocateWalIndex() => _database.AllocateWalIndex();
+
     /// <inheritdoc cref="LogFile.ReadTicketKey"/>
     public byte[] ReadTicketKey() => LogFile.ReadTicketKey(_database);
 

@@ -260,6 +260,24 @@ internal sealed class LogReader : IDisposable
         return bytes;
     }
 
+    /// <summary>Adds up the bodies in log.db from a position to the one before another, until they reach a limit.</summary>
+    public long CountStoredBytes(long first, long end, long limit)
+    {
+        long bytes = 0;
+        _lengths.Bind(1, end - 1);
+        _lengths.Bind(2, long.MaxValue);
+        try
+        {
+            while (bytes < limit && _lengths.Step() && _lengths.Number(0) >= first)
+                bytes += _lengths.Number(1);
+        }
+        finally
+        {
+            _lengths.Reset();
+        }
+        return bytes;
+    }
+
     /// <summary>Finds the last row to trim in one step.</summary>
     /// <param name="firstKept">The first position to keep.</param>
     /// <param name="maxRows">The maximum number of rows to trim.</param>

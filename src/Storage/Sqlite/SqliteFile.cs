@@ -14,6 +14,8 @@ internal readonly record struct SqliteFile(nint Handle)
     private const int ChunkSize = 6;
     // SQLITE_SYNC_FULL, which also empties the cache of the drive on macOS.
     private const int FullSync = 3;
+    // Each region indexes 4096 pages of the WAL.
+    private const int WalIndexRegionLength = 32 << 10;
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     public delegate int TransferMethod(nint file, nint bytes, int length, long offset);
@@ -30,6 +32,9 @@ internal readonly record struct SqliteFile(nint Handle)
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     private delegate int HintMethod(nint file, int operation, in long bytes);
 
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
+    private delegate int MapMethod(nint file, int region, int length, int extends, out nint memory);
+
     /// <summary>The indexes in <c>sqlite3_io_methods</c>.</summary>
     public enum Slot
     {
@@ -39,6 +44,7 @@ internal readonly record struct SqliteFile(nint Handle)
         Sync = 5,
         Control = 10,
         LastOfVersion1 = 12,
+        MapWalIndex = 13,
     }
 
     public nint Methods => Marshal.ReadIntPtr(Handle);
@@ -67,6 +73,11 @@ internal readonly record struct SqliteFile(nint Handle)
         setChunk(Handle, ChunkSize, 0);
         return result;
     }
+
+    /// <summary>Extends the WAL index of this database file to a number of regions.</summary>
+    /// <returns>SQLite's result code.</returns>
+    public int ExtendWalIndex(int regions) =>
+        GetMethod<MapMethod>(Slot.MapWalIndex)(Handle, regions - 1, WalIndexRegionLength, extends: 1, out _);
 
     // A file that is not open has no methods.
     private static SqliteFile? Find(ConnectionHandle connection, int pointer)

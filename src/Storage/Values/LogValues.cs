@@ -92,6 +92,9 @@ internal sealed class LogValues(SqliteDatabase database, LogReader reader, Failu
         _files?.Shrink();
     }
 
+    /// <inheritdoc cref="ValueFiles.Measure"/>
+    public long MeasureFiles(long first, long end) => _files?.Measure(first, end) ?? 0;
+
     /// <inheritdoc cref="ValueFiles.DeleteSpares"/>
     public bool DeleteSpares() => _files?.DeleteSpares() ?? false;
 

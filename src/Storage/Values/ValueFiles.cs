@@ -66,6 +66,10 @@ internal sealed class ValueFiles : IDisposable
             MakeSpare(first);
     }
 
+    /// <summary>Adds up the files whose last reference is from a position to the one before another.</summary>
+    public long Measure(long first, long end) =>
+        _used.Where(file => file.LastPosition >= first && file.LastPosition < end).Sum(static file => file.Length);
+
     /// <summary>Returns the space of surplus files, and of long ends without a reference.</summary>
     public void Shrink()
     {

@@ -9,12 +9,12 @@ public sealed class EnsembleDiskTests
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     [SiloFact(Timeout = 240_000)]
-    public Task Leader_exits_and_the_others_continue() => RunAsync(hasReferences: false, "disk I/O error");
+    public Task Leader_waits_for_room_but_exits_after_a_failed_flush() => RunAsync(hasReferences: false, "disk I/O error");
 
     [SiloFact(Timeout = 240_000)]
     [Trait("Length", "release")]
     [Trait("Part", "disks")]
-    public Task Leader_with_references_exits_and_the_others_continue() =>
+    public Task Leader_with_references_waits_for_room_but_exits_after_a_failed_flush() =>
         RunAsync(hasReferences: true, "cannot flush|disk I/O error");
 
     [SiloFact(Timeout = 240_000)]
@@ -53,18 +53,35 @@ public sealed class EnsembleDiskTests
         FaultInjection[] disks = [first, second, third];
         await using var ensemble = await EnsembleCluster.StartAsync(
             (ClusterOptions.LongTimeouts with { Environment = silo => disks[silo].Environment }).WithReferences(hasReferences));
-        await FailLeaderAsync(ensemble, disks, static disk => disk.FillDisk(), "/full", "disk is full");
-        await FailLeaderAsync(ensemble, disks, static disk => disk.FailFlushes(), "/flush", flushError);
+        await FillLeaderAsync(ensemble, disks);
+        await FailLeaderAsync(ensemble, disks, flushError);
     }
 
-    private static async Task FailLeaderAsync(
-        EnsembleCluster ensemble, FaultInjection[] disks, Action<FaultInjection> fail, string path, string cause)
+    private static async Task FillLeaderAsync(EnsembleCluster ensemble, FaultInjection[] disks)
     {
+        int leader = await ensemble.FindLeaderAsync();
+        var full = ensemble.Silos[leader];
+        await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
+        await References.ExpectAsync(full);
+        disks[leader].FillDisk();
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/full", [1])).Error);
+        await full.ExpectOutputAsync("stores no writes until there is room");
+        await Wait.UntilAsync(async () => await ensemble.FindLeaderAsync() != leader);
+        Assert.Equal(ErrorCode.Ok, (await client.SetDataAsync("/full", [2])).Error);
+
+        disks[leader].Heal();
+        await ensemble.HealthyRolesAsync(leader);
+        Assert.Contains("full", await full.ListAsync());
+    }
+
+    private static async Task FailLeaderAsync(EnsembleCluster ensemble, FaultInjection[] disks, string cause)
+    {
+        const string path = "/flush";
         int leader = await ensemble.FindLeaderAsync();
         var failing = ensemble.Silos[leader];
         await using var client = await ensemble.ConnectAsync((leader + 1) % disks.Length);
         await References.ExpectAsync(failing);
-        fail(disks[leader]);
+        disks[leader].FailFlushes();
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, [1])).Error);
         Assert.Equal(1, await failing.WaitForExitAsync(s_timeout));
         Assert.Matches(cause, failing.StandardError);

@@ -43,7 +43,8 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
             using var batch = new BatchWriter();
             long zxid = rows[^1].LastZxid + 1;
             batch.BeginEntry(new EntryHeader(zxid, 0, 0, 0));
-            batch.WriteSetData("/"u8, new byte[Megabyte / 4], version);
+            // Together they are worth a trim on any volume.
+            batch.WriteSetData("/"u8, new byte[5 * Megabyte / 4], version);
             batch.EndEntry(zxid);
             rows.Add(rows[^1].AsTail().Next(zxid, zxid, batch.Body.ToArray()));
         }
@@ -105,10 +106,10 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
     {
         var disk = new DiskThread(_folder, _gate, _log);
         var after = disk.FindTail(1)!.Value;
-        var rows = disk.Read(after, through: 17, Megabyte);
-        Assert.Same(rows, disk.Read(after, through: 17, Megabyte));
-        Assert.Equal([2], disk.Read(after, through: 2, Megabyte).Select(static row => row.Position));
-        Assert.Equal(3, disk.Read(rows[0].AsTail(), through: 17, Megabyte)[0].Position);
+        var rows = disk.Read(after, through: 17, 5 * Megabyte);
+        Assert.Same(rows, disk.Read(after, through: 17, 5 * Megabyte));
+        Assert.Equal([2], disk.Read(after, through: 2, 5 * Megabyte).Select(static row => row.Position));
+        Assert.Equal(3, disk.Read(rows[0].AsTail(), through: 17, 5 * Megabyte)[0].Position);
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -166,6 +167,8 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
         public long MeasureFiles() => 0;
 
         public long MeasureLag() => 0;
+
+        public long MeasureTrim(long first, long firstKept) => 0;
 
         public bool CanStore(long bytes) => false;
 

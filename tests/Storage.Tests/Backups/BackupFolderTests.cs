@@ -33,6 +33,28 @@ public sealed class BackupFolderTests : IDisposable
     }
 
     [Fact]
+    public async Task Extra_backups_have_their_own_limit_and_postpone_no_scheduled_one()
+    {
+        var folder = new BackupFolder(Path, "one", "a");
+        int[] Hours(string suffix) => [.. Files().OfType<string>().Where(name => name.EndsWith(suffix, StringComparison.Ordinal))
+            .Select(static name => (int)(BackupFolder.ParseTime(name[4..20])!.Value - s_time).TotalHours)];
+        async Task AddAsync(int hour, bool isExtra)
+        {
+            await folder.WriteAsync(s_time.AddHours(hour), static _ => Task.CompletedTask, isExtra);
+            folder.Trim(4, s_time.AddHours(hour));
+        }
+        for (int hour = 0; hour < 10; hour++)
+            await AddAsync(hour, isExtra: hour >= 4);
+        Assert.Equal([0, 1, 2, 3, 7, 8, 9], Hours(".backup"));
+        Assert.Equal([7, 8, 9], Hours(".extra"));
+        Assert.Equal(s_time.AddHours(3), folder.FindLatestScheduled(s_time.AddDays(1)));
+
+        for (int hour = 10; hour < 14; hour++)
+            await AddAsync(hour, isExtra: false);
+        Assert.Equal([10, 11, 12, 13], Hours(""));
+    }
+
+    [Fact]
     public async Task Backup_from_a_wrong_clock_displaces_no_new_one()
     {
         var folder = new BackupFolder(Path, "one", "a");

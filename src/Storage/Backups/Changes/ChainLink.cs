@@ -19,6 +19,9 @@ internal sealed record ChainLink(string Path, DateTimeOffset Time, uint Chain, l
     /// <summary>Whether the program has succeeded. Without a program, the folder itself is the destination.</summary>
     public bool IsCopied { get; init; }
 
+    /// <summary>Whether it is a backup that was not scheduled.</summary>
+    public bool IsExtra { get; init; }
+
     public bool IsLost => !Exists && !IsCopying && !IsCopied;
 
     /// <summary>Finds the link at which a restore of the latest backup among these would end; null without a backup.</summary>

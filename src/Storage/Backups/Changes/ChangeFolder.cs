@@ -12,11 +12,10 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     // An empty file with this suffix adds the backup of its time to a chain.
     private const string Start = ".start";
 
-    /// <summary>Measures the free bytes of the volume of a folder; 0 if the file system reports no size.</summary>
-    public Func<string, long> MeasureSpace { get; init; } =
-        static path => DiskSpace.Measure(path, logFile: null) is { Size: not 0 } space ? space.Available : 0;
+    /// <summary>Measures the volume of a folder.</summary>
+    public Func<string, DiskSpace> MeasureSpace { get; init; } = static path => DiskSpace.Measure(path, logFile: null);
 
-    public long ReadAvailable() => MeasureSpace(PrivateFiles.CreateFolder(backups.Location).FullName);
+    public DiskSpace ReadSpace() => MeasureSpace(PrivateFiles.CreateFolder(backups.Location).FullName);
 
     /// <summary>Lists the links of all chains, ordered by their first positions.</summary>
     public List<ChainLink> List()
@@ -103,6 +102,7 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
         return new ChainLink(path, time, chain, from, to, checksum)
         {
             Exists = files.Contains(file),
+            IsExtra = files.Contains(file + BackupFolder.Extra),
             IsCopying = hasProgram && files.Contains(file + BackupFolder.Copying),
             IsCopied = files.Contains(hasProgram ? file + BackupFolder.Copied : file),
         };

@@ -2,7 +2,7 @@ namespace Coordination.Storage.Backups.Changes;
 
 /// <summary>Deletes the change files that no kept backup needs, and the oldest ones if all take too much space.</summary>
 /// <param name="folder">The folder.</param>
-/// <param name="kept">How many backups are kept.</param>
+/// <param name="kept">How many scheduled backups are kept.</param>
 /// <param name="grace">The time that the program gets for a file that such a backup has made unnecessary.</param>
 internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan grace)
 {
@@ -18,6 +18,8 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
     private (uint Chain, long Position) _dropped;
 
     /// <summary>How many bytes all change files may have: a quarter of the space that is free without them.</summary>
+    /// <remarks>It is at least the margin of the volume. If another program takes all space, deleting so few files would not help,
+    /// but break the chain.</remarks>
     public long Budget { get; private set; }
 
     /// <summary>The last position of a chain whose file has exceeded the budget; 0 if there is none.</summary>
@@ -31,11 +33,10 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
     {
         var links = folder.List();
         _lengths = links.Where(static link => link.Exists).ToDictionary(static link => link.Path, ReadLength);
-        UpdateBudget(folder.ReadAvailable());
+        UpdateBudget(folder.ReadSpace());
         var backups = links.Where(static link => link is { IsBackup: true, IsLost: false }).ToList();
-        // As for the backups themselves, those from a wrong clock displace no others.
-        var oldest = backups.Select(static link => (DateTimeOffset?)link.Time).Where(time => time <= now)
-            .OrderDescending().Take(kept).LastOrDefault();
+        var oldest = BackupRetention.FindKept(backups.Select(static link => (link.Time, link.IsExtra)), kept, now)
+            .Min(static time => (DateTimeOffset?)time);
         var starts = backups.Where(link => !(link.Time < oldest)).DistinctBy(static link => link.Chain)
             .ToDictionary(static link => link.Chain, static link => link.To);
         var deleted = links.Where(link => link.IsLost || (link.Time < oldest && (link.IsBackup || IsObsolete(link)))).ToHashSet();
@@ -60,8 +61,9 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
             && (starts.TryGetValue(link.Chain, out long start) ? link.To <= start : link.Chain != chain);
     }
 
-    private void UpdateBudget(long available)
+    private void UpdateBudget(in DiskSpace space)
     {
+        long available = space.IsKnown ? space.Available : 0;
         // A stale figure does not show the space that a deletion has freed, so each deletion would lower the budget again.
         if (available == _available)
             return;
@@ -70,7 +72,7 @@ internal sealed class ChangeRetention(ChangeFolder folder, int kept, TimeSpan gr
         // Zero is no reason to delete files: either the figure is wrong, or the next write fails and is reported.
         Budget = available == 0
             ? Math.Max(Budget, (AssumedSpace + used) / 4)
-            : ((long)Math.Min(unchecked((ulong)available), MaxSpace) + used) / 4;
+            : Math.Max(space.Margin, ((long)Math.Min(unchecked((ulong)available), MaxSpace) + used) / 4);
     }
 
     private long ReadLength(ChainLink link) => _lengths.TryGetValue(link.Path, out long length) ? length

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Coordination.Storage.Backups;
 using Coordination.Tool.Commands.Data.Files;
 using Coordination.Tool.Output;
 
@@ -24,10 +25,11 @@ internal sealed class BackupCommand
         string file = scope.Arguments.GetValue(_file)!;
         if (file == OutputFile.StandardOutput && StandardOutput.IsTerminal)
             throw new ToolException(ExitCode.Usage, "a backup is binary; redirect standard output, or name a file");
-        await using var source = await BackupSource.OpenAsync(scope, _store.Read(scope.Arguments), Messages.Warning);
+        var location = _store.Read(scope.Arguments);
+        await using var source = await BackupSource.OpenAsync(scope, location, Messages.Warning);
         ClientBackup? reading = null;
         source.Fallback = client => reading = new ClientBackup(client);
-        using var output = new OutputFile(file);
+        using var output = new OutputFile(file, (path, options) => new BackupFile(path, options, location.Folders));
         scope.InterruptionMessage = output.InterruptionMessage;
         using var backup = await BackupTransfer.RunAsync(source.WriteAsync, output.Stream, scope.CancellationToken);
         bool isKept = output.HasOldFile && backup.Omission is not null;

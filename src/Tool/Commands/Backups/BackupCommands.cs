@@ -18,7 +18,7 @@ internal static class BackupCommands
         catch (Exception e) when (e is DataFolderException or DatabaseException or LogCorruptException or LogUnavailableException
             or LogHistoryChangedException or LogOutcomeUnknownException or MalformedRecordException)
         {
-            throw new ToolException(ExitCode.Failure, e.Message);
+            throw new ToolException(ExitCode.Failure, FullVolume.Explain(e));
         }
     });
 }

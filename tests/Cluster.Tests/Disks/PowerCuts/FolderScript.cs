@@ -192,7 +192,7 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         var files = _folder.Files;
         var header = new TransferHeader(_state.Term, files.Log.Incarnation, files.TicketKey.ToArray(), start, FileLength: 0);
         using var connection = ConnectionWith([.. rows[..^1].Select(FrameOf), WriteState]);
-        var received = TransferredFiles.ReceiveLog(connection, header, subfolder);
+        var received = TransferredFiles.ReceiveLog(connection, header, subfolder, admit: static _ => { });
         Member.Write(new FolderWrite(received, rows[^2].AsTail(), rows[^1..], ScriptedFolder.StoredOf(_state)));
 
         static Action<JuteBuffer> FrameOf(LogRow row) => frame =>
@@ -216,7 +216,8 @@ internal sealed class FolderScript(string path, DiskTrace trace, bool isMember, 
         byte[] content = File.ReadAllBytes(sent);
         string subfolder = ReceivedFolder.Create(Member.Files);
         using var connection = ConnectionWith([frame => frame.WriteRaw(content)]);
-        TransferredFiles.ReceiveFile(connection, Path.Combine(subfolder, CheckpointFile.Name), content.Length);
+        TransferredFiles.ReceiveFile(
+            connection, Path.Combine(subfolder, CheckpointFile.Name), content.Length, admit: static _ => { });
         return subfolder;
     }
 

@@ -240,10 +240,70 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
             await _service.WriteAsync(Writes.Set("/a", new byte[100_000]));
             await _service.RecordAsync();
         }
-        _service.ReportedSpace = static () => 10_000;
+        // The margin of this volume is less than the budget.
+        (_service.VolumeSize, _service.ReportedSpace) = (1 << 20, static () => 10_000);
         for (int i = 0; i < 3; i++)
             Assert.True(Recorder.NeedsBackup(default));
         Assert.Equal(2, _service.Find("*.changes").Length);
+    }
+
+    [Fact]
+    public async Task Shortage_deletes_no_files_that_fit_into_the_margin()
+    {
+        for (int i = 0; i < 9; i++)
+        {
+            await _service.WriteAsync(Writes.Set("/a", new byte[100_000]));
+            await _service.RecordAsync();
+        }
+        _service.ReportedSpace = static () => 10_000;
+        Assert.False(Recorder.NeedsBackup(default));
+        Assert.Equal(9, _service.Find("*.changes").Length);
+    }
+
+    [Fact]
+    public async Task Trim_gets_a_file_before_the_interval_has_ended()
+    {
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        long last = _service.Replica.Tail.Position;
+        Assert.Equal((false, last), (Recorder.WriteIfDue(default), _service.Unsaved.First));
+
+        var saving = _service.Unsaved.SaveAsync(firstKept: last + 1, default);
+
+        Assert.False(saving.IsCompleted);
+        Assert.Equal((true, last + 1), (Recorder.WriteIfDue(default), _service.Unsaved.First));
+        _service.Time.Advance(TimeSpan.FromSeconds(1));
+        await Wait.ForAsync(saving);
+    }
+
+    [Fact]
+    public async Task Follower_spares_the_rows_that_the_leader_may_lack()
+    {
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        long last = _service.Replica.Tail.Position;
+        Recorder.Suspend();
+        await _service.WriteAsync(Writes.Set("/a", "2"));
+        Recorder.Suspend();
+        Assert.Equal(last, _service.Unsaved.First);
+        Assert.True(_service.Unsaved.SaveAsync(firstKept: last + 1, default).IsCompleted);
+
+        _service.Time.Advance(3 * RecordedService.Interval);
+        Recorder.Suspend();
+
+        Assert.Equal(last + 1, _service.Unsaved.First);
+    }
+
+    [Fact]
+    public async Task Extra_backups_displace_no_files_of_a_scheduled_one()
+    {
+        string scheduled = Assert.Single(_service.Find("*.start"));
+        for (int i = 0; i < 3; i++)
+        {
+            await _service.BackUpAsync(isExtra: true);
+            await _service.SaveAsync($"/extra{i}");
+        }
+        Assert.Contains(scheduled, _service.Find("*.start"));
+        // One for each write after the scheduled backup.
+        Assert.Equal(4, _service.Find("*.changes*").Length);
     }
 
     [Fact]

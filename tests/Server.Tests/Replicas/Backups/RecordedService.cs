@@ -49,6 +49,8 @@ internal sealed class RecordedService : IAsyncDisposable
 
     public ChangeRecorder Recorder { get; private set; } = null!;
 
+    public UnsavedRows Unsaved { get; private set; } = null!;
+
     /// <summary>The destination of the copies.</summary>
     public string Bucket { get; init; }
 
@@ -68,11 +70,12 @@ internal sealed class RecordedService : IAsyncDisposable
         _backups = new BackupFolder(PathOf(folder), "shop", service);
         var changes = new ChangeFolder(_backups, hasProgram: true)
         {
-            MeasureSpace = _ => ReportedSpace?.Invoke() ?? VolumeSize - BytesOf("*"),
+            MeasureSpace = _ => new DiskSpace(VolumeSize, ReportedSpace?.Invoke() ?? VolumeSize - BytesOf("*"), LogFile: 0),
         };
         var options = new ChangeOptions(Interval, KeptBackups: 2, () => LogRetention);
         Source = new FaultyLog(Log) { IsShared = true };
-        Recorder = new ChangeRecorder(Source, Replica, changes, options, _clock);
+        Unsaved = new UnsavedRows(_clock);
+        Recorder = new ChangeRecorder(Source, Replica, changes, options, Unsaved, _clock);
     }
 
     /// <summary>Starts a copy of the disk that uses the same bucket.</summary>
@@ -120,10 +123,11 @@ internal sealed class RecordedService : IAsyncDisposable
             await BackUpAsync();
     }
 
-    public async Task BackUpAsync()
+    public async Task BackUpAsync(bool isExtra = false)
     {
         var (now, producer) = (_clock.GetUtcNow(), new BackupProducer(Log, _store.Checkpoint, _clock));
-        await using var file = File.OpenRead(await _backups.WriteAsync(now, stream => producer.WriteAsync(stream, default)));
+        string path = await _backups.WriteAsync(now, stream => producer.WriteAsync(stream, default), isExtra);
+        await using var file = File.OpenRead(path);
         using var backup = await BackupReader.OpenAsync(file, file.Name, default);
         Recorder.AddBackup(now, backup.Header.State);
         _backups.Trim(2, now);

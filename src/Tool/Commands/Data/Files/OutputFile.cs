@@ -13,7 +13,9 @@ internal sealed class OutputFile : IDisposable
     private readonly string _path;
     private readonly string? _temporary;
 
-    public OutputFile(string path)
+    /// <param name="path">The name.</param>
+    /// <param name="create">Creates the temporary file; null for an ordinary one.</param>
+    public OutputFile(string path, Func<string, FileStreamOptions, FileStream>? create = null)
     {
         _path = path;
         if (path == StandardOutput)
@@ -42,7 +44,8 @@ internal sealed class OutputFile : IDisposable
         TemporaryFiles.DeleteAbandoned(_path);
         _temporary = TemporaryFiles.NewPath(_path);
         Stream = LocalFiles.Try(
-            $"cannot create {path} in {Path.GetDirectoryName(_path)}", () => new FileStream(_temporary, options));
+            $"cannot create {path} in {Path.GetDirectoryName(_path)}",
+            () => create?.Invoke(_temporary, options) ?? new FileStream(_temporary, options));
     }
 
     /// <summary>Whether <see cref="Complete"/> replaces a file.</summary>
