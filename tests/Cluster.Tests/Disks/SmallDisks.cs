@@ -3,18 +3,21 @@ using System.Security.Cryptography;
 
 namespace Coordination.Cluster.Tests.Disks;
 
-/// <summary>A standalone silo or an ensemble with default limits, whose data folders are small volumes in memory.</summary>
-internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment) : IAsyncDisposable
+/// <summary>A standalone silo or an ensemble with default limits, whose data folders are small volumes.</summary>
+internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment, string fileSystem) : IAsyncDisposable
 {
     public const int Megabytes = 160;
 
     private const int Writers = 4;
+    // Other file systems than tmpfs need room for their own data.
+    private const int MegabytesOfImage = 400;
 
     private static readonly TimeSpan s_recovery = TimeSpan.FromMinutes(1);
 
     private readonly TemporaryDirectory _directory = new();
     private readonly List<string> _volumes = [];
     private readonly byte[] _value = RandomNumberGenerator.GetBytes(1_000_000);
+    private string[] _arguments = [];
     private EnsembleCluster? _ensemble;
     private SiloProcess? _standalone;
 
@@ -23,10 +26,13 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
     public IReadOnlyList<SiloProcess> Silos => _ensemble?.Silos ?? [_standalone!];
 
     /// <summary>In an ensemble, only the first <paramref name="smallDisks"/> servers get a small volume.</summary>
+    /// <remarks><paramref name="arguments"/> receives a temporary folder on a large volume.</remarks>
     public static async Task<SmallDisks> StartAsync(
-        ClusterMode mode, bool hasValueFiles, int smallDisks = 3, IReadOnlyDictionary<string, string>? environment = null)
+        ClusterMode mode, bool hasValueFiles, int smallDisks = 3, IReadOnlyDictionary<string, string>? environment = null,
+        string fileSystem = "tmpfs", Func<string, string[]>? arguments = null)
     {
-        var disks = new SmallDisks(environment ?? new Dictionary<string, string>());
+        var disks = new SmallDisks(environment ?? new Dictionary<string, string>(), fileSystem);
+        disks._arguments = arguments?.Invoke(disks._directory.Path) ?? [];
         try
         {
             var version = hasValueFiles ? References.Silo : SiloVersion.Current;
@@ -39,6 +45,8 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
             throw;
         }
     }
+
+    public string PathOf(string name) => _directory.Combine(name);
 
     public long AvailableOf(int silo) => new DriveInfo(Silos[silo].DataDirectory).AvailableFreeSpace;
 
@@ -84,10 +92,31 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
     /// <summary>Adds another program's file to a volume, which leaves so many bytes free.</summary>
     public string AddBallast(int silo, long leftFree)
     {
-        string path = Path.Combine(Silos[silo].DataDirectory, "ballast");
+        string path = Path.Combine(Silos[silo].DataDirectory, $"ballast-{Guid.NewGuid():n}");
         long length = AvailableOf(silo) - leftFree;
         File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write, preallocationSize: length).Dispose();
         return path;
+    }
+
+    /// <summary>Lets another program take each free byte of all volumes, and then delete its files.</summary>
+    /// <param name="duration">How long it continues after all silos have reported a full disk.</param>
+    public async Task FloodAsync(TimeSpan duration)
+    {
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await FillAsync();
+                return Silos.All(static silo => silo.Output.Contains("Full disk", StringComparison.Ordinal));
+            },
+            Describe);
+        for (var elapsed = Stopwatch.StartNew(); elapsed.Elapsed < duration; await Task.Delay(200))
+            await FillAsync();
+        foreach (string volume in _volumes)
+            File.Delete(Path.Combine(volume, "flood"));
+
+        // After the sync, the next change of a mapped page needs space on btrfs.
+        Task FillAsync() => Task.WhenAll(_volumes.Select(static volume =>
+            RunAsync("sh", "-c", "cat /dev/zero >>\"$0/flood\" 2>/dev/null; sync -f \"$0\"; true", volume)));
     }
 
     public async Task KillAllAsync() => await Task.WhenAll(Silos.Select(static silo => silo.KillAsync()));
@@ -120,21 +149,22 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
         return count;
     }
 
-    private static Task RunAsync(string program, params string[] arguments) =>
+    public static Task RunAsync(string program, params string[] arguments) =>
         ClientProgram.RunAsync(new ProcessStartInfo(program, arguments), "mount", Wait.Timeout);
 
-    private string Describe() => string.Join('\n', Silos.Select(static silo => silo.Output));
+    public string Describe() => string.Join('\n', Silos.Select(static silo => silo.Output));
 
     private async Task StartSiloAsync(SiloVersion version)
     {
         string folder = await MountAsync(_directory.Combine("data"));
         _standalone = await SiloProcess.StartAsync(
-            new SiloOptions { Version = version, DataDirectory = folder, Environment = environment });
+            new SiloOptions { Version = version, DataDirectory = folder, Environment = environment, Arguments = _arguments });
     }
 
     private async Task StartEnsembleAsync(SiloVersion version, int smallDisks)
     {
-        _ensemble = new EnsembleCluster(ClusterOptions.LongTimeouts with { Version = version, Environment = _ => environment });
+        _ensemble = new EnsembleCluster(
+            ClusterOptions.LongTimeouts with { Version = version, Environment = _ => environment, Arguments = _ => _arguments });
         for (int silo = 0; silo < smallDisks; silo++)
             await MountAsync(_ensemble.FolderOf(silo));
         await _ensemble.StartAllAsync();
@@ -143,7 +173,18 @@ internal sealed class SmallDisks(IReadOnlyDictionary<string, string> environment
 
     private async Task<string> MountAsync(string folder)
     {
-        await RunAsync("mount", "-t", "tmpfs", "-o", $"size={Megabytes}m", "none", Directory.CreateDirectory(folder).FullName);
+        Directory.CreateDirectory(folder);
+        if (fileSystem == "tmpfs")
+        {
+            await RunAsync("mount", "-t", "tmpfs", "-o", $"size={Megabytes}m", "none", folder);
+        }
+        else
+        {
+            string image = PathOf($"{_volumes.Count}.img");
+            await RunAsync("truncate", "-s", $"{MegabytesOfImage}M", image);
+            await RunAsync($"mkfs.{fileSystem}", "-q", image);
+            await RunAsync("mount", "-o", "loop", image, folder);
+        }
         _volumes.Add(folder);
         return folder;
     }

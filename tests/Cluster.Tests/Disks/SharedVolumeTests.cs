@@ -1,0 +1,205 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using Coordination.Cluster.Tests.Ensembles;
+using Coordination.Storage.Sqlite;
+
+namespace Coordination.Cluster.Tests.Disks;
+
+/// <summary>Silos share their volumes with other programs, and with backups.</summary>
+[Trait("Length", "release")]
+[Trait("Part", "disks")]
+public sealed class SharedVolumeTests
+{
+    private const string Remedy = "Enlarge the volume, or free space and inodes";
+
+    private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(15);
+
+    [Theory]
+    [InlineData(ClusterMode.Standalone, "ext4", "backups", false)]
+    [InlineData(ClusterMode.Standalone, "btrfs", "backups", true)]
+    [InlineData(ClusterMode.Standalone, "ext4", "data/backups", true)]
+    [InlineData(ClusterMode.Standalone, "btrfs", "data/backups", false)]
+    [InlineData(ClusterMode.Ensemble, "ext4", "backups", true)]
+    [InlineData(ClusterMode.Ensemble, "btrfs", "backups", false)]
+    public async Task Flood_costs_no_server_and_no_moment_of_the_backup(
+        ClusterMode mode, string fileSystem, string backupFolder, bool hasValueFiles)
+    {
+        await using var disks = await SmallDisks.StartAsync(
+            mode, hasValueFiles, fileSystem: fileSystem,
+            arguments: root => ["--backup-dir", Path.Combine(root, backupFolder), "--backup-changes", "20s"]);
+        string backups = disks.PathOf(backupFolder);
+        Assert.Equal(1, await disks.GrowAsync(0, 1));
+        await Wait.UntilAsync(() => Directory.Exists(backups) && Directory.GetFiles(backups, "*.start").Length > 0, disks.Describe);
+        // The history is worth a trim, and the last writes have no change file.
+        await disks.RewriteAsync(znodes: 1, megabytes: 10);
+        await Wait.UntilAsync(() => Directory.GetFiles(backups, "*.changes").Sum(LengthOf) >= 10_000_000, disks.Describe);
+        var moments = new List<long>();
+        for (int i = 0; i < 20; i++)
+            moments.Add(await WriteAsync(disks));
+
+        var flood = disks.FloodAsync(TimeSpan.FromSeconds(15));
+        for (; !flood.IsCompleted; await Task.Delay(100))
+        {
+            if (await TryWriteAsync(disks) is { } zxid)
+                moments.Add(zxid);
+        }
+        await flood;
+
+        await Wait.UntilAsync(async () => await TryWriteAsync(disks, creates: true) is not null, s_recovery, disks.Describe);
+        moments.Add(await WriteAsync(disks));
+        disks.AssertAllRun();
+        await Task.WhenAll(disks.Silos.Select(static silo => silo.TerminateAsync(Wait.Timeout)));
+        // A restore of the last moment from the first backup passes through all others.
+        Assert.True(Directory.GetFiles(backups, "*.backup").Length == 1, disks.Describe());
+        foreach (long zxid in (long[])[moments[10], moments[^2], moments[^1]])
+        {
+            var run = await ToolRun.RunAsync(
+                "", "restore", backups, "--data-dir", disks.PathOf($"restored-{zxid}"), "--until", $"0x{zxid:x}");
+            Assert.True(run.ExitCode == 0 && run.Text.Contains($"0x{zxid:x}", StringComparison.Ordinal), run.Text + run.Error);
+        }
+    }
+
+    [Fact]
+    public async Task Writes_get_a_change_file_before_their_trim()
+    {
+        await using var disks = await SmallDisks.StartAsync(
+            ClusterMode.Standalone, hasValueFiles: false,
+            arguments: static root => ["--backup-dir", Path.Combine(root, "backups"), "--backup-changes", "1h"]);
+        var silo = disks.Silos[0];
+        // That is too little for a margin file, whose room would end the shortage.
+        disks.AddBallast(0, leftFree: 100 << 20);
+        Assert.Equal(1, await disks.GrowAsync(0, 1));
+        await silo.ExpectOutputAsync("Wrote the backup");
+        await disks.RewriteAsync(znodes: 1, megabytes: 20);
+
+        disks.AddBallast(0, leftFree: 15 << 20);
+
+        await silo.ExpectOutputAsync("Trimming the log to");
+        long last = await WriteAsync(disks);
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        Assert.Single(Directory.GetFiles(disks.PathOf("backups"), "*.backup"));
+        var run = await ToolRun.RunAsync("", "restore", disks.PathOf("backups"), "--data-dir", disks.PathOf("restored"));
+        Assert.True(run.ExitCode == 0 && run.Text.Contains($"0x{last:x}", StringComparison.Ordinal), run.Text + run.Error);
+    }
+
+    [Fact]
+    public async Task Backup_that_does_not_fit_costs_no_history_and_leaves_no_file()
+    {
+        await using var disks = await SmallDisks.StartAsync(
+            ClusterMode.Standalone, hasValueFiles: false, fileSystem: "ext4",
+            arguments: static root => ["--backup-dir", Path.Combine(root, "data/backups"), "--backup-interval", "1h"]);
+        var (silo, backups) = (disks.Silos[0], disks.PathOf("data/backups"));
+        await silo.ExpectOutputAsync("Wrote the backup");
+        Assert.Equal(50, await disks.GrowAsync(0, 50));
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        Directory.Delete(backups, recursive: true);
+        string ballast = disks.AddBallast(0, leftFree: 100 << 20);
+
+        await silo.StartAgainAsync();
+
+        await silo.ExpectOutputAsync("the backup does not fit");
+        var run = await ToolRun.RunAsync("", "backup", Path.Combine(backups, "single"), "--data-dir", silo.DataDirectory);
+        Assert.True(run.ExitCode != 0 && run.Error.Contains("the backup does not fit", StringComparison.Ordinal), run.Error);
+        await Wait.UntilAsync(() => Directory.GetFiles(backups).Length == 0);
+        Assert.DoesNotMatch("Trimming the log|Full disk", silo.Output);
+        File.Delete(ballast);
+        await Wait.UntilAsync(() => Directory.GetFiles(backups, "*.backup").Length == 1, disks.Describe);
+    }
+
+    [Fact]
+    public async Task Transfer_that_does_not_fit_is_reported_and_leaves_the_margin()
+    {
+        await using var disks = await SmallDisks.StartAsync(
+            ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1, arguments: static _ => ["--log-retention", "1"]);
+        var small = disks.Silos[0];
+        await small.TerminateAsync(Wait.Timeout);
+        Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
+        await disks.RewriteAsync(znodes: 40, megabytes: 20, silo: 1);
+        string ballast = disks.AddBallast(0, leftFree: 45 << 20);
+
+        small.LaunchAgain();
+
+        long least = long.MaxValue;
+        await Wait.UntilAsync(
+            () =>
+            {
+                least = Math.Min(least, disks.AvailableOf(0));
+                return Regex.Count(small.Output, "Cannot transfer .* beside its margin") >= 3;
+            },
+            disks.Describe);
+        Assert.InRange(least, 20 << 20, 45 << 20);
+        File.Delete(ballast);
+        await small.WaitUntilStartedAsync();
+        Assert.Contains("39", await small.ListAsync());
+    }
+
+    [Theory]
+    [InlineData("cat /dev/zero >file", "no free space")]
+    [InlineData("touch $(seq 32)", "no free inodes")]
+    public async Task Start_and_backup_on_a_full_volume_name_the_cause_and_a_remedy(string fill, string cause)
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        var silo = disks.Silos[0];
+        Assert.Equal(1, await disks.GrowAsync(0, 1));
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        string other = Directory.CreateDirectory(Path.Combine(silo.DataDirectory, "other")).FullName;
+        await SmallDisks.RunAsync("mount", "-o", "remount,nr_inodes=32", silo.DataDirectory);
+        await SmallDisks.RunAsync("sh", "-c", $"cd \"$0\" && {fill} 2>/dev/null; true", other);
+
+        silo.LaunchAgain();
+        Assert.Equal(1, await silo.WaitForExitAsync(Wait.Timeout));
+        var run = await ToolRun.RunAsync("", "backup", disks.PathOf("single"), "--data-dir", silo.DataDirectory);
+
+        Assert.All([silo.StandardError, run.Error], message => Assert.Matches($"{cause}. {Remedy}", message));
+        Directory.Delete(other, recursive: true);
+        await silo.StartAgainAsync();
+        Assert.Contains("0", await silo.ListAsync());
+    }
+
+    [SiloFact]
+    public async Task Growing_WAL_needs_no_room_for_its_index()
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        using var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, LogFile.Name), SqliteAccess.Read, 64);
+        reader.Execute("BEGIN; SELECT count(*) FROM log");
+        disk.FillDiskOf("*-shm");
+        for (int i = 0; i < 40; i++)
+            Assert.True((await client.CreateAsync($"/{i}", new byte[1_000_000])).IsOk);
+    }
+
+    private static long LengthOf(string file) => new FileInfo(file).Length;
+
+    // Returns the zxid.
+    private static async Task<long> WriteAsync(SmallDisks disks)
+    {
+        await using var client = await disks.ConnectAsync();
+        var reply = await client.SetDataAsync("/0", [1]);
+        Assert.True(reply.IsOk, disks.Describe());
+        return reply.Value.Mzxid;
+    }
+
+    // Returns the zxid. On full disks, the write or its session can fail or hang.
+    private static async Task<long?> TryWriteAsync(SmallDisks disks, bool creates = false)
+    {
+        try
+        {
+            return await AttemptAsync().WaitAsync(TimeSpan.FromSeconds(3));
+        }
+        catch (Exception failure) when (failure is ConnectionLostException or TimeoutException or SocketException)
+        {
+            return null;
+        }
+
+        async Task<long?> AttemptAsync()
+        {
+            await using var client = await disks.ConnectAsync();
+            if (creates && !(await client.CreateAsync($"/{Stopwatch.GetTimestamp()}", [1])).IsOk)
+                return null;
+            return await client.SetDataAsync("/0", [1]) is { IsOk: true } reply ? reply.Value.Mzxid : null;
+        }
+    }
+}
