@@ -99,11 +99,7 @@ internal sealed class ClientChannel(
     /// <summary>Logs why the silo closes the connection.</summary>
     public void LogClosing(string reason) => log.Closing(remote, reason);
 
-    public void WritesSubmitted(int count)
-    {
-        Interlocked.Add(ref _writesInFlight, count);
-        replica.Idle.NoteActivity();
-    }
+    public void WritesSubmitted(int count) => Interlocked.Add(ref _writesInFlight, count);
 
     /// <summary>The response to a write was written. The caller holds the outbox's gate.</summary>
     public void WriteAnswered()

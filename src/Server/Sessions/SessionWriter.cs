@@ -83,7 +83,6 @@ internal sealed class SessionWriter(
     private async Task<WriteReply> CountAsync(long id, Task<WriteReply> write)
     {
         Interlocked.Increment(ref WritesOf(id));
-        replica.Idle.NoteActivity();
         try
         {
             return await write;
