@@ -80,7 +80,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         tasks.Run(tasks.Get<DatabaseChecks>().RunAsync);
         if (UsesLogGrain)
         {
-            tasks.Run(tasks.Get<GrainCaller>().RunAsync);
+            tasks.Run(tasks.Get<RowPoller>().RunAsync);
             tasks.Run(tasks.Get<LogGrainChecks>().RunAsync);
         }
         SiloLifecycle.StartWriting(tasks);

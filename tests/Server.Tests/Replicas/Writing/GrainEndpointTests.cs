@@ -19,7 +19,11 @@ public sealed class GrainEndpointTests
     private readonly RequestInbox _inbox = new(Guid.NewGuid(), static () => { }, maxBytes: 1 << 20);
     private readonly GrainEndpoint _endpoint;
 
-    public GrainEndpointTests() => _endpoint = new GrainEndpoint(_host, new TermRules(), _time) { Inbox = _inbox };
+    public GrainEndpointTests()
+    {
+        _endpoint = new GrainEndpoint(_host, new TermRules(), _time);
+        _endpoint.OpenInbox(_inbox);
+    }
 
     [Fact]
     public async Task Caller_without_the_secret_can_neither_forward_nor_poll()
@@ -80,7 +84,8 @@ public sealed class GrainEndpointTests
     public async Task Full_inbox_takes_the_message_that_closes_its_gap()
     {
         var inbox = new RequestInbox(Guid.NewGuid(), static () => { }, maxBytes: 1);
-        _endpoint.Inbox = inbox;
+        _endpoint.CloseInbox(_inbox);
+        _endpoint.OpenInbox(inbox);
 
         foreach (int number in new[] { 1, 2, 0 })
             await _endpoint.AnswerAsync(Requests(_silo, inbox.Term, number));
@@ -94,11 +99,11 @@ public sealed class GrainEndpointTests
         var log = new RecordingLogger<GrainCaller>();
         SiloRecord[] silos = [CreateSilo(1), CreateSilo(2)];
         var cluster = new ClusterView(silos[0].Identity, SiloRole.Participant, silos);
-        var caller = new GrainCaller(
-            static _ => throw new InvalidOperationException("no route"), _silo, cluster, MemoryLimits.Default, _time, log);
+        var caller = new GrainCaller(static _ => throw new InvalidOperationException("no route"), _silo, _time);
+        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, log);
         using var stopping = new CancellationTokenSource();
 
-        var polling = caller.RunAsync(stopping.Token);
+        var polling = poller.RunAsync(stopping.Token);
         await Wait.UntilAsync(() =>
         {
             _time.Advance(TimeSpan.FromSeconds(10));

@@ -265,16 +265,16 @@ internal sealed class SimulatedSilo
         var (sealer, rules) = (new MessageSealer(new byte[32], Replica.Identity), World.Mutations.TermRules);
         Endpoint = new GrainEndpoint(sealer, rules, Process.Time);
         var limits = new MemoryLimits(Heap: 4L << 30);
-        var caller = new GrainCaller(
-            message => World.LogGrain.CallAsync(this, message), sealer, cluster, limits, Process.Time,
-            NullLogger<GrainCaller>.Instance);
+        var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, Process.Time);
+        var sender = new RequestSender(caller, Process.Time);
+        var poller = new RowPoller(caller, cluster, limits, Process.Time, NullLogger<GrainCaller>.Instance);
         var driver = new TermDriver(
-            Replica, Pipeline, Endpoint, caller, cluster, notices, World.Metrics, rules, limits, Process.Time,
+            Replica, Pipeline, Endpoint, sender, poller, cluster, notices, World.Metrics, rules, limits, Process.Time,
             NullLogger<TermDriver>.Instance)
         {
             NewTerm = () => new Guid(MakeRandom(16)),
         };
-        return (driver, caller.RunAsync(default));
+        return (driver, poller.RunAsync(default));
     }
 
     private Task StartCommitting(SimulatedNotices notices, TermDriver? terms)

@@ -1,0 +1,43 @@
+using Coordination.Storage;
+
+namespace Coordination.Server.Terms;
+
+/// <summary>The rows that polls have received, and that the silo has not taken. Replies can overtake each other, so it restores
+/// their order.</summary>
+/// <param name="maxBytes">A silo that takes no rows loses them at this size, and reads them from the database.</param>
+internal sealed class ReceivedRows(long maxBytes)
+{
+    private readonly Lock _lock = new();
+    private readonly PriorityQueue<LogRow, long> _rows = new();
+    private long _bytes;
+
+    public void Add(LogRow row)
+    {
+        lock (_lock)
+        {
+            if (_bytes >= maxBytes)
+            {
+                _rows.Clear();
+                _bytes = 0;
+            }
+            _rows.Enqueue(row, row.Position);
+            _bytes += row.Body.Length;
+        }
+    }
+
+    /// <summary>Takes the row after a position, and drops earlier ones. The caller checks it against the chain.</summary>
+    public LogRow? TakeAfter(long position)
+    {
+        lock (_lock)
+        {
+            while (_rows.TryPeek(out var row, out _) && row.Position <= position + 1)
+            {
+                _rows.Dequeue();
+                _bytes -= row.Body.Length;
+                if (row.Position > position)
+                    return row;
+            }
+            return null;
+        }
+    }
+}
