@@ -1,4 +1,5 @@
 using Coordination.Server.Writing;
+using Coordination.Storage;
 
 namespace Coordination.Server.Forwarding;
 
@@ -11,6 +12,8 @@ internal sealed class LeaderPacing(TimeProvider time)
     /// <summary>More requests gain by two rows in flight: the servers process one while they flush the other.</summary>
     public const int MaxRequests = 8;
 
+    // The time of a large append is that of its bytes, which a shared flush does not save.
+    private const int MaxBytes = LogRow.FullBodyLength / 2;
     // The contenders of a lock write together, and then wait for each other. Each further attempt delays a handover.
     private const int MaxSkipped = 128;
     // Many clients also cause some short rows.
@@ -75,7 +78,7 @@ internal sealed class LeaderPacing(TimeProvider time)
 
     private (long Began, TimeSpan Length) PlanWait(AppendedRow last)
     {
-        var length = _pacing.FindWaitAcrossSilos(_commitTime, last.Bytes);
+        var length = last.Bytes < MaxBytes ? _pacing.FindWaitAcrossSilos(_commitTime) : TimeSpan.Zero;
         if (_commit is { } commit)
             return (commit.At, length);
         // Between regions, the wait would end long before the commit.

@@ -20,10 +20,12 @@ public sealed class TermPacingTests
         Receive();
     }
 
-    [Fact]
-    public void Answered_clients_share_the_next_append()
+    [Theory]
+    [InlineData(300)]
+    [InlineData(100_000)]
+    public void Answered_clients_share_the_next_append(int bytes)
     {
-        _pacing.Committed(TimeSpan.FromMilliseconds(4), bytes: 300, unsent: 0);
+        _pacing.Committed(TimeSpan.FromMilliseconds(4), bytes, unsent: 0);
         Receive();
         Assert.Empty(_pacing.TakeIfDue());
         Receive();
@@ -42,7 +44,7 @@ public sealed class TermPacingTests
 
     [Theory]
     [InlineData(1, 300)]
-    [InlineData(4, 100_000)]
+    [InlineData(4, 200_000)]
     public void Fast_or_large_append_is_followed_at_once(int milliseconds, int bytes)
     {
         _pacing.Committed(TimeSpan.FromMilliseconds(milliseconds), bytes, unsent: 0);
