@@ -97,9 +97,15 @@ public sealed class LogGrainTests
         await lone.CreateAsync("/value", null);
         int version = 0;
 
-        while (version < 1000)
-            await SetAsync(lone);
-        // Longer than the pause between two terms.
+        await Wait.UntilAsync(
+            async () =>
+            {
+                for (int i = 0; i < 50; i++)
+                    await SetAsync(lone);
+                return cluster.Silos.All(static silo => StateOf(silo) == TakesTurns);
+            },
+            () => cluster.Output);
+        // Longer than the pause after a failed term.
         for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted;)
             await SetAsync(lone);
         // This opens and closes a session on the lone writer.

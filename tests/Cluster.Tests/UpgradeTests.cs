@@ -19,6 +19,44 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public async Task Rolling_upgrade_and_downgrade_with_the_log_grain_keep_sessions_and_writes() =>
         output.WriteLine(await RollWithOrleansClientsAsync(await ReleasedVersion.LatestAsync(), ClusterMode.LogGrain));
 
+    /// <remarks>Silo 0 is the only participant, so it has the log grain. Silo 1 is new, and silo 2 is released.</remarks>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Term_lasts_among_released_and_new_silos(bool isWriterReleased) => Timing.RepeatOnceAsync(async () =>
+    {
+        await using var cluster = await PostgresCluster.StartAsync((await ReleasedVersion.LatestAsync()).Cluster with
+        {
+            ForwardsWrites = true,
+            Arguments = static silo => ["--peer-type", silo == 0 ? "participant" : "observer"],
+        });
+        foreach (var silo in cluster.Silos.Take(isWriterReleased ? 1..2 : 0..2))
+        {
+            Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
+            silo.Version = SiloVersion.Current;
+            await silo.StartAgainAsync();
+        }
+        await using var first = await cluster.ConnectAsync(0);
+        await using var second = await cluster.ConnectAsync(1);
+        await using var third = await cluster.ConnectAsync(2);
+        RawZooKeeperClient[] clients = [first, second, third];
+        foreach (var client in clients)
+            client.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.Equal(0, await LogGrainTerms.FindWriterAsync(cluster.Silos));
+        int changes = CountChanges();
+
+        for (int round = 1; round <= 500; round++)
+        {
+            var replies = await Task.WhenAll(clients.Select(static client => client.SetDataAsync("/", [1])));
+            Assert.Equal(Enumerable.Range((3 * round) - 2, 3), replies.Select(static reply => reply.Value.Version).Order());
+        }
+
+        if (CountChanges() != changes)
+            throw new TimingException($"the term has ended:\n{cluster.Output}");
+
+        int CountChanges() => cluster.Output.AsSpan().Count(LogGrainTerms.TakesTurns);
+    });
+
     [Fact]
     public async Task Standalone_upgrade_and_downgrade_keep_sessions_and_writes() =>
         output.WriteLine(await UpgradeStandaloneAndBackAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current));

@@ -65,7 +65,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
         services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>();
         if (UsesLogGrain)
-            services.AddLogGrainWriting(_database.TicketKey);
+            services.AddSingleton(_database.Commits).AddLogGrainWriting(_database.TicketKey);
     }
 
     public override async Task<ClusterView> JoinAsync(LoadedState state, CancellationToken cancellationToken) => new(

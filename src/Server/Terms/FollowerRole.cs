@@ -7,22 +7,46 @@ namespace Coordination.Server.Terms;
 
 /// <summary>A silo during the term of another silo. It sends its requests to the log grain, and applies the rows that its polls
 /// receive.</summary>
+/// <remarks>A row that decides its requests arrives early, when the writer begins to append it. The silo then waits for the commit
+/// in the database. So a write takes three legs: to the writer, to the database, and back to this silo.</remarks>
 internal sealed class FollowerRole(
-    Guid id, RequestSender sender, RowPoller poller, RowCommitter committer, Replica replica, TermTimes times,
-    DecisionWait decisionWait, TermRules rules) : TermRole(id)
+    Guid id, RequestSender sender, RowPoller poller, EarlyRows early, CommitQuestions questions, RowCommitter committer,
+    Replica replica, BatchQueue batches, TermTimes times, DecisionWait decisionWait, TimeProvider time) : TermRole(id)
 {
-    public override TimeSpan? Delay => null;
+    // While the silo has early rows and no question for them.
+    private static readonly TimeSpan _readInterval = TimeSpan.FromMilliseconds(5);
+
+    private readonly MissingRows _missing = new(time);
+    private bool _hasNoQuestion;
 
     public override void Forward(long term, byte[] requests) => sender.Send(Term, requests);
 
     public override bool TryAppend(LogRow row, LogTail previous) => throw new UnreachableException();
 
-    public override void Advance(Forwarder forwarder, long known)
+    public override void Advance(Forwarder forwarder, CatchUpRequest known)
     {
-        while (poller.Received.TakeAfter(replica.Tail.Position) is { } row && rules.Follows(row, replica.Tail))
-            forwarder.Apply(row);
-        if (known > replica.LastZxid)
-            committer.ApplyMissedRows(willAppend: false);
+        _missing.Await(known.Zxid);
+        // The writer sends notices only for the rows that begin and end its term.
+        _missing.Require(known.NoticedZxid);
+        early.StartAfter(replica.Tail);
+        TakeAnswer(forwarder);
+        TakeReceivedRows(forwarder);
+        _hasNoQuestion = !early.IsEmpty && !questions.TryAsk(early.FirstPosition, early.Last.Position);
+        if (_hasNoQuestion)
+            poller.PauseEarlyRows();
+        _missing.Applied(replica.LastZxid);
+        if (!_hasNoQuestion && _missing.Delay != TimeSpan.Zero)
+            return;
+        _missing.Clear();
+        committer.ApplyMissedRows(willAppend: false);
+    }
+
+    public override TimeSpan FindWait(TimeSpan longest)
+    {
+        var forEarlyRows = early.IsEmpty ? null : _hasNoQuestion ? _readInterval : questions.Delay;
+        return Shorter(Shorter(longest, forEarlyRows), _missing.Delay);
+
+        static TimeSpan Shorter(TimeSpan one, TimeSpan? other) => other < one ? other.Value : one;
     }
 
     public override void Stalled(TimeSpan stall)
@@ -33,9 +57,26 @@ internal sealed class FollowerRole(
         decisionWait.CheckDatabase(sender.WriterSilence, committer.ProbeCommit);
     }
 
-    public override void Close()
-    {
-    }
+    // A sync can wait for the missing rows. The early rows are dropped with this object.
+    public override void Close() => batches.RequestCatchUp(_missing.Last);
 
     protected override LeaderNews? TakeRequests(LogTail applied) => null;
+
+    private void TakeAnswer(Forwarder forwarder)
+    {
+        if (questions.TakeAnswer() is not { } committed)
+            return;
+        early.ApplyThrough(committed, forwarder.Apply);
+        // If it has not confirmed an early row, another row has taken the position.
+        _missing.Require(committed.LastZxid);
+    }
+
+    private void TakeReceivedRows(Forwarder forwarder)
+    {
+        while (!early.IsFull && poller.Received.TakeAfter(early.Last.Position) is var (row, isEarly))
+        {
+            if (early.TryAdd(row) && !isEarly)
+                early.ApplyThrough(row.AsTail(), forwarder.Apply);
+        }
+    }
 }

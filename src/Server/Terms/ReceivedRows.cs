@@ -2,16 +2,19 @@ using Coordination.Storage;
 
 namespace Coordination.Server.Terms;
 
+/// <param name="IsEarly">Whether the writer has sent it before its commit.</param>
+internal readonly record struct ReceivedRow(LogRow Row, bool IsEarly);
+
 /// <summary>The rows that polls have received, and that the silo has not taken. Replies can overtake each other, so it restores
 /// their order.</summary>
 /// <param name="maxBytes">A silo that takes no rows loses them at this size, and reads them from the database.</param>
 internal sealed class ReceivedRows(long maxBytes)
 {
     private readonly Lock _lock = new();
-    private readonly PriorityQueue<LogRow, long> _rows = new();
+    private readonly PriorityQueue<ReceivedRow, long> _rows = new();
     private long _bytes;
 
-    public void Add(LogRow row)
+    public void Add(LogRow row, bool isEarly)
     {
         lock (_lock)
         {
@@ -20,22 +23,22 @@ internal sealed class ReceivedRows(long maxBytes)
                 _rows.Clear();
                 _bytes = 0;
             }
-            _rows.Enqueue(row, row.Position);
+            _rows.Enqueue(new ReceivedRow(row, isEarly), row.Position);
             _bytes += row.Body.Length;
         }
     }
 
     /// <summary>Takes the row after a position, and drops earlier ones. The caller checks it against the chain.</summary>
-    public LogRow? TakeAfter(long position)
+    public ReceivedRow? TakeAfter(long position)
     {
         lock (_lock)
         {
-            while (_rows.TryPeek(out var row, out _) && row.Position <= position + 1)
+            while (_rows.TryPeek(out var received, out long found) && found <= position + 1)
             {
                 _rows.Dequeue();
-                _bytes -= row.Body.Length;
-                if (row.Position > position)
-                    return row;
+                _bytes -= received.Row.Body.Length;
+                if (found > position)
+                    return received;
             }
             return null;
         }

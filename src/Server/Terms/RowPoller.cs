@@ -10,12 +10,16 @@ namespace Coordination.Server.Terms;
 internal sealed partial class RowPoller(
     GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILogger<GrainCaller> logger)
 {
+    /// <summary>Follows the id of the host in a poll that asks for early rows.</summary>
+    public const byte EarlyRowsFlag = 1;
+
     // So that a poll waits at the grain while the replies to others are on their way.
     private const int Polls = 3;
 
     private static readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(500);
     // Calls also fail for a few seconds whenever the grain moves, or Orleans starts.
     private static readonly TimeSpan _warnAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _earlyRowsPause = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     // The incarnation of the silo that has last answered a poll; empty if a poll of it has failed since.
@@ -23,8 +27,10 @@ internal sealed partial class RowPoller(
     // When the first poll after the last answered one has failed, and whether that was logged.
     private long? _failingSince;
     private bool _hasWarned;
+    private long? _earlyRowsPausedAt;
 
-    /// <summary>Raised with the last zxid of received rows, or with 0 after a failed poll. A handler must not block.</summary>
+    /// <summary>Raised with a committed zxid when rows are received, or with 0 after a failed poll. A handler must not
+    /// block.</summary>
     public event Action<long>? Changed;
 
     public ReceivedRows Received { get; } = new(limits.Log / 2);
@@ -55,6 +61,13 @@ internal sealed partial class RowPoller(
     public Task RunAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(Enumerable.Range(0, Polls).Select(_ => KeepPollingAsync(cancellationToken)));
 
+    /// <summary>Asks only for committed rows for a while.</summary>
+    public void PauseEarlyRows()
+    {
+        lock (_lock)
+            _earlyRowsPausedAt = time.GetTimestamp();
+    }
+
     private async Task KeepPollingAsync(CancellationToken cancellationToken)
     {
         try
@@ -75,9 +88,14 @@ internal sealed partial class RowPoller(
     private async Task<bool> TryPollAsync(CancellationToken cancellationToken)
     {
         Guid asked;
+        bool acceptsEarlyRows;
         lock (_lock)
+        {
             asked = _host;
-        var (reply, sender) = await caller.CallAsync(MessageKind.Poll, asked.ToByteArray(), cancellationToken);
+            acceptsEarlyRows = _earlyRowsPausedAt is not { } paused || time.GetElapsedTime(paused) >= _earlyRowsPause;
+        }
+        byte[] content = acceptsEarlyRows ? [.. asked.ToByteArray(), EarlyRowsFlag] : asked.ToByteArray();
+        var (reply, sender) = await caller.CallAsync(MessageKind.Poll, content, cancellationToken);
         lock (_lock)
         {
             // A poll of a dead silo can fail long after another one has answered.
@@ -98,9 +116,11 @@ internal sealed partial class RowPoller(
 
     private void Receive(GrainReply reply)
     {
+        bool areEarly = reply.Kind == ReplyKind.Early;
         foreach (var row in reply.Rows)
-            Received.Add(row);
-        Changed?.Invoke(reply.Rows[^1].LastZxid);
+            Received.Add(row, areEarly);
+        // The writer begins an append only after the commit of the previous one.
+        Changed?.Invoke(areEarly ? reply.Rows[0].FirstZxid - 1 : reply.Rows[^1].LastZxid);
     }
 
     private void WarnOfLastingFailure()

@@ -73,7 +73,7 @@ internal sealed class Term(
         var applied = replica.Tail;
         var waited = forwarder.Stall;
         // Before the role takes the received rows, so that a row that arrives in between is no gap.
-        long known = pipeline.Batches.TakeCatchUp();
+        var known = pipeline.Batches.TakeCatchUp();
         role.Advance(forwarder, known);
         decisionWait.Observe(forwarder.Stall);
         if (forwarder.Stall < waited)
@@ -82,7 +82,7 @@ internal sealed class Term(
             role.Stalled(waited);
         if (replica.Tail != applied)
             return null;
-        return role.Delay ?? (longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
+        return role.FindWait(longest == Timeout.InfiniteTimeSpan ? _idleCheck : longest);
     }
 
     /// <inheritdoc cref="Forwarder.Abandon"/>

@@ -1,4 +1,5 @@
 using Coordination.Server.Forwarding;
+using Coordination.Server.Writing;
 using Coordination.Storage;
 
 namespace Coordination.Server.Terms;
@@ -18,12 +19,13 @@ internal abstract class TermRole(Guid term) : ILeaderLink
 
     public Guid? RowMark => term;
 
-    /// <summary>The time until the next step; null if the forwarder decides that.</summary>
-    public abstract TimeSpan? Delay { get; }
-
     /// <summary>Applies the rows that the role can get now.</summary>
-    /// <param name="known">A zxid that the log contains; 0 if there is no news.</param>
-    public abstract void Advance(Forwarder forwarder, long known);
+    /// <param name="known">What the silo has learned about the end of the log since the last call.</param>
+    public abstract void Advance(Forwarder forwarder, CatchUpRequest known);
+
+    /// <summary>Returns the time until the next step.</summary>
+    /// <param name="longest">That time for the forwarder alone.</param>
+    public abstract TimeSpan FindWait(TimeSpan longest);
 
     /// <summary>Called in each step that has decided no request of this silo.</summary>
     /// <param name="stall">For how long requests have waited.</param>

@@ -26,8 +26,15 @@ internal class TermRules : ForwardingRules
     /// long written the request itself.</summary>
     public virtual bool IsValidIn(Guid named, Guid open) => named == open;
 
-    /// <summary>The writer sends a row only after its commit. Another silo's row can take its position until then.</summary>
+    /// <summary>Before its commit, the writer sends a row only as an early one. Another silo's row can take its position until
+    /// then.</summary>
     public virtual bool PublishesBeforeCommit => false;
+
+    /// <summary>A silo applies an early row only when a committed row has its checksum, which also confirms the rows before it in
+    /// the chain. The position would not be enough: the append of the early row can have lost against a row that ends the term. The
+    /// silo would then acknowledge a write that the log does not contain.</summary>
+    /// <param name="committed">A row that the database has returned, or that the writer has sent after its commit.</param>
+    public virtual bool Confirms(LogTail committed, LogTail early) => committed == early;
 
     /// <summary>A received row must continue the chain of checksums. After a restore of the database, it can be of another history
     /// than the rows that the silo has applied.</summary>

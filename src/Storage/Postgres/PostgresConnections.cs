@@ -64,7 +64,8 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>The connection for heartbeats, which must not wait for a connection of <see cref="Pool"/>.</summary>
     public PostgresPool Silos { get; }
 
-    /// <summary>Connections without a pool, which their users keep open: one each for appends, LISTEN and NOTIFY.</summary>
+    /// <summary>Connections without a pool, which their users keep open: one each for appends, for LISTEN, and for the
+    /// <see cref="NoticeConnection"/>.</summary>
     public PostgresSource Dedicated { get; }
 
     /// <summary>Connections for Orleans' ADO.NET providers.</summary>

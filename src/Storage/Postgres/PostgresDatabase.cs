@@ -49,6 +49,8 @@ internal sealed class PostgresDatabase : IDataStore
 
     public ILogNotices Notices => _notices;
 
+    public ICommitWait Commits => _notices.Commits;
+
     public ISiloTable Silos { get; }
 
     public PausedSessions PausedSessions { get; }

@@ -3,6 +3,7 @@ using Coordination.Protocol;
 using Coordination.Server.Terms;
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Mutating;
+using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters;
 
@@ -27,6 +28,8 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(typeof(WritesBeforeTheTermEnds), 27)]
     [InlineData(typeof(PublishesEarly), 1)]
+    [InlineData(typeof(AppliesEarlyRowsAfterAnyAnswer), 1)]
+    [InlineData(typeof(ConfirmsByPosition), 10)]
     [InlineData(typeof(OmitsRejections), 1)]
     public void Broken_rule_is_detected(Type rules, int firstSeed) =>
         Search(rules, firstSeed, static seed => SimulationRun.Of(seed, hasLogGrain: true));
@@ -116,6 +119,16 @@ public sealed class LogGrainMutationTests(ITestOutputHelper output)
     private sealed class PublishesEarly : TermRules
     {
         public override bool PublishesBeforeCommit => true;
+    }
+
+    private sealed class AppliesEarlyRowsAfterAnyAnswer : TermRules
+    {
+        public override bool Confirms(LogTail committed, LogTail early) => true;
+    }
+
+    private sealed class ConfirmsByPosition : TermRules
+    {
+        public override bool Confirms(LogTail committed, LogTail early) => committed.Position >= early.Position;
     }
 
     private sealed class ReportsUnknownOutcomeAsError : TermRules

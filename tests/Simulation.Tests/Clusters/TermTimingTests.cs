@@ -1,6 +1,7 @@
 using Coordination.Engine.Log;
 using Coordination.Simulation.Tests.Clusters.Mutating;
 using Coordination.Simulation.Tests.Clusters.Silos;
+using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters;
 
@@ -64,6 +65,32 @@ public sealed class TermTimingTests : IDisposable
         // The timeout of 300 ms begins with the next write of a client.
         Pass(380);
         Assert.True(HasTermEnded);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Term_continues_without_early_rows_while_questions_fail_or_run_out(bool fail)
+    {
+        _world.Network.CommitAnswer = () => fail ? throw new LogUnavailableException("too many connections") : default;
+        Pass(500);
+        var without = Measure(1000);
+        _world.Network.CommitAnswer = null;
+        Pass(2000);
+        var with = Measure(1000);
+
+        Assert.False(HasTermEnded);
+        Assert.Equal(0, without.Questions);
+        Assert.InRange(without.Rows, with.Rows / 2, long.MaxValue);
+        Assert.InRange(with.Questions, 10, int.MaxValue);
+
+        (long Rows, int Questions) Measure(int milliseconds)
+        {
+            long rows = _world.Checker.Counts.Rows;
+            int questions = _world.Network.CommitQuestions;
+            Pass(milliseconds);
+            return (_world.Checker.Counts.Rows - rows, _world.Network.CommitQuestions - questions);
+        }
     }
 
     // Some seeds start a silo of an older version, beside which no term begins.

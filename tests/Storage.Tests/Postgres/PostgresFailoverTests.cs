@@ -98,6 +98,7 @@ public sealed class PostgresFailoverTests
         var tail = await database.Log.AppendAsync(default, "one");
         // Several connections of the pool, which are all idle when the primary freezes.
         await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => database.Log.ReadTailAsync(default).AsTask()));
+        Assert.Equal(tail, await database.Commits.WaitForCommitAsync(1, 1, default));
         await standby.CatchUpWithAsync(primary);
 
         primary.Pause();
@@ -109,6 +110,8 @@ public sealed class PostgresFailoverTests
             // The row that skips epochs takes its place.
             UntilDoneAsync("append", async () => Assert.False(await database.Log.AppendAsync(row, tail))),
             UntilDoneAsync("read of the tail", async () => await database.Log.ReadTailAsync(default)),
+            UntilDoneAsync(
+                "wait for a commit", async () => Assert.Equal(tail, await database.Commits.WaitForCommitAsync(1, 1, default))),
             UntilDoneAsync("heartbeat", async () => Assert.True(await database.Silos.SendHeartbeatAsync(silo.Identity, default))));
         await database.Log.AppendAsync(await database.Log.ReadTailAsync(default), "two");
         Assert.Equal(["one", "two"], (await database.Log.ReadAllAsync()).Where(static kept => kept.Position != 2).Texts());

@@ -66,7 +66,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
         var probe = await WaitUntilInForceAsync(connection);
 
         int failures = 0;
-        var appending = Task.Run(() => AppendWithRetryAsync(LogRows.After(tail, "offered"), tail, () => failures++));
+        var appending = Task.Run(() => AppendWithRetryAsync([LogRows.After(tail, "offered")], tail, () => failures++));
         await Wait.UntilAsync(() => Volatile.Read(ref failures) >= Retries);
         Assert.Equal(0L, await QueryAsync<long>(connection, "SELECT count(*) FROM log WHERE body = 'offered'"));
         Assert.Equal(1L, await QueryAsync<long>(
@@ -75,6 +75,42 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
         Assert.True(await appending.WaitAsync(s_timeout));
         await probe.WaitAsync(s_timeout);
         Assert.Equal(["one", "offered"], (await _database.Log.ReadAllAsync()).Texts());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Wait_for_a_commit_ends_only_when_the_standby_has_the_rows(int count)
+    {
+        var tail = await _database.Log.AppendAsync(default, "one");
+        var rows = LogRows.Chain(tail, [.. Enumerable.Repeat("early", count)]);
+        // Before the append, it does not wait.
+        Assert.Equal(tail, await WaitForRowsAsync());
+        await using var connection = await ConnectAsync();
+        await _server.WaitForStandbyAsync("missing");
+        var probe = await WaitUntilInForceAsync(connection);
+        var appending = Task.Run(() => AppendWithRetryAsync(rows, tail));
+        await WaitingAsync(connection, "INSERT INTO log");
+
+        var failure = await Assert.ThrowsAsync<LogUnavailableException>(WaitForRowsAsync);
+        Assert.Contains("lock timeout", failure.Message, StringComparison.Ordinal);
+
+        await _server.WaitForStandbyAsync("");
+        Assert.True(await appending.WaitAsync(s_timeout));
+        Assert.Equal(rows[^1].AsTail(), await WaitForRowsAsync());
+        await probe.WaitAsync(s_timeout);
+
+        Task<LogTail> WaitForRowsAsync() => _database.Commits.WaitForCommitAsync(rows[0].Position, rows[^1].Position, default);
+    }
+
+    [Fact]
+    public async Task Silo_that_is_paused_in_its_wait_for_a_commit_blocks_no_append()
+    {
+        var tail = await _database.Log.AppendAsync(default, "one");
+        await using var paused = await ConnectAsync();
+        await QueryAsync<object>(paused, $"BEGIN; {PositionLock.Await(PostgresSchema.KeyOf("cluster"), "2")}");
+
+        Assert.True(await _database.Log.AppendAsync(LogRows.After(tail, "two"), tail));
     }
 
     [Fact]
@@ -120,7 +156,7 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
         await _server.WaitForStandbyAsync("missing");
         var probe = await WaitUntilInForceAsync(connection);
 
-        var appending = Task.Run(() => AppendWithRetryAsync(row, tail));
+        var appending = Task.Run(() => AppendWithRetryAsync([row], tail));
         for (int offer = 0; offer < Retries; offer++)
         {
             // An interrupted commit is visible to all clients although the standby does not have it.
@@ -184,13 +220,13 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
               WHERE pid = {process} AND wait_event = 'SyncRep' AND query_start < '{cut:O}'::timestamptz)
             """));
 
-    private async Task<bool> AppendWithRetryAsync(LogRow row, LogTail tail, Action? failed = null)
+    private async Task<bool> AppendWithRetryAsync(LogRow[] rows, LogTail tail, Action? failed = null)
     {
         while (true)
         {
             try
             {
-                return await _database.Log.AppendAsync(row, tail);
+                return await _database.Log.AppendAsync(rows, tail);
             }
             catch (Exception failure) when (failure is LogOutcomeUnknownException or LogUnavailableException)
             {

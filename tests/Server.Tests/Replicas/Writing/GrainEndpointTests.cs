@@ -65,6 +65,28 @@ public sealed class GrainEndpointTests
         Assert.Null(await _endpoint.AnswerAsync(response));
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    public async Task Early_rows_reach_only_a_silo_whose_latest_poll_asks_for_them(bool firstAsks, bool latestAsks)
+    {
+        byte[] first = Poll(_silo, _host.Silo, firstAsks), latest = Poll(_silo, _host.Silo, latestAsks);
+        var polling = _endpoint.AnswerAsync(latest);
+        var overtaken = _endpoint.AnswerAsync(first);
+
+        Assert.Equal(latestAsks, _endpoint.Feeds.TryPublishEarly(_silo.Silo, [s_row]));
+        _endpoint.Feeds.Publish([s_row], except: latestAsks ? new HashSet<Guid> { _silo.Silo } : []);
+        _time.Advance(RowFeeds.MaxWait);
+
+        var reply = Open(await Wait.ForAsync(polling));
+        Assert.Equal(latestAsks ? ReplyKind.Early : ReplyKind.Accepted, reply.Kind);
+        Assert.Equal(s_row.AsTail(), Assert.Single(reply.Rows).AsTail());
+        Assert.Empty(Open(await Wait.ForAsync(overtaken)).Rows);
+        // No poll waits now.
+        Assert.False(_endpoint.Feeds.TryPublishEarly(_silo.Silo, [s_row]));
+    }
+
     [Fact]
     public async Task Recorded_poll_keeps_no_silo_alive()
     {
@@ -167,7 +189,8 @@ public sealed class GrainEndpointTests
         Assert.False(rules.Follows(next, other.AsTail()));
     }
 
-    private static byte[] Poll(MessageSealer sealer, Guid host) => sealer.Seal(MessageKind.Poll, host.ToByteArray(), out _);
+    private static byte[] Poll(MessageSealer sealer, Guid host, bool asksForEarlyRows = false) => sealer.Seal(
+        MessageKind.Poll, asksForEarlyRows ? [.. host.ToByteArray(), RowPoller.EarlyRowsFlag] : host.ToByteArray(), out _);
 
     private static byte[] Requests(MessageSealer sealer, Guid term, long number) => sealer.Seal(
         MessageKind.Requests, [.. term.ToByteArray(), .. new ForwardMessage(sealer.Silo, number, default, [new byte[1]]).Encode()],

@@ -1,5 +1,6 @@
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Scheduling;
+using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters.Database;
 
@@ -21,6 +22,12 @@ internal sealed class DatabaseNetwork(Simulator simulator, SimulationShape shape
 
     /// <summary>The proportion of lost statements that are executed later.</summary>
     public double LateShare => 0.3;
+
+    /// <summary>Replaces the answers to questions for the commits of early rows; null for the true answers.</summary>
+    public Func<LogTail>? CommitAnswer { get; set; }
+
+    /// <summary>The number of these questions.</summary>
+    public int CommitQuestions { get; set; }
 
     /// <summary>Disconnects the database from all silos.</summary>
     public void TakeDown(TimeSpan length)

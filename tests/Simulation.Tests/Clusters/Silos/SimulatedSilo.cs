@@ -268,8 +268,9 @@ internal sealed class SimulatedSilo
         var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, Process.Time);
         var sender = new RequestSender(caller, Process.Time);
         var poller = new RowPoller(caller, cluster, limits, Process.Time, NullLogger<GrainCaller>.Instance);
+        var commits = new SimulatedCommitWait(Process, World.Database, World.Network, _link);
         var driver = new TermDriver(
-            Replica, Pipeline, Endpoint, sender, poller, cluster, notices, World.Metrics, rules, limits, Process.Time,
+            Replica, Pipeline, Endpoint, sender, poller, commits, cluster, notices, World.Metrics, rules, limits, Process.Time,
             NullLogger<TermDriver>.Instance)
         {
             NewTerm = () => new Guid(MakeRandom(16)),
