@@ -112,11 +112,13 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IP
         }
     }
 
-    // A silo with another secret presents a certificate, while ZooKeeper closes the connection unless it has sslQuorum.
+    // A silo with another secret presents a certificate, or answers in another protocol. A closed connection shows no cause:
+    // ZooKeeper closes it, but so does a healthy silo that stops, has too many handshakes, or has waited too long for this one.
     private string Explain(Exception failure) => failure switch
     {
         WrongPeerException => failure.Message,
-        not AuthenticationException when ExpectsZooKeeper => "it does not answer like a silo, and is probably still ZooKeeper",
+        IOException => "the connection was closed during the handshake",
+        MalformedRecordException when ExpectsZooKeeper => "it does not answer like a silo, and is probably still ZooKeeper",
         _ => $"{failure.Message.TrimEnd('.')}. {Hint}{(ExpectsZooKeeper ? " Or is it still ZooKeeper, with sslQuorum?" : "")}",
     };
 
