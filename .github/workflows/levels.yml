@@ -24,7 +24,10 @@ jobs:
       image: debian:12
       # Tests create network namespaces (--privileged), and check that orphaned processes have ended (--init reaps them).
       # Chromium and PostgreSQL use /dev/shm, which has 64 MB by default.
-      options: --privileged --init --shm-size 2g
+      # The nodes of Kubernetes need a cgroup that passes its controllers on, and a folder that is not on overlayfs.
+      options: >-
+        --privileged --init --shm-size 2g
+        ${{ matrix.level == 'release kubernetes' && '--cgroupns host --volume /tmp' || '' }}
     steps:
       # Without git, the checkout would be an archive without history.
       - name: Install git, Python and the libraries of the .NET SDK
@@ -41,7 +44,7 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - if: matrix.level != 'short'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
       - run: .ci/run ${{ matrix.level }}
       - if: always()
         uses: actions/upload-artifact@v7

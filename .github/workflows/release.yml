@@ -1,4 +1,5 @@
-# Runs all checks each week and for a tag. It then builds the tag's release as an artifact of the run, and publishes nothing.
+# Runs all checks each week and for a tag. It then pushes the tag's image, and publishes its files as a release.
+# .ci/README.md lists the variable and the secrets for the registry.
 name: Release
 
 on:
@@ -24,9 +25,19 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - name: Compare the tag with the version
+        if: github.ref_type == 'tag'
+        run: |
+          version=$(sed -nE 's|.*<Version>(.+)</Version>.*|\1|p' Directory.Build.props)
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, but Directory.Build.props has the version $version."
+            exit 1
+          fi
       - id: list
         shell: bash
-        run: echo "levels=$(.ci/run parts | jq -Rnc '["full"] + [inputs | "release " + .]')" >>"$GITHUB_OUTPUT"
+        run: |
+          levels=$(.ci/run parts | grep -vx kubernetes | jq -Rnc '["full"] + [inputs | "release " + .]')
+          echo "levels=$levels" >>"$GITHUB_OUTPUT"
 
   checks:
     needs: parts
@@ -34,28 +45,15 @@ jobs:
     with:
       levels: ${{ needs.parts.outputs.levels }}
 
-  files:
-    if: github.ref_type == 'tag'
-    needs: checks
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-      - name: Compare the tag with the version
-        run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
-      - uses: actions/setup-dotnet@v5
-        with:
-          dotnet-version: 10.0.x
-      - uses: azure/setup-helm@v4
-      - run: deploy/release.sh "$RUNNER_TEMP/release"
-      - uses: actions/upload-artifact@v7
-        with:
-          name: coordination-${{ github.ref_name }}
-          path: ${{ runner.temp }}/release
+  # It blocks no release until it has passed on a hosted runner. Then remove this job, and the `grep` above.
+  kubernetes:
+    needs: parts
+    uses: ./.github/workflows/levels.yml
+    with:
+      levels: '["release kubernetes"]'
 
   image:
+    needs: parts
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -74,3 +72,44 @@ jobs:
           test "$(docker exec silo coordination get /smoke)" = kept
       - if: failure()
         run: docker logs silo
+
+  publish:
+    if: github.ref_type == 'tag'
+    needs: [checks, image]
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - uses: azure/setup-helm@v5
+      - run: deploy/release.sh "$RUNNER_TEMP/release"
+      # Before the release, so that the job can run again if the registry fails.
+      - name: Push the image
+        env:
+          REGISTRY: ${{ vars.IMAGE_REGISTRY }}
+          REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+        run: |
+          if [ -z "$REGISTRY" ]; then
+            echo "::warning::The release has no image, because the repository has no variable IMAGE_REGISTRY."
+            exit 0
+          fi
+          image=$REGISTRY/coordination:${GITHUB_REF_NAME#v}
+          docker build -t "$image" .
+          printenv REGISTRY_PASSWORD | docker login --username "$REGISTRY_USER" --password-stdin "${REGISTRY%%/*}"
+          docker push "$image"
+          echo "The image is $image." >"$RUNNER_TEMP/notes.md"
+      - name: Create the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/operate/upgrading.md
+          echo "Before you upgrade, read [what to check]($page)." >>"$RUNNER_TEMP/notes.md"
+          gh release create "$GITHUB_REF_NAME" --verify-tag --title "Coordination ${GITHUB_REF_NAME#v}" \
+            --notes-file "$RUNNER_TEMP/notes.md" "$RUNNER_TEMP"/release/*
