@@ -26,6 +26,9 @@ spec:
   ports:
     - name: client
       port: 2181
+    # A service mesh applies its mutual TLS only to the ports that a Service declares.
+    - name: silo
+      port: 11111
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

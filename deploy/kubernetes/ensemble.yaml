@@ -85,6 +85,11 @@ spec:
       port: 2181
     - name: http
       port: 8080
+    # A service mesh applies its mutual TLS only to the ports that a Service declares.
+    - name: silo
+      port: 11111
+    - name: ensemble
+      port: 2888
 ---
 apiVersion: apps/v1
 kind: StatefulSet

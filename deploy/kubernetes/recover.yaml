@@ -21,6 +21,10 @@ spec:
           image: coordination:0.7.0
           imagePullPolicy: Never
           args: [ensemble, recover, --data-dir, /data]
+          # A quota can require all four. If your silos have more memory, give this Job as much.
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {cpu: "1", memory: 1Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

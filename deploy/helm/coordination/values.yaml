@@ -129,7 +129,7 @@ minReadySeconds: 10
 # How long a silo may load its data before Kubernetes restarts it.
 startSeconds: 600
 
-# The silo's memory limits follow the limit of the container.
+# The silo's memory limits follow the limit of the container. Set a CPU limit only if a quota requires it: throttling delays writes.
 resources:
   requests:
     cpu: 500m
@@ -160,10 +160,13 @@ tolerations: []
 priorityClassName: ""
 serviceAccountName: ""
 
-# These override podLabels and podAnnotations for hooks. A Job never completes beside a sidecar that is an ordinary container.
+# The Jobs that resize an ensemble, and that of `helm test`.
 hooks:
+  # These override podLabels and podAnnotations. A Job never completes beside a sidecar that is an ordinary container.
   podLabels: {}
   podAnnotations: {}
+  # Replaces keys of the default: requests of 100m and 128Mi, a memory limit of 256Mi, and the silos' CPU limit if they have one.
+  resources: {}
 
 # Arguments of the silo. The variables and volumes are also those of the hooks, which connect as clients.
 extraArgs: []

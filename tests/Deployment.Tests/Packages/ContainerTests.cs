@@ -98,7 +98,7 @@ public sealed class ContainerTests
             .. Directory.GetFiles(Path.Combine(RepositoryRoot.Path, "deploy", "kubernetes"), "*.yaml"),
         ];
         var tag = new Regex(
-            @"(?m)(?:image: coordination:|image\.version=|[ /]coordination[:-](?=\d+\.\d)|^(?:appV|v)ersion: )([\d.]+)");
+            @"(?m)(?:image: coordination:|image\.(?:version|tag)=|[ /]coordination[:-](?=\d+\.\d)|^(?:appV|v)ersion: )([\d.]+)");
         foreach (string file in files)
             Assert.Equal($"{file} {version}", $"{file} {string.Join(' ', Versions(file).Distinct())}");
 

@@ -25,7 +25,7 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- if and (eq .Values.mode "ensemble") (or .Values.networkPolicy.clientsFrom (not .Values.tls.plainClients)) }}
+    {{- if or .Values.networkPolicy.clientsFrom (not .Values.tls.plainClients) }}
     - ports:
         - port: client
       from:

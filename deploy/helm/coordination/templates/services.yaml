@@ -34,5 +34,18 @@ spec:
   ports:
     - name: client
       port: 2181
+    {{- if .Values.tls.clients }}
+    - name: secure-client
+      port: 2281
+    {{- end }}
     - name: http
       port: 8080
+    {{- if ne .Values.mode "standalone" }}
+    # A service mesh applies its mutual TLS only to the ports that a Service declares.
+    - name: silo
+      port: 11111
+    {{- end }}
+    {{- if eq .Values.mode "ensemble" }}
+    - name: ensemble
+      port: 2888
+    {{- end }}
