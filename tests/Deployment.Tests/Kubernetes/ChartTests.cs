@@ -69,7 +69,7 @@ public sealed class ChartTests
         var silos = Find(await RenderAsync("-f", folder.Combine("values.yaml")), "StatefulSet");
         Assert.Equal(
             ["--four-letter-words=srvr,mntr", "--jute-max-buffer=10000000", "--skip-acl=false", "--super-user=a \"$$(B)\": #c"],
-            PodContainer.Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Skip(1));
+            Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Skip(1));
     }
 
     [Fact]
@@ -86,10 +86,12 @@ public sealed class ChartTests
         Assert.Equal($"{DeploymentTests.Parse(rules).Single()}", $"{Find(objects, "PrometheusRule")}");
     }
 
-    [Fact]
-    public async Task Plain_port_admits_only_silos_and_hooks_if_clients_need_TLS()
+    [Theory]
+    [InlineData("ensemble")]
+    [InlineData("postgresql")]
+    public async Task Plain_port_admits_only_silos_and_hooks_if_clients_need_TLS(string mode)
     {
-        var objects = await RenderAsync("--set", OnlyTlsClients);
+        var objects = await RenderAsync("--set", $"{OnlyTlsClients},mode={mode}");
         var peers = Find(objects, "NetworkPolicy")["ingress"]!.AsArray()
             .Where(static rule => rule!["ports"]?.AsArray().Any(static port => $"{port!["port"]}" == "client") ?? true)
             .Select(static rule => $"{rule!["from"]!.AsArray().Single()!["podSelector"]!["matchLabels"]}");
@@ -122,7 +124,7 @@ public sealed class ChartTests
         Assert.Contains(silo["ports"]!.AsArray(), port => $"{port!["name"]} {port["containerPort"]}" == $"{target} 30000");
         Assert.Equal(
             [$"--gateway-address={address}", "--gateway-port=30000"],
-            PodContainer.Texts(silo["args"]).Where(static argument => argument.Contains("gateway")));
+            Texts(silo["args"]).Where(static argument => argument.Contains("gateway")));
         var rule = Assert.Single(Find(objects, "NetworkPolicy")["ingress"]!.AsArray(), each => $"{each}".Contains(target))!;
         Assert.Single(rule["ports"]!.AsArray());
         Assert.Equal(peer, (string?)rule["from"]?.AsArray().Single()!["podSelector"]!["matchLabels"]!["app"]);
@@ -141,7 +143,7 @@ public sealed class ChartTests
     public async Task Ready_or_draining_pod_pauses_before_it_stops_and_has_time_for_that(string mode, int limit)
     {
         var pod = Find(await RenderAsync("--set", $"mode={mode},minReadySeconds=40"), "StatefulSet")["template"]!["spec"]!;
-        string[] hook = [.. PodContainer.Texts(pod["containers"]![0]!["lifecycle"]!["preStop"]!["exec"]!["command"])];
+        string[] hook = [.. Texts(pod["containers"]![0]!["lifecycle"]!["preStop"]!["exec"]!["command"])];
         Assert.Equal(["timeout", $"{limit}"], hook[..2]);
         Assert.Contains("\nsleep 40\n", hook[^1]);
         Assert.DoesNotMatch("healthcheck.sh (?!--or-draining)", hook[^1]);
@@ -209,6 +211,32 @@ public sealed class ChartTests
     }
 
     [Theory]
+    [InlineData("replicas=3", "", "memory=256Mi")]
+    // As after --reuse-values from a chart without hooks.resources.
+    [InlineData("resources.limits.cpu=2,hooks=null", "2", "cpu=2 memory=256Mi")]
+    [InlineData("resources.limits.ephemeral-storage=1Gi", "", "ephemeral-storage=1Gi memory=256Mi")]
+    [InlineData("resources.limits.cpu=2,hooks.resources.limits.cpu=500m", "2", "cpu=500m memory=256Mi")]
+    public async Task Hooks_have_each_limit_that_silos_have(string setting, string siloCpu, string hookLimits) =>
+        Assert.All(PodsOf(await RenderAsync("--set", setting)), pod =>
+        {
+            var limits = pod["spec"]!["containers"]![0]!["resources"]!["limits"]!.AsObject();
+            if ($"{pod.Root["kind"]}" == "Job")
+                Assert.Equal(hookLimits, string.Join(' ', limits.Select(static limit => $"{limit.Key}={limit.Value}")));
+            else
+                Assert.Equal(siloCpu, $"{limits["cpu"]}");
+        });
+
+    [Theory]
+    [InlineData("mode=ensemble", "2181", "2181 8080 11111 2888")]
+    [InlineData("mode=postgresql,tls.existingSecret=tls,tls.clients=true", "2181 2281", "2181 2281 8080 11111")]
+    [InlineData("mode=standalone,replicas=1", "2181", "2181 8080")]
+    public async Task Only_the_headless_service_has_the_ports_between_silos(string setting, string clients, string headless) =>
+        Assert.Equal(
+            [clients, headless],
+            (await RenderAsync("--set", setting)).Where(static item => $"{item["kind"]}" == "Service")
+            .Select(static item => string.Join(' ', item["spec"]!["ports"]!.AsArray().Select(static port => port!["port"]))));
+
+    [Theory]
     [InlineData("image.tag=other", "Never")]
     [InlineData("image.pullPolicy=Always", "Always")]
     [InlineData("image.registry=registry.example.org", "IfNotPresent")]
@@ -240,7 +268,7 @@ public sealed class ChartTests
         var silos = Find(await RenderAsync("--set", "ipv6=true,tls.existingSecret=tls,tls.clients=true"), "StatefulSet");
         Assert.Equal(
             ["--http-address=::", "--client-address=::", "--secure-client-address=::"],
-            PodContainer.Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Where(static arg => arg.Contains("addr")));
+            Texts(silos["template"]!["spec"]!["containers"]![0]!["args"]).Where(static arg => arg.Contains("addr")));
     }
 
     [Theory]
@@ -261,13 +289,15 @@ public sealed class ChartTests
             await ClientProgram.RunAsync(shell, "busybox", Wait.Timeout));
     }
 
-    // Those of the StatefulSet and of two hooks.
+    // Those of the StatefulSet and of three hooks.
     private static List<JsonNode> PodsOf(List<JsonNode> objects)
     {
         List<JsonNode> pods = [.. objects.Select(static item => item["spec"]?["template"]).OfType<JsonNode>()];
-        Assert.Equal(3, pods.Count);
+        Assert.Equal(4, pods.Count);
         return pods;
     }
+
+    private static IEnumerable<string> Texts(JsonNode? list) => list!.AsArray().Select(static item => $"{item}");
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(RepositoryRoot.Path, file));
 

@@ -6,7 +6,7 @@ namespace Coordination.Deployment.Tests.Kubernetes;
 /// <summary>A process whose output and exit code a test reads. It is killed when it is disposed.</summary>
 public sealed class RunningProgram : IAsyncDisposable
 {
-    private const string Packages = "kubernetes-helm kubernetes-server kubernetes-client etcd";
+    private const string Packages = "kubernetes-helm";
 
     private readonly Process _process;
     private readonly ProcessOutput _output;
