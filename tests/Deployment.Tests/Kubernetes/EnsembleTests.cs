@@ -9,6 +9,9 @@ namespace Coordination.Deployment.Tests.Kubernetes;
 [Collection(TestCluster.Collection)]
 public sealed class EnsembleTests(TestCluster cluster)
 {
+    // Not in Manual: if a helper names a page, .ci/changed.py selects the helper's whole folder, whose ChartTests need Helm.
+    internal const string Page = "docs/operate/kubernetes.md";
+
     private const string Silos = "-l apps.kubernetes.io/pod-index";
 
     [Fact]

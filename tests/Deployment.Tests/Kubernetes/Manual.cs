@@ -5,8 +5,6 @@ namespace Coordination.Deployment.Tests.Kubernetes;
 /// <summary>The commands of docs/operate/kubernetes.md.</summary>
 internal static class Manual
 {
-    public const string Page = "docs/operate/kubernetes.md";
-
     /// <summary>For the tests of other things than the manual's installation.</summary>
     public const string Install = $"helm install coordination {ChartTests.Chart} --wait "
         + "--set image.repository=registry.example.org/coordination,minReadySeconds=0";
@@ -26,10 +24,10 @@ internal static class Manual
         """;
 
     /// <summary>Reads the only block that contains a text.</summary>
-    public static Task<string> ReadAsync(string part) => DocumentationPage.ReadBlockAsync(Page, part);
+    public static Task<string> ReadAsync(string part) => DocumentationPage.ReadBlockAsync(EnsembleTests.Page, part);
 
     /// <summary>Reads the blocks of a section, in their order.</summary>
-    public static async Task<string[]> ReadSectionAsync(string title, string page = Page)
+    public static async Task<string[]> ReadSectionAsync(string title, string page = EnsembleTests.Page)
     {
         string text = await File.ReadAllTextAsync(Path.Combine(RepositoryRoot.Path, page));
         string section = Assert.Single(Regex.Split(text, "\n#+ "), each => each.StartsWith($"{title}\n", StringComparison.Ordinal));
