@@ -94,4 +94,4 @@ class MethodTests(unittest.TestCase):
         lines: list[Line] = [
             {"mode": "ensemble", "profile": "zones", "row": "set 1x1", "servers": side, "figures": {RATE: rate}}
             for side, rates in (("silos", (110, 240, 130)), ("ZooKeeper", (100, 200, 100))) for rate in rates]
-        self.assertIn("| 130 (1.20, 1.10 to 1.30) |", publish.format_block(lines, f"zones, {RATE}"))
+        self.assertIn("| 130 (1.20, 1.10 to 1.30) |", publish.format_block([{"version": "0.7.0"}, *lines], f"zones, {RATE}"))

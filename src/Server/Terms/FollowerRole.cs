@@ -13,7 +13,9 @@ internal sealed class FollowerRole(
     Guid id, RequestSender sender, RowPoller poller, EarlyRows early, CommitQuestions questions, RowCommitter committer,
     Replica replica, BatchQueue batches, TermTimes times, DecisionWait decisionWait, TimeProvider time) : TermRole(id)
 {
-    // While the silo has early rows and no question for them.
+    // While the silo has early rows and no question for them, as when a large append needs long to reach the database. The writer
+    // does not send these rows again. Waiting for the regular read of the tail would add up to 150 ms, so that an append of 200 ms
+    // could exceed the timeout of the term.
     private static readonly TimeSpan _readInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly MissingRows _missing = new(time);
