@@ -96,6 +96,8 @@ internal sealed partial class ContinuousBackup(
         void Repeat()
         {
             var task = tasks.Get(name);
+            // A failing folder causes a gap, after which no file is due for a moment. That does not show that the folder works.
+            long inDoubtUntil = 0;
             for (var pause = TimeSpan.Zero; ;)
             {
                 task.Progressed(pause);
@@ -104,7 +106,11 @@ internal sealed partial class ContinuousBackup(
                 try
                 {
                     pause = step(cancellationToken);
-                    task.Succeeded();
+                    bool hasHandledFile = pause == TimeSpan.Zero;
+                    if (hasHandledFile)
+                        inDoubtUntil = 0;
+                    if (Environment.TickCount64 >= inDoubtUntil)
+                        task.Succeeded();
                 }
                 // Whatever the reason, the silo continues without the file.
                 catch (Exception e)
@@ -113,6 +119,8 @@ internal sealed partial class ContinuousBackup(
                     // Trimmed rows and damaged files are not retried, so each of them is news.
                     if (task.Cause is null || e is LogHistoryChangedException or InvalidBackupException)
                         log(e);
+                    if (task.Cause is not null && e is LogHistoryChangedException)
+                        inDoubtUntil = Environment.TickCount64 + (long)_maxPause.TotalMilliseconds;
                     task.Failed(e);
                     // The load that has trimmed these rows would trim the next ones during a pause.
                     pause = e is LogHistoryChangedException ? _poll : Pause;

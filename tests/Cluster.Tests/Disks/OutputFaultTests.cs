@@ -184,6 +184,32 @@ public sealed class OutputFaultTests : IDisposable
     }
 
     [SiloFact]
+    public async Task Failing_change_files_stay_reported_after_their_gap()
+    {
+        const string finding = "the backup of changes has been failing";
+        await using var silo = await StartAsync(
+            "--backup-dir", _folder.Combine("backups"), "--backup-changes", "1s", "--log-retention", "1");
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.True((await client.CreateAsync("/shop", null)).IsOk);
+        await silo.ExpectOutputAsync("Wrote the backup");
+        _disk.Fail(Write, "*.changes*");
+        await WriteUntilAsync(bytes: 1, async () => (await DiagnoseAsync()).Contains(finding));
+
+        await WriteUntilAsync(bytes: 500_000, () => Task.FromResult(silo.Output.Contains("Beginning a new chain")));
+
+        for (var pause = Task.Delay(TimeSpan.FromSeconds(2)); !pause.IsCompleted; await Task.Delay(100))
+            Assert.Contains(finding, await DiagnoseAsync());
+        _disk.Heal();
+        await WriteUntilAsync(bytes: 1, async () => !(await DiagnoseAsync()).Contains(finding));
+
+        Task<string> DiagnoseAsync() => FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout);
+
+        Task WriteUntilAsync(int bytes, Func<Task<bool>> condition) => Wait.UntilAsync(
+            async () => (await client.SetDataAsync("/shop", new byte[bytes])).IsOk && await condition(), () => silo.Output);
+    }
+
+    [SiloFact]
     public async Task Failed_change_file_is_reported_and_leaves_no_gap()
     {
         const string changes = "*.changes*";
