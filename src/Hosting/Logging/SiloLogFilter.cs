@@ -23,8 +23,9 @@ internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops)
         return (stops.IsStopping && isOfMessage) || stops.AreNamedIn($"{message} {failure}");
     }
 
-    // The tasks of the silo meet the same failures, and an ensemble has no leader for a moment when its leader stops.
+    // The tasks of the silo meet the same failures, and an ensemble has no leader for a moment when its leader stops. The
+    // message of a full volume names its file.
     protected override bool NeedsNoStackTrace(string category, LogLevel level, Exception failure) =>
         base.NeedsNoStackTrace(category, level, failure)
-        || failure.GetBaseException() is LogUnavailableException or OrleansException;
+        || failure.GetBaseException() is LogUnavailableException or OrleansException || FullVolume.IsCauseOf(failure);
 }

@@ -67,7 +67,7 @@ internal sealed class ServerDiscovery
             return added;
         string absence = added.Count == 0 ? "is not shown" : "may not be shown";
         foreach (long id in unlisted)
-            Messages.Warning($"server {id} {absence}: it has advertised no address for clients");
+            Messages.Warning($"server {id} {absence}: it does not serve now, and has advertised no address for clients");
         return added;
     }
 
