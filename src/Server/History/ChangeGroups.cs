@@ -18,11 +18,16 @@ internal sealed record ChangeGroup(
 /// <summary>Combines the changes of a page by path, so that a few busy znodes do not displace all others.</summary>
 /// <remarks>Queues, locks and jobs create a new name for each item. So siblings are one group if their names differ only in a
 /// sequence number, a GUID or a time. An operator looks for the first deletion of a mistake, and applications create deleted
-/// znodes again. So each deletion begins a group, except in a series: the deletions of such siblings by one session.</remarks>
+/// znodes again. So each deletion begins a group, except in a series: the deletions of such siblings by one session. A job
+/// deletes the same name after each tick, so the earlier deletions of one name by one session become a series, too.</remarks>
 internal sealed partial class ChangeGroups
 {
+    private const int MaxGroupsOfOneName = 3;
+
     private readonly HashSet<string> _searched = [];
-    private readonly HashSet<(string Pattern, long Session)> _searchedSeries = [];
+    // The number of deletions that the search has found, and the number of their groups on the page.
+    private readonly Dictionary<(string Pattern, long Session), int> _searchedDeletions = [];
+    private readonly Dictionary<(string Pattern, long Session), int> _shownDeletions = [];
     // The index of the newest group of each pattern.
     private readonly Dictionary<string, int> _indexes = [];
     private readonly Dictionary<(string Pattern, long Session), int> _series = [];
@@ -50,7 +55,7 @@ internal sealed partial class ChangeGroups
         bool isKnown = !_searched.Add(pattern);
         if (logged.Change.Kind != EntryKind.Delete || logged.Cause == ChangeCause.SessionEnd)
             return isKnown;
-        return pattern != path && !_searchedSeries.Add((pattern, logged.SessionId));
+        return Increment(_searchedDeletions, pattern, logged.SessionId) > MaxGroupsOf(pattern, path);
     }
 
     /// <summary>Counts the next older change in the group to which it belongs.</summary>
@@ -101,13 +106,18 @@ internal sealed partial class ChangeGroups
         _indexes.TryAdd(pattern, page.Count);
         if (IsShownDeletion(change))
         {
-            if (pattern != change.Path)
+            if (Increment(_shownDeletions, pattern, change.SessionId) == MaxGroupsOf(pattern, change.Path))
                 _series.Add((pattern, change.SessionId), page.Count);
             _deletions[change.Path] = page.Count;
             _deletedLengths.Add(change.Path.Length);
         }
         page.Add(change with { Group = new ChangeGroup(pattern, 1, change.Time) });
     }
+
+    private static int MaxGroupsOf(string pattern, string path) => pattern == path ? MaxGroupsOfOneName : 1;
+
+    private static int Increment(Dictionary<(string Pattern, long Session), int> counts, string pattern, long session) =>
+        counts[(pattern, session)] = counts.GetValueOrDefault((pattern, session)) + 1;
 
     [GeneratedRegex(
         "[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[0-9a-fA-F]{32}"

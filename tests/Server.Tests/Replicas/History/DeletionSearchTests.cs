@@ -34,6 +34,8 @@ public sealed class DeletionSearchTests : HistoryTest
     [InlineData("1-/a/x 1-/a/y/z 1-/a/y 1-/a 3+/a 3+/a/y", "/a:3:0")]
     [InlineData("1-/a/x 3+/a/x 1-/a/x 3+/a/x 1-/a/x 3+/a/x 3=/a/x", "/a/x:4:4 /a/x:2:2 /a/x:0:0")]
     [InlineData("1-/a/y/z 1-/a/y 3+/a/y 3+/a/y/z 3-/a/y/z 3-/a/y", "/a/y:5:4 /a/y:1:0")]
+    // The third group of one name and session also has all earlier deletions.
+    [InlineData("1-/a/x 1+/a/x 1-/a/x 1+/a/x 1-/a/x 1+/a/x 1-/a/x 1+/a/x 1-/a/x", "/a/x:8:8 /a/x:6:6 /a/x:4:0")]
     // Generated names are one group for each session.
     [InlineData(
         "1+/0000000001 1+/0000000002 1+/0000000003 1-/0000000001 1-/0000000002 3-/0000000003 3+/0000000004",
