@@ -18,20 +18,23 @@ public sealed class LogGrainPlacementTests
 {
     private readonly int _observerPort = FreePort.Take();
     private readonly int _clientPort = FreePort.Take();
+    private readonly int _observerClientPort = FreePort.Take();
 
     [Fact]
     public async Task Log_grain_moves_to_a_participant_although_the_observer_has_less_load()
     {
         await using var database = await PostgresServer.StartAsync();
-        await using var observer = await StartAsync(database, "observer", _observerPort, FreePort.Take());
+        await using var observer = await StartAsync(database, "observer", _observerPort, _observerClientPort);
         await observer.Orleans.GetRequiredService<IGrainFactory>().GetGrain<ILogGrain>(0).ReadTailAsync();
 
         await using var participant = await StartAsync(database, "participant", FreePort.Take(), _clientPort);
 
         await using var client = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _clientPort));
-        // A term begins with a write.
+        await using var other = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _observerClientPort));
+        // A term begins with a write, unless only one silo has writes.
         await Wait.UntilAsync(async () =>
-            (await client.SetDataAsync("/", [1])).IsOk && participant.Services.GetRequiredService<TermDriver>().IsWriter);
+            (await other.SetDataAsync("/", [1])).IsOk && (await client.SetDataAsync("/", [1])).IsOk
+            && participant.Services.GetRequiredService<TermDriver>().IsWriter);
     }
 
     private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort, int clientPort)

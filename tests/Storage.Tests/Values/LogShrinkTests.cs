@@ -8,7 +8,9 @@ public sealed class LogShrinkTests : ValueLogTest
 {
     private const int Megabyte = 1 << 20;
 
-    private long LogBytes => Directory.GetFiles(Root, $"{LogFile.Name}*").Sum(static file => new FileInfo(file).Length);
+    // The index of the WAL gets its room at the start, and keeps it.
+    private long LogBytes => Directory.GetFiles(Root, $"{LogFile.Name}*")
+        .Where(static file => !file.EndsWith("-shm", StringComparison.Ordinal)).Sum(static file => new FileInfo(file).Length);
 
     [Theory]
     [InlineData(false)]
