@@ -39,7 +39,8 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         Assert.NotNull(appender.Read(_tail));
         proxy.SilenceWithin(static request => request.Length - syncLength);
         var appending = Task.Run(() => appender.TryInsert([LogRows.After(_tail, "second")], _tail));
-        await Wait.UntilAsync(async () => await Server.QueryAsync("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' LIMIT 1") == "1");
+        await Wait.UntilAsync(
+            async () => await Server.QueryAsync("SELECT 1 FROM pg_locks WHERE locktype = 'advisory' LIMIT 1") == "1");
 
         await Server.SetAsync("synchronous_commit", "off");
         proxy.Restore();
