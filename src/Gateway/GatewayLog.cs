@@ -5,8 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Gateway;
 
 /// <summary>The log messages of the gateway.</summary>
-internal sealed partial class GatewayLog(ILogger<GatewayLog> logger)
+internal sealed partial class GatewayLog(ILoggerFactory loggers)
 {
+    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Gateway.GatewayLog");
+
     // Reasons can quote what a client has sent.
     public void Closing(EndPoint? remote, string reason) => LogClosing(remote, LogText.Of(reason));
 

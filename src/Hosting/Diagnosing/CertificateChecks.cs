@@ -75,7 +75,7 @@ internal sealed class CertificateChecks(
 
     // The owners of these ports have their own copies, and report invalid files.
     private TlsFiles? Open(TlsOptions? tls) =>
-        tls is null ? null : new TlsFiles(tls, new GatewayLog(NullLogger<GatewayLog>.Instance), new BackgroundTasks(time));
+        tls is null ? null : new TlsFiles(tls, new GatewayLog(NullLoggerFactory.Instance), new BackgroundTasks(time));
 
     private sealed record Expiry(string Ports, string Subject, DateTimeOffset Time);
 }

@@ -11,7 +11,7 @@ namespace Coordination.Hosting.Ensembles;
 internal sealed class CertificateTls(TlsOptions options, string cluster, ILoggerFactory logging) : PeerTls
 {
     private readonly TlsFiles _files = new(
-        options with { Ports = "the port for servers" }, new GatewayLog(logging.CreateLogger<GatewayLog>()),
+        options with { Ports = "the port for servers" }, new GatewayLog(logging),
         new BackgroundTasks(TimeProvider.System));
 
     protected override string Name { get; } = $"silo.{cluster}";

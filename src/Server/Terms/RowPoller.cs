@@ -6,10 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Terms;
 
 /// <summary>Keeps polls waiting at the log grain, which answers them with rows.</summary>
-/// <param name="logger">Has the released category of its message.</param>
 internal sealed partial class RowPoller(
-    GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILogger<GrainCaller> logger)
+    GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILoggerFactory loggers)
 {
+    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Server.Terms.GrainCaller");
+
     /// <summary>Follows the id of the host in a poll that asks for early rows.</summary>
     public const byte EarlyRowsFlag = 1;
 

@@ -82,7 +82,7 @@ public sealed class ConnectionBackupTests
     }
 
     private ClientBackups Create(TimeSpan? idleTimeout = null, TimeSpan? maxDuration = null, TimeProvider? time = null) =>
-        new(new BackupProducer(_store, _store, TimeProvider.System), new GatewayLog(NullLogger<GatewayLog>.Instance))
+        new(new BackupProducer(_store, _store, TimeProvider.System), new GatewayLog(NullLoggerFactory.Instance))
         {
             IdleTimeout = idleTimeout ?? s_timeout,
             MaxDuration = maxDuration ?? s_timeout,

@@ -23,7 +23,7 @@ public sealed class LinkedFileTests
         Directory.CreateSymbolicLink(folder.Combine("..data"), "old");
         File.CreateSymbolicLink(folder.Combine("tls.pem"), "..data/tls.pem");
         var files = new TlsFiles(
-            new TlsOptions { KeyStore = folder.Combine("tls.pem") }, new GatewayLog(NullLogger<GatewayLog>.Instance),
+            new TlsOptions { KeyStore = folder.Combine("tls.pem") }, new GatewayLog(NullLoggerFactory.Instance),
             new BackgroundTasks(TimeProvider.System));
         Assert.Equal("CN=old", files.Current.Server.TargetCertificate.Subject);
 

@@ -18,6 +18,9 @@ internal sealed class RecordingLogger<T> : ILogger<T>
 
     public string[] Lines => [.. All.Select(static line => $"{line.Level}: {line.Text}")];
 
+    /// <summary>Returns a factory whose loggers of all categories record here.</summary>
+    public ILoggerFactory AsFactory() => new Factory(this);
+
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
@@ -28,5 +31,16 @@ internal sealed class RecordingLogger<T> : ILogger<T>
     {
         lock (_lines)
             _lines.Add((logLevel, formatter(state, exception)));
+    }
+
+    private sealed class Factory(ILogger logger) : ILoggerFactory
+    {
+        public ILogger CreateLogger(string categoryName) => logger;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+        }
     }
 }

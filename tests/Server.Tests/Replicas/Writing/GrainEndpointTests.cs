@@ -122,7 +122,7 @@ public sealed class GrainEndpointTests
         SiloRecord[] silos = [CreateSilo(1), CreateSilo(2)];
         var cluster = new ClusterView(silos[0].Identity, SiloRole.Participant, silos);
         var caller = new GrainCaller(static _ => throw new InvalidOperationException("no route"), _silo, _time);
-        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, log);
+        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, log.AsFactory());
         using var stopping = new CancellationTokenSource();
 
         var polling = poller.RunAsync(stopping.Token);

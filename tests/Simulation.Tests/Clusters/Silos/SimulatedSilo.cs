@@ -267,11 +267,11 @@ internal sealed class SimulatedSilo
         var limits = new MemoryLimits(Heap: 4L << 30);
         var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, Process.Time);
         var sender = new RequestSender(caller, Process.Time);
-        var poller = new RowPoller(caller, cluster, limits, Process.Time, NullLogger<GrainCaller>.Instance);
+        var poller = new RowPoller(caller, cluster, limits, Process.Time, NullLoggerFactory.Instance);
         var commits = new SimulatedCommitWait(Process, World.Database, World.Network, _link);
         var driver = new TermDriver(
             Replica, Pipeline, Endpoint, sender, poller, commits, cluster, notices, World.Metrics, rules, limits, Process.Time,
-            NullLogger<TermDriver>.Instance)
+            NullLoggerFactory.Instance)
         {
             NewTerm = () => new Guid(MakeRandom(16)),
         };
