@@ -28,7 +28,7 @@ CORES = len(os.sched_getaffinity(0))
 
 # About the most test methods of one job. A job should take a few minutes: a shorter one wastes CPU time on starting its processes,
 # and a longer one leaves lanes empty at the end, and loses more in a crash. Other projects are one job.
-MAX_METHODS = {"Cluster": 25, "Client": 120, "Compatibility": 60, "Gateway": 160, "Tool": 70, "WebConsole": 60}
+MAX_METHODS = {"Cluster": 25, "Client": 120, "Compatibility": 60, "ZooKeeperFrontend": 160, "Tool": 70, "WebConsole": 60}
 
 
 @dataclass

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from changed import ALL, ROOT, changed_paths, choose
 
-WITH_SERVERS = "Client Cluster Compatibility Deployment Engine ForeignClients Gateway Server Storage Tool WebConsole"
+WITH_SERVERS = "Client Cluster Compatibility Deployment Engine ForeignClients ZooKeeperFrontend Server Storage Tool WebConsole"
 # Every run chooses these tests, which only read files.
 WITH_ONLY_THE_SDK = {"Client.Documentation.PageTests"}
 

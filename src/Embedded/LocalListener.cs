@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using Coordination.Gateway;
-using Coordination.Gateway.Serving;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Serving;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Hosting;

@@ -6,13 +6,13 @@
 //
 // Parts of the server, each of which depends only on those before it:
 //
-//   Protocol      encodes ZooKeeper's records
-//   Engine        validates writes and applies log entries, without I/O, clocks or threads
-//   Storage       stores the log and the checkpoint in SQLite or PostgreSQL
-//   Server        appends writes to the log, and applies the log to the state
-//   Grains        serves Orleans clients
-//   Gateway       serves ZooKeeper clients
-//   Silo          the executable
+//   Protocol           encodes ZooKeeper's records
+//   Engine             validates writes and applies log entries, without I/O, clocks or threads
+//   Storage            stores the log and the checkpoint in SQLite or PostgreSQL
+//   Server             appends writes to the log, and applies the log to the state
+//   Grains             serves Orleans clients
+//   ZooKeeperFrontend  serves ZooKeeper clients
+//   Silo               the executable
 //
 // The way of a write through the engine: Requests, Validation, Log, then this state (Tree, Sessions, Quotas), then Watches and
 // Updates. Checkpoint combines old entries into rows, so that the log can be trimmed.

@@ -1,7 +1,7 @@
-using Coordination.Gateway.Auditing;
+using Coordination.Hosting.Options;
 using Coordination.Server;
 using Coordination.Server.Writing;
-using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.Auditing;
 
 namespace Coordination.Hosting;
 

@@ -1,5 +1,3 @@
-using Coordination.Gateway;
-using Coordination.Gateway.Control;
 using Coordination.Hosting.Activity;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
@@ -12,6 +10,8 @@ using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Reports;
 using Coordination.Server;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Control;
 
 namespace Coordination.Hosting;
 
@@ -38,7 +38,7 @@ internal static class SiloServices
         builder.Logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
         builder.Services
             .AddSingleton(mode).AddSingleton(options).AddSingleton(provider => new SiloTasks(provider, fail))
-            .AddServer(state.Store, state.Replica, state.Tracker, state.Permission).AddGateway()
+            .AddServer(state.Store, state.Replica, state.Tracker, state.Permission).AddFrontend()
             .AddSettings(options, mode, state).AddDiagnosis(mode, options, state.Store).AddHttpPages(state.Store);
         bool hasSuperuser =
             options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;

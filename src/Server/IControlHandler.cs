@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server;
 
-/// <summary>Answers requests of operators. The gateway finds all that are registered as services.</summary>
+/// <summary>Answers requests of operators. The frontend finds all that are registered as services.</summary>
 internal interface IControlHandler
 {
     IEnumerable<ControlOperation> Operations { get; }

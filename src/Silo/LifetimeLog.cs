@@ -1,5 +1,5 @@
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Silo;
 

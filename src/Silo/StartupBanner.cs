@@ -1,7 +1,7 @@
 using System.Net;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting;
 using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Silo;
 

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text;
 using System.Text.RegularExpressions;
-using Coordination.Gateway.FourLetterWords;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Silo;
 

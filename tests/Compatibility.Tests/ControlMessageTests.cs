@@ -1,9 +1,9 @@
 using System.Text.Json.Serialization.Metadata;
 using Coordination.Client.Requests;
 using Coordination.Ensemble.Servers;
-using Coordination.Gateway.History;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
+using Coordination.ZooKeeperFrontend.History;
 
 namespace Coordination.Compatibility.Tests;
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Apache ZooKeeper (Debian packages zookeeper, libzookeeper-java) under the silo's command line, to try the tests on:
 #
-#   COORDINATION_TEST_COMMAND=$PWD/tests/Testing/zookeeper.sh dotnet test -c Release tests/Gateway.Tests
+#   COORDINATION_TEST_COMMAND=$PWD/tests/Testing/zookeeper.sh dotnet test -c Release tests/ZooKeeperFrontend.Tests
 #
 # COORDINATION_NEWER_JARS names a folder whose libraries replace Debian's, for another version of ZooKeeper.
 #

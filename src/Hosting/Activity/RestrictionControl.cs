@@ -2,20 +2,20 @@ using System.Net;
 using System.Text.Json;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Security;
-using Coordination.Gateway;
-using Coordination.Gateway.Auditing;
-using Coordination.Gateway.Control;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Auditing;
+using Coordination.ZooKeeperFrontend.Control;
 
 namespace Coordination.Hosting.Activity;
 
 /// <summary>Lists, sets and lifts the restrictions of clients for an administrator.</summary>
 internal sealed class RestrictionControl(
-    StoredRestrictions stored, Administrators administrators, LogTailReader tail, SiloWriter writer, GatewayOptions gateway,
+    StoredRestrictions stored, Administrators administrators, LogTailReader tail, SiloWriter writer, FrontendOptions frontend,
     TimeProvider time, OperatorAudit audit) : IControlHandler
 {
     private const int MaxRestrictions = 100;
@@ -89,7 +89,7 @@ internal sealed class RestrictionControl(
         bool exists = current.Exists(one => one.Client == change.Client);
         if (change.Seconds == 0)
             return exists ? null : $"{change.Client} is not restricted";
-        if (gateway.Authentication.SkipsAcls)
+        if (frontend.Authentication.SkipsAcls)
             return "with --skip-acl, every client is the superuser, who cannot be restricted";
         if (!exists && current.Count >= MaxRestrictions)
             return $"{MaxRestrictions} clients are restricted already, which is the maximum";

@@ -1,12 +1,12 @@
 using System.Text;
 using Coordination.Engine.Requests;
-using Coordination.Gateway.Auditing;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Auditing;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Activity;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Text.Json.Serialization;
 using Coordination.Engine.Security;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Activity;
 

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Coordination.Engine.Requests;
-using Coordination.Gateway.Sharing;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend.Sharing;
 
 namespace Coordination.Hosting.Activity;
 

@@ -1,8 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Coordination.Engine;
-using Coordination.Gateway;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
@@ -12,13 +10,15 @@ using Coordination.Server;
 using Coordination.Server.Activity;
 using Coordination.Server.Cluster;
 using Coordination.Server.Fairness;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Activity;
 
 /// <summary>Combines the busiest clients and paths of all silos.</summary>
 internal sealed class TopControl(
     ActivityRecorder recorder, Replica replica, SlowedClients slowed, ClusterView cluster, SiloOptions options,
-    GatewayOptions gateway, IPeerReports peers) : IControlHandler
+    FrontendOptions frontend, IPeerReports peers) : IControlHandler
 {
     private const int MaxSlowed = 10;
 
@@ -66,7 +66,7 @@ internal sealed class TopControl(
 
     // Those callers can list the clients anyway: on the page of sessions, or with the four-letter word.
     private bool MaySeeClients(ControlCaller caller) => caller.Remote is IInProcessEndPoint
-        || gateway.AllFourLetterWords || gateway.FourLetterWords.Contains("cons") || caller.IsPermitted;
+        || frontend.AllFourLetterWords || frontend.FourLetterWords.Contains("cons") || caller.IsPermitted;
 
     private TopReport Combine(PeerTopReport[] reports, TopQuery query, bool withClients)
     {

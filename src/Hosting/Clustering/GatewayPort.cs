@@ -1,9 +1,9 @@
 using System.Net;
 using Coordination.Engine.Security;
-using Coordination.Gateway.Tls;
 using Coordination.Grains.Clients;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

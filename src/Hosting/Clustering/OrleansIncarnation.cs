@@ -1,6 +1,6 @@
-using Coordination.Gateway.Connections;
 using Coordination.Hosting.Logging;
 using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.Connections;
 using Orleans.Runtime;
 using OrleansSilo = Orleans.Runtime.Silo;
 

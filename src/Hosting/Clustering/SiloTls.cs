@@ -1,15 +1,15 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Coordination.Gateway;
-using Coordination.Gateway.Tls;
 using Coordination.Server;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.Extensions.Options;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Connections.Security;
 using Orleans.Hosting;
-using TlsOptions = Coordination.Gateway.Tls.TlsOptions;
+using TlsOptions = Coordination.ZooKeeperFrontend.Tls.TlsOptions;
 
 namespace Coordination.Hosting.Clustering;
 
@@ -24,8 +24,8 @@ internal sealed partial class SiloTls(TlsFiles files, string cluster, ILogger<Si
     public static void Install(ISiloBuilder silo, TlsOptions options, string cluster)
     {
         silo.Services.AddSingleton(provider => new SiloTls(
-            new TlsFiles(options, provider.GetRequiredService<GatewayLog>(), provider.GetRequiredService<BackgroundTasks>()), cluster,
-            provider.GetRequiredService<ILogger<SiloTls>>()));
+            new TlsFiles(options, provider.GetRequiredService<FrontendLog>(), provider.GetRequiredService<BackgroundTasks>()),
+            cluster, provider.GetRequiredService<ILogger<SiloTls>>()));
         // TLS must be the first connection middleware. Orleans reads these options while it starts, so the start fails if the
         // certificates are invalid.
         silo.Services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<SiloConnectionOptions>>(

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
-using Coordination.Gateway;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
@@ -75,7 +75,7 @@ internal sealed class CertificateChecks(
 
     // The owners of these ports have their own copies, and report invalid files.
     private TlsFiles? Open(TlsOptions? tls) =>
-        tls is null ? null : new TlsFiles(tls, new GatewayLog(NullLoggerFactory.Instance), new BackgroundTasks(time));
+        tls is null ? null : new TlsFiles(tls, new FrontendLog(NullLoggerFactory.Instance), new BackgroundTasks(time));
 
     private sealed record Expiry(string Ports, string Subject, DateTimeOffset Time);
 }

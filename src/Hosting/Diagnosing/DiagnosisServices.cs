@@ -1,4 +1,3 @@
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
@@ -6,6 +5,7 @@ using Coordination.Hosting.Switching;
 using Coordination.Migration.Switching;
 using Coordination.Storage;
 using Coordination.Storage.Values;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Diagnosing;
 

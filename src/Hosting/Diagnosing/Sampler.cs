@@ -1,7 +1,7 @@
-using Coordination.Gateway;
 using Coordination.Hosting.Monitoring;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
+using Coordination.ZooKeeperFrontend;
 
 namespace Coordination.Hosting.Diagnosing;
 

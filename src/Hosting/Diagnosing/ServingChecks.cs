@@ -1,9 +1,9 @@
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Memory;
 using Coordination.Server.Writing;
+using Coordination.ZooKeeperFrontend.Serving;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;

@@ -1,7 +1,7 @@
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Options;
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Cluster;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Diagnosing;
 

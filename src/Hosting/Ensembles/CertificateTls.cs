@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Coordination.Gateway;
-using Coordination.Gateway.Tls;
 using Coordination.Ensemble.Transport;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Ensembles;
 
@@ -11,7 +11,7 @@ namespace Coordination.Hosting.Ensembles;
 internal sealed class CertificateTls(TlsOptions options, string cluster, ILoggerFactory logging) : PeerTls
 {
     private readonly TlsFiles _files = new(
-        options with { Ports = "the port for servers" }, new GatewayLog(logging),
+        options with { Ports = "the port for servers" }, new FrontendLog(logging),
         new BackgroundTasks(TimeProvider.System));
 
     protected override string Name { get; } = $"silo.{cluster}";

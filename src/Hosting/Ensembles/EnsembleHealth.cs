@@ -1,7 +1,6 @@
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Inspection.Diagnosing;
@@ -9,6 +8,7 @@ using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Ensembles;
 

@@ -1,9 +1,9 @@
 using Coordination.Ensemble.Health;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Store;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Monitoring;
 using Coordination.Server;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Ensembles;
 

@@ -1,15 +1,15 @@
 using System.Buffers;
 using System.Text;
 using Coordination.Ensemble.Repairing;
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Hosting.Switching;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.AspNetCore.Connections;
 
 namespace Coordination.Hosting.Ensembles;
@@ -50,11 +50,11 @@ internal static partial class WaitingServer
         var version = new ServerVersion();
         var builder = SiloServices.CreateBuilder();
         builder.Services.AddSingleton(version).AddSingleton<IMetricSource>(new WaitingMetrics(health));
-        builder.Services.AddSingleton<BackgroundTasks>().AddSingleton<GatewayLog>().AddSingleton<ServerStatistics>();
+        builder.Services.AddSingleton<BackgroundTasks>().AddSingleton<FrontendLog>().AddSingleton<ServerStatistics>();
         if (hasTls)
         {
             builder.Services.AddSingleton(options.Tls!).AddSingleton<TlsFiles>().AddSingleton<TlsConnections>();
-            builder.Services.AddSingleton(new GatewayOptions { ConnectTimeout = options[KnownOptions.ConnectTimeout] });
+            builder.Services.AddSingleton(new FrontendOptions { ConnectTimeout = options[KnownOptions.ConnectTimeout] });
             builder.Services.AddSingleton<UnifiedConnections>();
         }
         builder.WebHost.UseKestrelCore().UseSockets(

@@ -1,9 +1,9 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Following;
 

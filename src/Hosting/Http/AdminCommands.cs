@@ -1,10 +1,10 @@
 using System.Text.Json;
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
-using Coordination.Gateway.Serving;
-using Coordination.Server.Cluster;
 using Coordination.Hosting.Options;
+using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Http;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Coordination.Gateway.FourLetterWords;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Http;
 

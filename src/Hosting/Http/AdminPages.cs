@@ -1,6 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Coordination.Gateway.FourLetterWords;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Http;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Coordination.Gateway.Serving;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Http;
 

@@ -1,8 +1,8 @@
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Modes;
 

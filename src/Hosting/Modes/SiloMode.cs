@@ -1,10 +1,10 @@
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Reports;
 using Coordination.Hosting.Switching;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 using Orleans.Hosting;
 
 namespace Coordination.Hosting.Modes;

@@ -1,6 +1,4 @@
 using System.Net;
-using Coordination.Gateway;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
@@ -9,6 +7,8 @@ using Coordination.Server;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Serving;
 using Orleans;
 using Orleans.Hosting;
 using EndpointOptions = Orleans.Configuration.EndpointOptions;

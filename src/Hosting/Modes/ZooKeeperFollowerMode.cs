@@ -1,6 +1,5 @@
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Following;
 using Coordination.Hosting.Options;
 using Coordination.Migration;
@@ -8,6 +7,7 @@ using Coordination.Migration.Following;
 using Coordination.Server;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
+using Coordination.ZooKeeperFrontend.Serving;
 using FindServers = System.Func<
     System.Threading.CancellationToken, System.Threading.Tasks.Task<Coordination.Migration.Following.QuorumServer[]>>;
 

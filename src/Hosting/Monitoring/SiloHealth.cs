@@ -1,11 +1,11 @@
 using System.Globalization;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Modes;
 using Coordination.Server.Background;
 using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Monitoring;
 

@@ -1,10 +1,10 @@
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
-using Coordination.Gateway.Serving;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Fairness;
 using Coordination.Server.Memory;
 using Coordination.Server.Writing;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
+using Coordination.ZooKeeperFrontend.Serving;
 using static Coordination.Hosting.Monitoring.Metric;
 
 namespace Coordination.Hosting.Monitoring;

@@ -1,5 +1,5 @@
 using System.Net;
-using Coordination.Gateway.Tls;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

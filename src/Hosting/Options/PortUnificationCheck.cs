@@ -1,6 +1,6 @@
-using Coordination.Gateway.Tls;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

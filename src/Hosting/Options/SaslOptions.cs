@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client.Connecting.Gss;
-using Coordination.Gateway.Authentication;
+using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,4 +1,4 @@
-using Coordination.Gateway.Authentication;
+using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Hosting.Options;
 

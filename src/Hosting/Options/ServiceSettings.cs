@@ -1,9 +1,6 @@
 using System.Diagnostics.Metrics;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Validation;
-using Coordination.Gateway;
-using Coordination.Gateway.Authentication;
-using Coordination.Gateway.Tls;
 using Coordination.Grains;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Modes;
@@ -16,6 +13,9 @@ using Coordination.Server.Sweeping;
 using Coordination.Server.Writing;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Backups.Changes;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 
@@ -27,7 +27,7 @@ internal static class ServiceSettings
         this IServiceCollection services, SiloOptions options, SiloMode mode, LoadedState state)
     {
         AddForServer(services, options, mode, state);
-        AddForGateway(services, options);
+        AddForFrontend(services, options);
         return services.AddSingleton(new GrainOptions
         {
             EnforcedSchemes = options.EnforcedAuthSchemes,
@@ -103,9 +103,9 @@ internal static class ServiceSettings
         }
     }
 
-    private static void AddForGateway(IServiceCollection services, SiloOptions options)
+    private static void AddForFrontend(IServiceCollection services, SiloOptions options)
     {
-        services.AddSingleton(provider => new GatewayOptions
+        services.AddSingleton(provider => new FrontendOptions
         {
             MaxFrameLength = options.JuteMaxBuffer,
             MaxConnectionsPerAddress = options[KnownOptions.MaxClientConnections],

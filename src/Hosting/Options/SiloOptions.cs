@@ -1,9 +1,9 @@
 using System.Net;
 using Coordination.Engine.Log;
 using Coordination.Engine.Security;
-using Coordination.Gateway.Tls;
 using Coordination.Server.Memory;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Options;
 

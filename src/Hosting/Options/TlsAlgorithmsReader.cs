@@ -1,6 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using Coordination.Gateway.Tls;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

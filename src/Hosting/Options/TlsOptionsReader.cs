@@ -1,6 +1,6 @@
 using Coordination.Client.Connecting;
-using Coordination.Gateway.Tls;
 using Coordination.Migration.Files;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,6 +1,6 @@
-using Coordination.Gateway.Authentication;
 using Coordination.Server.Background;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,7 +1,7 @@
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options.Images;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Migration.Checking;
 using Coordination.Migration.Files;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

@@ -2,17 +2,17 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Runtime.CompilerServices;
 using Coordination.Client;
-using Coordination.Gateway.Authentication;
-using Coordination.Gateway.Serving;
 using Coordination.Protocol;
+using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.Serving;
 using Microsoft.AspNetCore.Connections;
 
 namespace Coordination.Hosting.Ports;
 
-/// <summary>Connects a client of the console to the gateway through pipes. The connection has the address and the identities of the
-/// console's visitor, so ACLs, the audit log and the history treat the visitor as any other client.</summary>
+/// <summary>Connects a client of the console to the frontend through pipes. The connection has the address and the identities of
+/// the console's visitor, so ACLs, the audit log and the history treat the visitor as any other client.</summary>
 internal sealed class InProcessTransport(
-    ConnectionHandler gateway, IPEndPoint visitor, Identity[] identities, int maxFrameLength)
+    ConnectionHandler frontend, IPEndPoint visitor, Identity[] identities, int maxFrameLength)
     : IClientTransport
 {
     public string Name => "this silo";
@@ -27,11 +27,11 @@ internal sealed class InProcessTransport(
             RemoteEndPoint = new ConsoleEndPoint(visitor),
         };
         connection.Features.Set(new VerifiedIdentities(identities));
-        ThreadPool.UnsafeQueueUserWorkItem(opened => _ = opened.ServeAsync(gateway), connection, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(opened => _ = opened.ServeAsync(frontend), connection, preferLocal: false);
         return Task.FromResult<ITransportConnection>(connection);
     }
 
-    // Both ends of the connection: the gateway sees the context, and the client the interface.
+    // Both ends of the connection: the frontend sees the context, and the client the interface.
     private sealed class Connection : DefaultConnectionContext, ITransportConnection
     {
         private readonly Pipe _requests;
@@ -47,11 +47,11 @@ internal sealed class InProcessTransport(
 
         public PipeReader Input => _responses.Reader;
 
-        public async Task ServeAsync(ConnectionHandler gateway)
+        public async Task ServeAsync(ConnectionHandler frontend)
         {
             try
             {
-                await gateway.OnConnectedAsync(this);
+                await frontend.OnConnectedAsync(this);
             }
             finally
             {
@@ -72,7 +72,7 @@ internal sealed class InProcessTransport(
                 throw new IOException("the connection is closed");
         }
 
-        // The gateway then ends, which completes the input of the client.
+        // The frontend then ends, which completes the input of the client.
         public void Close()
         {
             lock (_lock)
@@ -99,7 +99,7 @@ internal sealed class InProcessTransport(
     private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }
 
-/// <summary>The address of a visitor of the console. The gateway identifies connections by their end points, so each is
+/// <summary>The address of a visitor of the console. The frontend identifies connections by their end points, so each is
 /// distinct.</summary>
 internal sealed class ConsoleEndPoint(IPEndPoint visitor) : IPEndPoint(visitor.Address, visitor.Port), IInProcessEndPoint
 {

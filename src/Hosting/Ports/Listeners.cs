@@ -1,8 +1,8 @@
-using Coordination.Gateway;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Switching;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

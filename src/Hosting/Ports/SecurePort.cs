@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Ensemble.Servers;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Server.Cluster;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Ports;
 

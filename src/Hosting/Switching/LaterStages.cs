@@ -3,11 +3,11 @@ using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Switching;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Migration.Switching;
 using Coordination.Server.Backups;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Switching;
 

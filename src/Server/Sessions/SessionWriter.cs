@@ -93,7 +93,7 @@ internal sealed class SessionWriter(
         }
     }
 
-    // For Orleans clients. The gateway sets the identities and names of its connections, which present neither here.
+    // For Orleans clients. The frontend sets the identities and names of its connections, which present neither here.
     private void Remember(long id, Identity[] identities, SessionOpening opening, WriteReply reply)
     {
         if (reply.Error != ErrorCode.Ok || tracker?.Find(id) is not { } session)

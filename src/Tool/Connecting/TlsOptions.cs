@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Net.Security;
 using System.Security.Cryptography;
 using Coordination.Client.Connecting;
-using Coordination.Gateway.Tls;
 using Coordination.Tool.Commands;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Tool.Connecting;
 

@@ -27,8 +27,8 @@ public sealed class SharedProcessTests : EmbeddingTest
     {
         string[] libraries =
         [
-            "Consensus", "Embedded", "Engine", "Ensemble", "Gateway", "Grains", "Hosting", "Inspection", "Migration", "Server",
-            "Storage", "WebConsole",
+            "Consensus", "Embedded", "Engine", "Ensemble", "Grains", "Hosting", "Inspection", "Migration", "Server",
+            "Storage", "WebConsole", "ZooKeeperFrontend",
         ];
         Assert.All(libraries, static library => Assert.Empty(ProcessWideCallsOf(library)));
         // The executable handles signals, and enables inline socket completions.

@@ -2,8 +2,8 @@ using System.Collections;
 using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Client.Connecting;
-using Coordination.Gateway.Authentication;
 using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.Authentication;
 using SiloOptions = Coordination.Testing.SiloOptions;
 
 namespace Coordination.Compatibility.Tests.Kerberos;

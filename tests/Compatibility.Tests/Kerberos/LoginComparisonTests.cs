@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Coordination.Client;
 using Coordination.Client.Connecting.Gss;
-using Coordination.Gateway.Authentication;
+using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Compatibility.Tests.Kerberos;
 

@@ -3,12 +3,12 @@ using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Engine;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
-using Coordination.Gateway.Control;
 using Coordination.Inspection.Control;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
 using Coordination.Migration.Replaying;
+using Coordination.ZooKeeperFrontend.Control;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Coordination.Compatibility.Tests.Security;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Compatibility.Tests.Moving;
 

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Coordination.Gateway.Tls;
+using Coordination.ZooKeeperFrontend.Tls;
 using static Coordination.Compatibility.Tests.Security.PkiRow;
 using static Coordination.Compatibility.Tests.Security.TestCertificate;
 

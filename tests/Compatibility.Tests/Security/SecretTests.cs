@@ -81,7 +81,7 @@ public sealed class SecretTests : IDisposable
             var options = SiloOptionsReader.Read(Read(Expand(arguments).Split('|')).Configuration);
             using var mode = SiloMode.Select(new SiloSetup(options));
             if ((options.Tls ?? options.Console.Tls) is { } tls)
-                Gateway.Tls.TlsFiles.Read(tls);
+                ZooKeeperFrontend.Tls.TlsFiles.Read(tls);
             EnsembleOptionsReader.Read(options);
         });
         Assert.Contains(cause, failure.Message);

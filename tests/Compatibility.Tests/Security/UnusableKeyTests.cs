@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Coordination.Gateway;
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Migration.Files;
 using Coordination.Server.Background;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Compatibility.Tests.Security;
@@ -25,7 +25,7 @@ public sealed class UnusableKeyTests : IDisposable
     {
         var options = new TlsOptions { KeyStore = _folder.Combine(file), Password = "secret" };
         await File.WriteAllTextAsync(options.KeyStore, TestCertificate.Leaf(null, "previous").KeyStore);
-        var (log, tasks) = (new GatewayLog(NullLoggerFactory.Instance), new BackgroundTasks(TimeProvider.System));
+        var (log, tasks) = (new FrontendLog(NullLoggerFactory.Instance), new BackgroundTasks(TimeProvider.System));
         var files = new TlsFiles(options, log, tasks);
         await OpenSslAsync($"req -x509 -newkey {key} -nodes -subj /CN=old -keyout keys.pem -out keys.pem");
         await OpenSslAsync("pkcs12 -export -in keys.pem -password pass:secret -out keys.p12");

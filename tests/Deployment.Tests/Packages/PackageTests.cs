@@ -11,7 +11,9 @@ namespace Coordination.Deployment.Tests.Packages;
 public sealed class PackageTests(PackedLibraries packages)
 {
     private static readonly string[] s_serverProjects =
-        ["Engine", "Storage", "Server", "Grains", "Gateway", "Consensus", "Ensemble", "Migration", "WebConsole", "Hosting"];
+    [
+        "Engine", "Storage", "Server", "Grains", "ZooKeeperFrontend", "Consensus", "Ensemble", "Migration", "WebConsole", "Hosting",
+    ];
 
     [Fact]
     public void Packages_have_readme_description_tags_url_and_symbols()

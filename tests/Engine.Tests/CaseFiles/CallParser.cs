@@ -116,7 +116,7 @@ internal static class CallParser
         _ => null,
     };
 
-    // Like the gateway: the mode of a container creates one whatever the operation, and createTTL with a mode that has no time
+    // Like the frontend: the mode of a container creates one whatever the operation, and createTTL with a mode that has no time
     // to live is a create.
     private static WriteOperation? InMulti(Command command)
     {

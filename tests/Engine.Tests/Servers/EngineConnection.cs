@@ -7,7 +7,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Engine.Tests.Servers;
 
-/// <summary>A connection to an <see cref="EngineServer"/>: serves reads, watches and authentication like the gateway.</summary>
+/// <summary>A connection to an <see cref="EngineServer"/>: serves reads, watches and authentication like the frontend.</summary>
 internal sealed class EngineConnection(EngineServer server, Caller caller) : Watcher, IConnection
 {
     private readonly List<ReceivedEvent> _events = [];

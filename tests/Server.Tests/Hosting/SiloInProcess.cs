@@ -20,7 +20,7 @@ using Orleans.Configuration;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A silo in the process of the test, without a gateway.</summary>
+/// <summary>A silo in the process of the test, without the frontend for ZooKeeper clients.</summary>
 internal sealed class SiloInProcess : IAsyncDisposable
 {
     private readonly DataFolder _folder;

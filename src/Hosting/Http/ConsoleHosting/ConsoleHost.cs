@@ -1,8 +1,8 @@
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
 using Coordination.Server.Memory;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Servers;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 

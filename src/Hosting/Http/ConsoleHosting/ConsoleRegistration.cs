@@ -1,5 +1,5 @@
-using Coordination.Gateway.Tls;
 using Coordination.Hosting.Options;
+using Coordination.ZooKeeperFrontend.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;

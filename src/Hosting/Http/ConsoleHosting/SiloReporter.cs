@@ -1,7 +1,4 @@
 using Coordination.Engine.Security;
-using Coordination.Gateway;
-using Coordination.Gateway.FourLetterWords;
-using Coordination.Gateway.Serving;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
 using Coordination.Hosting.Options;
@@ -13,6 +10,9 @@ using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Servers;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 

@@ -1,8 +1,5 @@
 using System.Text;
 using Coordination.Client;
-using Coordination.Gateway;
-using Coordination.Gateway.Authentication;
-using Coordination.Gateway.FourLetterWords;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Inspection.Trees;
@@ -12,6 +9,9 @@ using Coordination.Server.History;
 using Coordination.WebConsole;
 using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Servers;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Authentication;
+using Coordination.ZooKeeperFrontend.FourLetterWords;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 
@@ -83,7 +83,7 @@ internal sealed class SiloServer : IConsoleServer
     private Identity[] IdentitiesOf(ConsoleRequest request) =>
     [
         .. ConnectionAuthentication.InitialIdentities(
-            _services.GetRequiredService<GatewayOptions>().Authentication, request.Visitor.Remote.Address),
+            _services.GetRequiredService<FrontendOptions>().Authentication, request.Visitor.Remote.Address),
         .. request.Visitor.User?.Identities ?? [],
     ];
 }

@@ -1,9 +1,9 @@
 using System.Text;
 using Coordination.Engine.Security;
-using Coordination.Gateway.Tls;
-using Coordination.Protocol;
 using Coordination.Hosting.Options;
+using Coordination.Protocol;
 using Coordination.WebConsole.Access;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.Hosting.Http.ConsoleHosting;
 

@@ -92,7 +92,7 @@ internal sealed class HistoryCommand
             PathPart = arguments.GetValue(_search)?.Trim(),
             HidesEphemerals = !arguments.GetValue(_withEphemerals),
         };
-        var request = new Gateway.History.ChangesRequest(
+        var request = new ZooKeeperFrontend.History.ChangesRequest(
             arguments.GetValue(_path)!, !arguments.GetValue(_isAlone), filter, arguments.GetValue(_isGrouped), 1, Before: null);
         var reader = new PastReader(scope, await scope.ConnectAsync(isReadOnly: true), "history");
         await new HistoryOutput(reader, request, arguments.GetValue(_limit) ?? (since is null ? DefaultLimit : long.MaxValue))

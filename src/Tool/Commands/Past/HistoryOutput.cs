@@ -2,12 +2,12 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Coordination.Client;
 using Coordination.Engine.Following;
-using Coordination.Gateway.History;
 using Coordination.Inspection;
 using Coordination.Inspection.Formats;
 using Coordination.Server.History;
 using Coordination.Tool.Output;
 using Coordination.Tool.Trees;
+using Coordination.ZooKeeperFrontend.History;
 using static System.FormattableString;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using Coordination.Client;
 using Coordination.Client.Requests;
-using Coordination.Gateway.History;
 using Coordination.Inspection.Times;
 using Coordination.Protocol;
 using Coordination.Server.History;
 using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
+using Coordination.ZooKeeperFrontend.History;
 
 namespace Coordination.Tool.Commands.Past;
 

@@ -1,7 +1,7 @@
-using Coordination.Gateway.Serving;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Simulation.Tests.Clusters.Connecting;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Simulation.Tests.Clusters.Silos;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Watches;
-using Coordination.Gateway.Serving;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -10,10 +9,11 @@ using Coordination.Server.Sessions;
 using Coordination.Simulation.Tests.Clusters.Checking;
 using Coordination.Simulation.Tests.Clusters.Connecting;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend.Serving;
 
 namespace Coordination.Simulation.Tests.Clusters.Silos;
 
-/// <summary>The silo's end of a connection. It corresponds to the connections of the gateway, with messages instead of
+/// <summary>The silo's end of a connection. It corresponds to the connections of the frontend, with messages instead of
 /// frames.</summary>
 internal sealed partial class ServedConnection(SimulatedSilo silo, Connection connection) : Watcher, ISessionConnection, IAfterApply
 {
@@ -72,7 +72,7 @@ internal sealed partial class ServedConnection(SimulatedSilo silo, Connection co
         string text = outcome.IsRepeat && outcome.Error == ErrorCode.Ok
             ? silo.World.Mutations.RepeatedResponse(WriteText.Of(write.Operation, outcome.Results), silo.Replica.State, write)
             : WriteText.Of(write.Operation, outcome.Results);
-        // As in the gateway, nothing follows an unknown outcome.
+        // As in the frontend, nothing follows an unknown outcome.
         _hasUnknownOutcome |= outcome.IsUnknown && outcome.Error == ErrorCode.ConnectionLoss;
         if (!_hasUnknownOutcome)
             _outbox.Add(new ResponseMessage(write.Request, outcome.Error, outcome.Zxid, text, 0, write.ReceivedAt));

@@ -1,7 +1,5 @@
 using Coordination.Engine.Log;
 using Coordination.Engine.Validation;
-using Coordination.Gateway;
-using Coordination.Gateway.Serving;
 using Coordination.Server;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
@@ -15,6 +13,8 @@ using Coordination.Simulation.Tests.Clusters.Database;
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Scheduling;
 using Coordination.Storage;
+using Coordination.ZooKeeperFrontend;
+using Coordination.ZooKeeperFrontend.Serving;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans;
 
@@ -213,7 +213,7 @@ internal sealed class SimulatedSilo
             SessionWriter, _log, Tail, Replica, time,
             new GrainReadiness { Grains = FactoryProxy.Of<IGrainFactory>(id => new SimulatedSession(id, this)) });
         var cluster = new ClusterView(Replica.Identity, World.Mutations.RoleInEnsemble(Role), _entered);
-        Serving = new ServingState(Tracker, cluster, new GatewayOptions());
+        Serving = new ServingState(Tracker, cluster, new FrontendOptions());
         ReadOnlySessions = new ReadOnlySessions(Tracker, limits, Replica) { MakeRandom = MakeRandom };
         var pace = new CheckpointOptions
         {

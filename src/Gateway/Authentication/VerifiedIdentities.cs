@@ -1,6 +1,0 @@
-using Coordination.Protocol;
-
-namespace Coordination.Gateway.Authentication;
-
-/// <summary>The identities of a user whom the console has verified: a feature of its connections within the process.</summary>
-internal sealed record VerifiedIdentities(Identity[] Identities);

@@ -1,7 +1,0 @@
-namespace Coordination.Gateway.FourLetterWords;
-
-/// <summary>The response to <c>diag</c>, which ZooKeeper does not have.</summary>
-internal interface IDiagnosisReport
-{
-    string ToJson();
-}

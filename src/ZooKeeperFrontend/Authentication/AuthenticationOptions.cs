@@ -1,0 +1,39 @@
+using Coordination.Engine.Security;
+
+namespace Coordination.ZooKeeperFrontend.Authentication;
+
+/// <summary>How clients can and must authenticate.</summary>
+internal sealed record AuthenticationOptions
+{
+    public DigestAlgorithm DigestAlgorithm { get; init; } = DigestAlgorithm.Sha1;
+
+    /// <summary>The superuser's digest, as <c>name:base64(HASH(name:password))</c>; null for no superuser.
+    /// ZooKeeper's <c>zookeeper.DigestAuthenticationProvider.superDigest</c>.</summary>
+    public string? SuperDigest { get; init; }
+
+    /// <summary>Whether ACLs are ignored; ZooKeeper's <c>skipACL</c>.</summary>
+    public bool SkipsAcls { get; init; }
+
+    /// <summary>Whether exists needs the permission to read, as since ZooKeeper 3.8.4.</summary>
+    public bool ExistsChecksAcl { get; init; } = true;
+
+    /// <summary>The schemes of which a client must use one before any other request; empty if authentication is optional.
+    /// ZooKeeper's <c>enforce.auth.schemes</c> and <c>sessionRequireClientSASLAuth</c>.</summary>
+    public IReadOnlySet<string> EnforcedSchemes { get; init; } = new HashSet<string>();
+
+    /// <summary>The SASL users with passwords; none if DIGEST-MD5 is disabled.</summary>
+    public SaslUsers SaslUsers { get; init; } = new();
+
+    /// <summary>Whether the JAAS file has passwords that do not apply because it configures Kerberos. Only for the log.</summary>
+    internal bool IgnoresPasswords { get; init; }
+
+    /// <summary>The principal for logins with GSSAPI; null if they are disabled.</summary>
+    public KerberosService? Kerberos { get; init; }
+
+    /// <summary>Whether a client keeps its connection after a failed SASL login, unless one is required; ZooKeeper's
+    /// <c>allowSaslFailedClients</c>.</summary>
+    public bool AllowsFailedSasl { get; init; }
+
+    /// <summary>The SASL users that are superusers; ZooKeeper's <c>zookeeper.superUser</c>.</summary>
+    public IReadOnlySet<string> SuperUsers { get; init; } = new HashSet<string>();
+}

@@ -1,0 +1,42 @@
+using Coordination.Protocol;
+using Coordination.Server;
+using Coordination.Server.Sessions;
+
+namespace Coordination.ZooKeeperFrontend.Control;
+
+/// <summary>Signs the attachment and the identities of a connection, so that its client can also call the grains.</summary>
+/// <remarks>The response is <c>long session, buffer password, int timeout, long attachZxid, vector identities</c>. A socket gets
+/// none, because the identity of its address would then be valid from everywhere.</remarks>
+internal sealed class TicketControl(Replica replica, TicketSigner signer) : IControlHandler
+{
+    public IEnumerable<ControlOperation> Operations =>
+        [new(OperationCode.Ticket, ControlAccess.OrleansClient, (_, caller, _) => Task.FromResult(Answer(caller)))];
+
+    private (ErrorCode, byte[]) Answer(ControlCaller caller)
+    {
+        if (!caller.IsPermitted)
+            return (ErrorCode.NoAuth, []);
+        var (id, attachZxid, identities) = caller.Session;
+        byte[] password;
+        int timeout;
+        using (replica.Lock.EnterRead())
+        {
+            if (!replica.State.Sessions.TryGetValue(id, out var session) || session.AttachZxid != attachZxid)
+                return (session is null ? ErrorCode.SessionExpired : ErrorCode.SessionMoved, []);
+            (password, timeout) = (session.Password.ToArray(), session.TimeoutMilliseconds);
+        }
+        using var buffer = new JuteBuffer();
+        buffer.WriteLong(id);
+        buffer.WriteBuffer(password);
+        buffer.WriteInt(timeout);
+        buffer.WriteLong(attachZxid);
+        var signed = signer.Sign(id, password, attachZxid, identities);
+        buffer.WriteInt(signed.Length);
+        foreach (var identity in signed)
+        {
+            buffer.WriteString(identity.Scheme);
+            buffer.WriteString(identity.Id);
+        }
+        return (ErrorCode.Ok, buffer.WrittenSpan.ToArray());
+    }
+}

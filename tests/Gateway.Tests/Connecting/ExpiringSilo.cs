@@ -1,7 +1,0 @@
-namespace Coordination.Gateway.Tests.Connecting;
-
-/// <summary>A silo with short session timeouts.</summary>
-public sealed class ExpiringSilo() : RunningSilo(new SiloOptions { TickTime = TickTime })
-{
-    public static readonly TimeSpan TickTime = TimeSpan.FromMilliseconds(400);
-}

@@ -1,0 +1,65 @@
+using System.Net;
+using Coordination.Grains;
+using Coordination.Hosting;
+using Coordination.Hosting.Modes;
+using Coordination.Hosting.Options;
+using Coordination.Server.Terms;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans;
+using Orleans.Hosting;
+using Orleans.Runtime;
+using Orleans.Runtime.Placement;
+
+namespace Coordination.ZooKeeperFrontend.Tests;
+
+/// <summary>Orleans prefers the silo with the least load. Here that is always the observer, without any chance.</summary>
+[Trait("Length", "long")]
+public sealed class LogGrainPlacementTests
+{
+    private readonly int _observerPort = FreePort.Take();
+    private readonly int _clientPort = FreePort.Take();
+    private readonly int _observerClientPort = FreePort.Take();
+
+    [Fact]
+    public async Task Log_grain_moves_to_a_participant_although_the_observer_has_less_load()
+    {
+        await using var database = await PostgresServer.StartAsync();
+        await using var observer = await StartAsync(database, "observer", _observerPort, _observerClientPort);
+        await observer.Orleans.GetRequiredService<IGrainFactory>().GetGrain<ILogGrain>(0).ReadTailAsync();
+
+        await using var participant = await StartAsync(database, "participant", FreePort.Take(), _clientPort);
+
+        await using var client = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _clientPort));
+        await using var other = await RawZooKeeperClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, _observerClientPort));
+        // A term begins with a write, unless only one silo has writes.
+        await Wait.UntilAsync(async () =>
+            (await other.SetDataAsync("/", [1])).IsOk && (await client.SetDataAsync("/", [1])).IsOk
+            && participant.Services.GetRequiredService<TermDriver>().IsWriter);
+    }
+
+    private Task<Hosting.RunningSilo> StartAsync(PostgresServer database, string role, int siloPort, int clientPort)
+    {
+        string[] arguments =
+        [
+            "--database", database.ConnectionString, "--peer-type", role, "--log-grain", "true", "--silo-lease", "120000",
+            "--http-port", "0", "--client-port", $"{clientPort}", "--silo-port", $"{siloPort}", "--gateway-port", "0",
+        ];
+        var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+        var setup = new SiloSetup(SiloOptionsReader.Read(values))
+        {
+            ConfigureOrleans = services =>
+                services.AddPlacementDirector<ResourceOptimizedPlacement>(_ => new Director(_observerPort)),
+        };
+        return Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
+    }
+
+    private sealed class Director(int preferredPort) : IPlacementDirector
+    {
+        public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)
+        {
+            var silos = context.GetCompatibleSilos(target);
+            return Task.FromResult(IPlacementDirector.GetPlacementHint(target.RequestContextData, silos)
+                ?? silos.Single(silo => silo.Endpoint.Port == preferredPort));
+        }
+    }
+}
