@@ -13,7 +13,7 @@ PROJECTS = set(ALL.split())
 class ChangedTests(unittest.TestCase):
     def test_unknown_and_central_paths_choose_all_tests_in_all_modes(self) -> None:
         for path in ("new.txt", "src/ToolBox/A.cs", "tests/Gone.Tests/A.cs", "tests/Testing/Wait.cs", "Directory.Build.props",
-                     ".ci/run", "src/Storage/Postgres/A.cs", "src/Server/Terms/A.cs"):
+                     ".ci/run", "src/Storage/Postgres/A.cs", "src/Server/LogGrain/A.cs"):
             self.assertEqual(Selection(PROJECTS, PROJECTS), choose(["bench/zkload.c", path]), path)
 
     def test_consensus_chooses_all_tests_with_an_ensemble(self) -> None:

@@ -8,7 +8,7 @@ namespace Coordination.Grains;
 [Alias("Coordination.LogWriter")]
 internal interface ILogWriterGrain : IGrainWithIntegerKey
 {
-    /// <inheritdoc cref="Server.Terms.GrainEndpoint.AnswerAsync"/>
+    /// <inheritdoc cref="Server.LogGrain.GrainEndpoint.AnswerAsync"/>
     [AlwaysInterleave]
     [Alias("Answer")]
     Task<byte[]?> AnswerAsync([Immutable] byte[] message);

@@ -3,7 +3,7 @@ using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
 using Coordination.Server.Activity;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Server.Writing;
 using Orleans;
 using Orleans.Runtime;

@@ -3,7 +3,7 @@ using Coordination.Grains;
 using Coordination.Hosting;
 using Coordination.Hosting.Modes;
 using Coordination.Hosting.Options;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Hosting;

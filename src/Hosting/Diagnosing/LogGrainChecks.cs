@@ -1,6 +1,6 @@
 using Coordination.Inspection.Diagnosing;
 using Coordination.Server.Background;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using static Coordination.Hosting.Diagnosing.Amounts;
 
 namespace Coordination.Hosting.Diagnosing;

@@ -1,5 +1,5 @@
 using Coordination.Inspection.Diagnosing;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 
 namespace Coordination.Hosting.Diagnosing;
 

@@ -6,7 +6,7 @@ using Coordination.Hosting.Options;
 using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Postgres;

@@ -1,5 +1,5 @@
 using Coordination.Server.Forwarding;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 

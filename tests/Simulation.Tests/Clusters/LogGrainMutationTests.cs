@@ -1,6 +1,6 @@
 using Coordination.Engine.Log;
 using Coordination.Protocol;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Simulation.Tests.Clusters.Faults;
 using Coordination.Simulation.Tests.Clusters.Mutating;
 using Coordination.Storage;

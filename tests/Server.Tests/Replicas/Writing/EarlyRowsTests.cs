@@ -1,4 +1,4 @@
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Replicas.Writing;

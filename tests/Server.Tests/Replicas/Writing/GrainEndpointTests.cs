@@ -1,7 +1,7 @@
 using Coordination.Server.Cluster;
 using Coordination.Server.Forwarding;
+using Coordination.Server.LogGrain;
 using Coordination.Server.Memory;
-using Coordination.Server.Terms;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
 

@@ -1,6 +1,6 @@
 using Coordination.Engine;
 using Coordination.Engine.Log;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 

@@ -1,4 +1,4 @@
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 

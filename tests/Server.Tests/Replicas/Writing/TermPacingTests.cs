@@ -1,5 +1,5 @@
 using Coordination.Server.Forwarding;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 

@@ -3,7 +3,7 @@ using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Server.Cluster;
-using Coordination.Server.Terms;
+using Coordination.Server.LogGrain;
 using Coordination.Simulation.Tests.Clusters.Connecting;
 using Coordination.Simulation.Tests.Clusters.Database;
 using Coordination.Storage;

@@ -2,7 +2,7 @@ using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>What a silo does in one term: it is the <see cref="WriterRole"/>, or has the <see cref="FollowerRole"/>.</summary>
 /// <remarks>Both run a <see cref="Forwarder"/>, as the servers of an ensemble do. The role is the forwarder's link to the writer,

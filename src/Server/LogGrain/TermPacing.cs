@@ -1,6 +1,6 @@
 using Coordination.Server.Writing;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Leaves requests in the writer's inbox until the clients that the last append has answered have written again, for the
 /// reason of <see cref="CommitPacing"/>. The writer holds no lock meanwhile.</summary>

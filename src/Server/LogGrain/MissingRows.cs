@@ -1,6 +1,6 @@
 using Coordination.Server.Writing;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Decides when a silo in a term reads committed rows from the database. Usually they are already on their way from the
 /// writer, and reading them would only repeat their bytes.</summary>

@@ -1,7 +1,7 @@
 using Coordination.Engine;
 using Coordination.Protocol;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Answers the calls of other silos for the log grain, while that is activated on this silo.</summary>
 /// <remarks>No call waits for the database. The <see cref="WriterRole"/> takes the requests and publishes the rows.</remarks>

@@ -4,7 +4,7 @@ using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The silo of the log grain during its term.</summary>
 /// <remarks>A write passes through it in three steps:

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The numbers are part of the protocol between silos.</summary>
 internal enum MessageKind : byte

@@ -1,4 +1,4 @@
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Sends a silo's requests to the log grain. A reply only says whether the writer has taken them. Their outcomes are in
 /// the rows that the <see cref="RowPoller"/> receives.</summary>

@@ -1,4 +1,4 @@
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Decides how long a silo waits for the log grain, and how long silos take turns before the next term.</summary>
 internal sealed class TermTimes(TimeProvider time)

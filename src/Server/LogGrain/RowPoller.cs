@@ -3,7 +3,7 @@ using Coordination.Server.Memory;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Keeps polls waiting at the log grain, which answers them with rows.</summary>
 internal sealed partial class RowPoller(

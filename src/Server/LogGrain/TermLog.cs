@@ -2,7 +2,7 @@ using Coordination.Engine.Log;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Knows to which term the applied log belongs, and appends the empty rows that begin and end terms.</summary>
 /// <remarks>Only the thread that appends and applies rows uses it.</remarks>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Coordination.Protocol;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The numbers are part of the protocol between silos.</summary>
 internal enum ReplyKind : byte

@@ -1,7 +1,7 @@
 using Coordination.Engine;
 using Coordination.Engine.Log;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Finds out from the applied rows whether only one silo has writes.</summary>
 /// <remarks>That silo competes with no other, so a term only costs it a round trip and the publication of each row. The result

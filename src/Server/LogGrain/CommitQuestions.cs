@@ -1,7 +1,7 @@
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Asks the database whether early rows are committed, with one question at a time. It never blocks.</summary>
 /// <remarks>A question waits in the database for the append that runs. One that arrives before the append returns at once, and is

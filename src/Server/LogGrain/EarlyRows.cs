@@ -1,7 +1,7 @@
 using Coordination.Engine;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The rows that continue the applied ones, and that a silo must not apply yet because they may never be
 /// committed.</summary>

@@ -3,7 +3,7 @@ using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>A silo during the term of another silo. It sends its requests to the log grain, and applies the rows that its polls
 /// receive.</summary>

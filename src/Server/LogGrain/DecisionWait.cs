@@ -1,6 +1,6 @@
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Measures how long a silo's requests have waited for the writer, as opposed to the database.</summary>
 /// <remarks>Ending a term does not help against a slow database: that takes a commit too, and taking turns is slower still. But a

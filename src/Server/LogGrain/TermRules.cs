@@ -1,7 +1,7 @@
 using Coordination.Server.Forwarding;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The rules of the log grain, in addition to those of forwarding. Tests replace one rule at a time and verify that the
 /// simulation detects the error.</summary>

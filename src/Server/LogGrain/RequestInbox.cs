@@ -1,6 +1,6 @@
 using Coordination.Server.Forwarding;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The forwarded requests of one term that its writer has not taken. Calls can overtake each other, so it restores the
 /// order of each silo's messages.</summary>

@@ -1,4 +1,4 @@
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Delivers a message to <see cref="GrainEndpoint.AnswerAsync"/> on the silo of the log grain.</summary>
 /// <remarks>A call can fail with any exception, get lost, arrive twice, or overtake others.</remarks>

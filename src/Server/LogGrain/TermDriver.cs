@@ -6,7 +6,7 @@ using Coordination.Server.Writing;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Decides when a silo on PostgreSQL begins, joins and leaves a <see cref="Term"/> of the log grain. Outside of terms, the
 /// silo takes turns with the others. <see cref="TermRules"/> has the rules.</summary>

@@ -3,7 +3,7 @@ using Coordination.Server.Forwarding;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>The phases of a <see cref="Term"/>, in their order.</summary>
 internal enum TermPhase

@@ -1,6 +1,6 @@
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <param name="IsEarly">Whether the writer has sent it before its commit.</param>
 internal readonly record struct ReceivedRow(LogRow Row, bool IsEarly);

@@ -1,6 +1,6 @@
 using Coordination.Storage;
 
-namespace Coordination.Server.Terms;
+namespace Coordination.Server.LogGrain;
 
 /// <summary>Hands rows to the polls of other silos, and knows which silos poll.</summary>
 /// <remarks>A silo keeps several polls waiting, so a row leaves at once. A silo that stops polling costs a bounded amount of
