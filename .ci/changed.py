@@ -50,7 +50,7 @@ RULES = {
     r"src/Client/Recipes/(Locks|Leadership)/": LOCKS,
     r"src/Client/Recipes/(Caches|Nodes|Partitions|Values)/": "Client.Partitions Client.Faults Client.Scheduling",
     r"src/Client/Recipes/[^/]+$": f"Client Tool {JOBS} {QUEUES} {LOCKS}",
-    r"src/Client\.(DistributedLock|Quartz4?)/|src/Orleans/|tests/Client\.Contender/": "Client Quartz4",
+    r"src/Client\.(DistributedLock|Quartz4?)/|src/Orleans\.Providers/|tests/Client\.Contender/": "Client Quartz4",
     r"src/Client\.Hosting/": f"Client {JOBS} {QUEUES}",
     r"src/(Embedded|Testing)/": "Client Deployment Tool ZooKeeperFrontend.LogName",
     r"src/Orleans\.Local/": "Orleans.Local Deployment.Packages",

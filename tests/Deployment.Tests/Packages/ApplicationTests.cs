@@ -52,7 +52,7 @@ public sealed class ApplicationTests(PackedLibraries packages, ITestOutputHelper
         var orleans = ReadmeProgram.HookedPackages.Where(static package => package != "Npgsql").ToList();
         foreach (string package in ReadmeProgram.OrleansClientPackages)
         {
-            var program = await ReadmeProgram.ReadAsync($"src/{package["Coordination.".Length..]}/README.md");
+            var program = await ReadmeProgram.ReadAsync($"{ReadmeProgram.FolderOf(package)}/README.md");
             program = program with
             {
                 Packages = [.. program.Packages.Union(orleans)],

@@ -86,13 +86,17 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
         Assert.All(Output.Split('\n'), line => Assert.Contains(line, output, StringComparison.Ordinal));
     }
 
+    /// <summary>Returns the folder of one of our packages, relative to the repository.</summary>
+    public static string FolderOf(string package) =>
+        package == "Coordination.Orleans" ? "src/Orleans.Providers" : $"src/{package["Coordination.".Length..]}";
+
     private static bool IsOwn(string package) => package.Split('.') is ["Coordination", ..] or ["Orleans", "Local"];
 
     private string Reference(string package, bool isClone)
     {
         if (!isClone || !IsOwn(package))
             return $"""<PackageReference Include="{package}" Version="{ChooseVersion(package)}" />""";
-        string project = Path.Combine(RepositoryRoot.Path, "src", package["Coordination.".Length..], $"{package}.csproj");
+        string project = Path.Combine(RepositoryRoot.Path, FolderOf(package), $"{package}.csproj");
         return $"""<ProjectReference Include="{project}" />""";
     }
 

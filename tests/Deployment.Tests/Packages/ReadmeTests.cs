@@ -20,9 +20,10 @@ public sealed class ReadmeTests(PackedLibraries packages)
         string folder = await packages.CreateFolderAsync("with-packages");
         string gatewayPort = $"{FreePort.Take()}";
         await using var silo = await TestSilo.StartAsync(new TestSiloOptions { Arguments = ["--gateway-port", gatewayPort] });
-        var programs = await Task.WhenAll(s_libraries.Select(static name => ReadmeProgram.ReadAsync($"src/{name}/README.md")));
-        Assert.Equal(
-            s_libraries.Select(static name => $"Coordination.{name}"), programs.Select(static program => program.Packages[0]));
+        string[] ids = [.. s_libraries.Select(static name => $"Coordination.{name}")];
+        var readmes = ids.Select(static id => $"{ReadmeProgram.FolderOf(id)}/README.md");
+        var programs = await Task.WhenAll(readmes.Select(static readme => ReadmeProgram.ReadAsync(readme)));
+        Assert.Equal(ids, programs.Select(static program => program.Packages[0]));
         programs = [.. programs, await ReadmeProgram.ReadAsync("docs/develop/orleans.md")];
         foreach (var program in programs)
             await program.WriteAsync(folder, isClone: false, silo.ConnectionString.Split(':')[1], gatewayPort);
