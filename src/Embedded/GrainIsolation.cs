@@ -1,4 +1,4 @@
-using Coordination.Grains;
+using Coordination.Grains.Setup;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 

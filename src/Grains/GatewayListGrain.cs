@@ -1,3 +1,4 @@
+using Coordination.Grains.GatewayPort;
 using Coordination.Server;
 using Microsoft.Extensions.Hosting;
 using Orleans;

@@ -1,6 +1,7 @@
 using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Znodes;
 using Orleans;
 using Orleans.Concurrency;
 

@@ -2,6 +2,8 @@ using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
+using Coordination.Grains.Znodes;
 using Coordination.Server.Activity;
 using Coordination.Server.LogGrain;
 using Coordination.Server.Writing;

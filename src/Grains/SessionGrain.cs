@@ -1,6 +1,9 @@
 using Coordination.Engine.Security;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
+using Coordination.Grains.Memory;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
+using Coordination.Grains.Setup;
 using Coordination.Server.Fairness;
 using Coordination.Server.Sessions;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
 using Coordination.Server;
 using Coordination.Server.Sessions;
 using Orleans;

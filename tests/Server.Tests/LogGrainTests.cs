@@ -1,6 +1,7 @@
 using Coordination.Engine.Requests;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Setup;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Observers;

@@ -1,3 +1,6 @@
+using Coordination.Grains.Sessions;
+using Coordination.Grains.Setup;
+using Coordination.Grains.Znodes;
 using Coordination.Server;
 using Coordination.Server.Memory;
 using Microsoft.Extensions.Logging;

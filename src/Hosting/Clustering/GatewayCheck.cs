@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
-using Coordination.Grains;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
+using Coordination.Grains.SiloPort;
 using Coordination.Hooks;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

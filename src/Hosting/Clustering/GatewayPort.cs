@@ -1,6 +1,6 @@
 using System.Net;
 using Coordination.Engine.Security;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
 using Coordination.ZooKeeperFrontend.Tls;

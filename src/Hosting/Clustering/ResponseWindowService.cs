@@ -1,4 +1,4 @@
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Orleans.Runtime;
 using Orleans.Services;
 using OrleansSilo = Orleans.Runtime.Silo;

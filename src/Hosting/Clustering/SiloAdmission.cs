@@ -1,4 +1,4 @@
-using Coordination.Grains;
+using Coordination.Grains.SiloPort;
 using Microsoft.AspNetCore.Connections;
 using Orleans;
 using Orleans.Configuration;

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
-using Coordination.Grains.Clients;
 using Coordination.Grains.Connections;
+using Coordination.Grains.GatewayPort;
 using Coordination.Protocol;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;

@@ -1,6 +1,6 @@
 using Coordination.Engine.Requests;
 using Coordination.Grains;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Coordination.Server.Fairness;
 using ErrorCode = Coordination.Protocol.ErrorCode;
 

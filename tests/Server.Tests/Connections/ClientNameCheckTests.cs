@@ -4,7 +4,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Coordination.Grains;
+using Coordination.Grains.GatewayPort;
 using Coordination.Server.Tests.Hosting;
 using Microsoft.AspNetCore.Connections;
 

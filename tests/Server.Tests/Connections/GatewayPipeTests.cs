@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using Coordination.Engine;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Coordination.Server.Memory;
 using Orleans.Runtime;
 using Orleans.Serialization.Buffers;

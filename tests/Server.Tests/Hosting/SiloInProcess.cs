@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Coordination.Engine.Checkpoint;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Setup;
 using Coordination.Server.Activity;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;

@@ -1,5 +1,5 @@
-using Coordination.Grains;
 using Coordination.Grains.Connections;
+using Coordination.Grains.Setup;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Writing;
 using Coordination.Storage;

@@ -1,6 +1,7 @@
 using Coordination.Engine.Requests;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Znodes;
 using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Reading;

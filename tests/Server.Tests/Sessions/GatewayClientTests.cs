@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Setup;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Orleans;

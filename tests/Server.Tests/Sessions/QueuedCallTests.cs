@@ -1,5 +1,7 @@
 using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
+using Coordination.Grains.Setup;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using Coordination.Engine.Requests;
-using Coordination.Grains;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
+using Coordination.Grains.Setup;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;

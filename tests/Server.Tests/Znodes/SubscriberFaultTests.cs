@@ -1,7 +1,9 @@
 using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Grains;
+using Coordination.Grains.Memory;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Setup;
 using Coordination.Grains.Subscriptions;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;

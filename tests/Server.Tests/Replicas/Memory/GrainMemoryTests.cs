@@ -1,5 +1,7 @@
 using Coordination.Engine;
 using Coordination.Grains;
+using Coordination.Grains.Memory;
+using Coordination.Grains.Sessions;
 using Coordination.Server.Memory;
 using Orleans;
 using Orleans.Concurrency;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>The connection of an Orleans client as Orleans sees it: with checked headers, and in turns.</summary>
 /// <remarks>Orleans queues every message that it can read, and every response. Here, a flood waits in its sender's socket instead,

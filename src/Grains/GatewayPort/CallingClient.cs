@@ -3,7 +3,7 @@ using Coordination.Engine.Security;
 using Coordination.Protocol;
 using Orleans.Runtime;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>The Orleans client whose call is running.</summary>
 /// <remarks>Its gateway appends its silo, the address and the certificate to the sender of each message, where the id of an

@@ -1,6 +1,6 @@
 using Coordination.Server.Memory;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Memory;
 
 /// <summary>Counts activations in <see cref="MemoryBudget.Overhead"/>, for one run of Orleans.</summary>
 /// <remarks>After a failure, Orleans ends without deactivating its grains, and the silo keeps its budget.</remarks>

@@ -1,7 +1,7 @@
 using Coordination.Grains.Messages;
 using Coordination.Server.Memory;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.LogAccess;
 
 /// <summary>Sends rows to an observer in order, each after the observer has processed the previous one.</summary>
 /// <remarks>Used in turns of its grain only. A slow observer does not delay others. All feeds share the latest rows, so the limit

@@ -1,11 +1,11 @@
 using Coordination.Engine.Security;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Coordination.Grains.Messages;
 using Coordination.Server.Fairness;
 using Coordination.Server.Memory;
 using Orleans;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Sessions;
 
 /// <summary>Counts and limits the calls of Orleans clients that open, attach or close a session, and so wait for the log.</summary>
 /// <remarks>They have room beside the budget, so that no client loses its session because others have used the budget up.</remarks>

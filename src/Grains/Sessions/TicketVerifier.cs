@@ -1,13 +1,15 @@
 using System.Security.Cryptography;
 using Coordination.Engine.Requests;
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Setup;
+using Coordination.Grains.Znodes;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Sessions;
 
 /// <summary>Verifies the sessions and identities that Orleans clients claim.</summary>
 /// <remarks>Session ids and attachments can be guessed, so only the password proves that a client owns a session. Unsigned

@@ -1,4 +1,4 @@
-namespace Coordination.Grains;
+namespace Coordination.Grains.Sessions;
 
 /// <summary>Runs the calls of a session's grain one at a time, in the order of their arrival.</summary>
 /// <remarks>Used in turns of its grain only. <see cref="SessionCallRoom"/> limits the calls of clients before they wait here.

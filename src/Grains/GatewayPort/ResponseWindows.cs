@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Orleans.Runtime;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>Calls <see cref="ResponseWindows.ReserveHereAsync"/> on another silo.</summary>
 internal delegate Task<bool> RemoteReservation(SiloAddress silo, IdSpan client, long bytes);

@@ -1,10 +1,11 @@
+using Coordination.Grains.Setup;
 using Coordination.Server.Background;
 using Coordination.Server.Sessions;
 using Coordination.Storage;
 using Microsoft.Extensions.Hosting;
 using Orleans;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Sessions;
 
 /// <summary>Gives each session of this silo its grain after a few seconds, and its reminder after one period.</summary>
 /// <remarks>The grain's own timer is not enough for the reminder: a crowd attaches without grains, and a timer is lost with its

@@ -1,4 +1,4 @@
-namespace Coordination.Grains;
+namespace Coordination.Grains.Setup;
 
 /// <summary>What Orleans clients may do: the client port enforces the same on ZooKeeper clients.</summary>
 internal sealed record GrainOptions

@@ -1,11 +1,12 @@
 using System.Text;
 using Coordination.Engine.Requests;
 using Coordination.Grains.Messages;
+using Coordination.Grains.Sessions;
 using Coordination.Protocol;
 using Coordination.Server.Activity;
 using Coordination.Server.Writing;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Znodes;
 
 /// <summary>Carries out the writes of Orleans clients.</summary>
 internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, ActivityRecorder activity)

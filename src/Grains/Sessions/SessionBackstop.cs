@@ -4,7 +4,7 @@ using Coordination.Server;
 using Coordination.Server.Sessions;
 using Coordination.Storage;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Sessions;
 
 /// <summary>Makes sure that a silo owns each session: the session's reminder has this silo take it over if no other does.</summary>
 /// <param name="replica">The replica.</param>

@@ -2,7 +2,7 @@ using Coordination.Engine;
 using Coordination.Server;
 using Coordination.Storage;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Znodes;
 
 /// <summary>Reads the replica for grains, once it has applied everything that the client has seen.</summary>
 internal sealed class ReplicaReader(Replica replica, LogTailReader tail, ServingPermission permission, TimeProvider time)

@@ -5,7 +5,7 @@ using Orleans.Runtime;
 using Orleans.Serialization;
 using PipeResult = System.IO.Pipelines.ReadResult;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.SiloPort;
 
 /// <summary>Keeps the input of a connection between silos from Orleans, until the silo in its preamble is admitted.</summary>
 /// <remarks>The output is not delayed, or each side would wait for the preamble of the other.</remarks>

@@ -1,7 +1,7 @@
 using Orleans;
 using Orleans.Runtime;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>The gateways in Orleans' membership table, which only silos write. It is read once for each version.</summary>
 /// <remarks>The table has no column for an advertised gateway, so the name of a silo begins with it.</remarks>

@@ -1,6 +1,6 @@
 using Coordination.Engine.Requests;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>Applies the limits and blocks of operators to direct calls of the grains.</summary>
 internal interface ICallRestrictions

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>Closes connections of Orleans clients that use the name of the client inside a silo.</summary>
 /// <remarks>Orleans lets clients choose their names, and routes responses by them. Such a client would receive responses that are

@@ -1,10 +1,13 @@
-using Coordination.Grains.Clients;
+using Coordination.Grains.GatewayPort;
+using Coordination.Grains.Memory;
+using Coordination.Grains.Sessions;
 using Coordination.Grains.Subscriptions;
+using Coordination.Grains.Znodes;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans;
 using Orleans.Storage;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Setup;
 
 internal static class GrainServices
 {

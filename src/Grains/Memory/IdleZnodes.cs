@@ -3,7 +3,7 @@ using Coordination.Server.Background;
 using Coordination.Server.Memory;
 using Microsoft.Extensions.Hosting;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.Memory;
 
 /// <summary>Bounds and counts the activations of znode grains without subscribers.</summary>
 /// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so

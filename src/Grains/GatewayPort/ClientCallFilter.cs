@@ -1,8 +1,7 @@
-using Coordination.Grains.Clients;
 using Orleans;
 using Orleans.Runtime;
 
-namespace Coordination.Grains;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>Rejects calls that Orleans would let clients make to silos, to other grains and to each other.</summary>
 /// <remarks>Orleans' management grain, for example, lists the keys of connections, which are all that protects them.</remarks>

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Coordination.Server.Memory;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>The output of an Orleans client's connection. Large reads wait here until the client has taken earlier responses.
 /// </summary>

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Codecs;
 
-namespace Coordination.Grains.Clients;
+namespace Coordination.Grains.GatewayPort;
 
 /// <summary>Checks and replaces the addresses at the start of each message of one Orleans client.</summary>
 /// <remarks>
