@@ -31,7 +31,8 @@ internal static class ServerServices
             tracker.Memory = ActivatorUtilities.CreateInstance<MemoryBudget>(provider);
             return tracker.Memory;
         });
-        services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>().AddSingleton<ChangeHistory>();
+        services.AddSingleton<LogTailReader>().AddSingleton<UpdateHistory>();
+        services.AddSingleton(new HistoryLimits()).AddSingleton<ChangeHistory>();
         services.AddSingleton(static provider => provider.GetRequiredService<MemoryBudget>().LogReads);
         services.AddSingleton<SessionWriter>().AddSingleton<SessionCalls>().AddSingleton<SessionExpiry>();
         services.AddSingleton<LostSessions>();

@@ -26,6 +26,23 @@ public sealed class OrleansRestartTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task Start_fails_if_the_mode_lacks_a_service_for_Orleans()
+    {
+        string[] arguments =
+        [
+            "--data-dir", _folder.Path, "--http-port", "0", "--client-port", $"{_clientPort.Port}",
+            "--gateway-port", $"{_gatewayPort}",
+        ];
+        var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
+        var setup = new SiloSetup(SiloOptionsReader.Read(values));
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(
+            () => Hosting.RunningSilo.StartAsync(setup, static setup => new ModeWithoutSiloTable(setup), default));
+
+        Assert.Contains("the silo lacks the service ISiloTable", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Orleans_that_is_declared_dead_starts_again_without_disconnecting_clients()
     {
         int generation;
@@ -132,6 +149,11 @@ public sealed class OrleansRestartTests : IDisposable
         var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
         var setup = new SiloSetup(SiloOptionsReader.Read(values)) { ConfigureOrleans = configureOrleans };
         return Hosting.RunningSilo.StartAsync(setup, SiloMode.Select, default);
+    }
+
+    private sealed class ModeWithoutSiloTable(SiloSetup setup) : StandaloneMode(setup)
+    {
+        public override Type[] ServicesForOrleans => [typeof(Storage.ISiloTable)];
     }
 
     private sealed class Observer : IZnodeObserver

@@ -9,7 +9,7 @@ namespace Coordination.Grains.Memory;
 /// <remarks>An activation takes several kilobytes, and saves only its own creation. Orleans would keep each for 15 minutes, and so
 /// fill the memory with those of a queue's deleted items.</remarks>
 internal sealed class IdleZnodes(
-    TimeProvider time, ActivationMemory activations, MemoryMonitor? memory = null, BackgroundTasks? tasks = null)
+    TimeProvider time, ActivationMemory activations, MemoryMonitor memory, BackgroundTasks tasks)
     : BackgroundService
 {
     public const int MaxCount = 2000;
@@ -25,7 +25,7 @@ internal sealed class IdleZnodes(
     private readonly ConcurrentQueue<ZnodeGrain> _oldestFirst = new();
     private int _count;
 
-    public bool IsUnderPressure => memory is { IsAboveSoftLimit: true };
+    public bool IsUnderPressure => memory.IsAboveSoftLimit;
 
     /// <summary>Adds a grain that has no subscribers, and is not here.</summary>
     public void Add(ZnodeGrain grain)
@@ -38,7 +38,7 @@ internal sealed class IdleZnodes(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var task = (tasks ?? new BackgroundTasks(time)).Get("deactivation of idle grains");
+        var task = tasks.Get("deactivation of idle grains");
         while (!stoppingToken.IsCancellationRequested)
         {
             task.Progressed(_interval);

@@ -12,7 +12,7 @@ namespace Coordination.Grains.Sessions;
 /// silo. No client waits for these calls. They are paced, so that a crowd neither delays clients nor floods the table of reminders.
 /// The sessions are searched instead of queued, so that a short session costs nothing here, also while Orleans is down.</remarks>
 internal sealed class SessionKeeper(
-    SessionTracker tracker, IGrainFactory grains, GrainOptions options, TimeProvider time, BackgroundTasks? tasks = null)
+    SessionTracker tracker, IGrainFactory grains, GrainOptions options, TimeProvider time, BackgroundTasks tasks)
     : BackgroundService
 {
     /// <summary>The concurrent calls between two pauses. That makes at most 100 in a second, and fewer on a slow table.</summary>
@@ -28,7 +28,7 @@ internal sealed class SessionKeeper(
     private static readonly TimeSpan s_pauseAfterFailure = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly BackgroundTask _task = (tasks ?? new BackgroundTasks(time)).Get("activation of the grains of sessions");
+    private readonly BackgroundTask _task = tasks.Get("activation of the grains of sessions");
     private int _failures;
 
     /// <summary>Calls the grain of each session that is due, once. The next round repeats a failed registration.</summary>

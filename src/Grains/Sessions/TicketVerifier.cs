@@ -17,7 +17,7 @@ namespace Coordination.Grains.Sessions;
 /// their clients attach the session again, which replaces the ticket.</remarks>
 internal sealed class TicketVerifier(
     TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options, LostSessions lost,
-    ICallRestrictions? restrictions = null)
+    ICallRestrictions restrictions)
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
     private const long NoAttachment = 0;
@@ -40,16 +40,15 @@ internal sealed class TicketVerifier(
         if (!IsAuthenticated(caller.Identities))
             throw new ZnodeException(ErrorCode.SessionClosedRequireSaslAuth, path, "the client must authenticate first");
         caller = WithPeer(caller);
-        if (restrictions is not null)
-            await restrictions.AdmitAsync(caller, path);
+        await restrictions.AdmitAsync(caller, path);
         return caller;
     }
 
     /// <summary>Applies the client's restrictions to a call that has no ticket.</summary>
-    public ValueTask AdmitAsync(string what) => restrictions?.AdmitAsync(WithPeer(_anonymous), what) ?? default;
+    public ValueTask AdmitAsync(string what) => restrictions.AdmitAsync(WithPeer(_anonymous), what);
 
     /// <summary>Keeps a blocked client from extending a session. A limit must not end one.</summary>
-    public void ThrowIfBlocked(long sessionId) => restrictions?.ThrowIfBlocked(WithPeer(_anonymous), $"session 0x{sessionId:x}");
+    public void ThrowIfBlocked(long sessionId) => restrictions.ThrowIfBlocked(WithPeer(_anonymous), $"session 0x{sessionId:x}");
 
     /// <param name="path">The path for error messages.</param>
     /// <param name="length">The length that the record would have in ZooKeeper's protocol.</param>

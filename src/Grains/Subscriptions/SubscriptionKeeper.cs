@@ -14,7 +14,7 @@ namespace Coordination.Grains.Subscriptions;
 /// not exist: that makes a grain read its record, and silos of earlier versions accept it.</remarks>
 internal sealed partial class SubscriptionKeeper(
     SubscribedPaths index, IClusterMembershipService membership, ILocalSiloDetails self, IGrainFactory grains, TimeProvider time,
-    SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger, BackgroundTasks? tasks = null)
+    SiloChanges signal, AbandonedRecords abandoned, ILogger<SubscriptionKeeper> logger, BackgroundTasks tasks)
     : BackgroundService, IZnodeObserver
 {
     private const int MaxCalls = 32;
@@ -26,7 +26,7 @@ internal sealed partial class SubscriptionKeeper(
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(1);
-    private readonly BackgroundTask _task = (tasks ?? new BackgroundTasks(time)).Get("activation of grains with subscribers");
+    private readonly BackgroundTask _task = tasks.Get("activation of grains with subscribers");
 
     public Task ZnodeChangedAsync(ZnodeEvent znodeEvent) => Task.CompletedTask;
 

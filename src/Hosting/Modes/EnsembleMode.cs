@@ -61,6 +61,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? node.Obstacle
         : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : _switch?.Obstacle;
 
+    public override Type[] ServicesForOrleans => [typeof(ISiloTable)];
+
     protected override ImportTarget ImportTarget =>
         ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
         {

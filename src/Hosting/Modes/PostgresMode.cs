@@ -28,6 +28,9 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override bool UsesLogGrain =>
         KnownOptions.ForwardWrites.Text(Options.Values) is null ? _database.ForwardsByDefault : Options[KnownOptions.ForwardWrites];
 
+    public override Type[] ServicesForOrleans =>
+        UsesLogGrain ? [typeof(ISiloTable), typeof(GrainEndpoint), typeof(TermDriver)] : [typeof(ISiloTable)];
+
     protected override ImportTarget ImportTarget => new(
         token => PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(Options.Cluster), token), OpenStoreAsync,
         (content, token) => DatabaseRestore.RunAsync(connectionString, Options.Cluster, content, token),

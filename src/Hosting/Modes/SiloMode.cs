@@ -43,6 +43,10 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Whether the silo forwards its writes to the log grain. Valid when the store is open.</summary>
     public virtual bool UsesLogGrain => false;
 
+    /// <summary>The services of <see cref="AddServices"/> that Orleans and the grains use, beside those of every mode. Orleans has
+    /// a container of its own, whose creation fails if the silo lacks one of them. Valid when the store is open.</summary>
+    public abstract Type[] ServicesForOrleans { get; }
+
     /// <summary>Why the silo accepts no writes, whenever that is so, and what the operator can do.</summary>
     public virtual (string ForHealthCheck, string ForConsole, string Remedy) ReadOnlyCause => (
         "the lease expired or the log cannot be read", "accepts no writes: its lease has expired, or it cannot read the log",

@@ -18,6 +18,8 @@ namespace Coordination.Hosting.Modes;
 /// <summary>One silo with a data folder. It exits after any failure.</summary>
 internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
 {
+    public override Type[] ServicesForOrleans => [];
+
     protected override ImportTarget? ImportTarget => ImportTarget.OfFolder(Options, OpenStoreAsync);
 
     public override async Task<IDataStore> OpenStoreAsync(CancellationToken cancellationToken)

@@ -13,7 +13,7 @@ namespace Coordination.Server.Cluster;
 /// ignore.</remarks>
 internal sealed partial class ConfigPublisher(
     ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, TimeProvider time,
-    ILogger<ConfigPublisher> logger, BackgroundTasks? tasks = null)
+    ILogger<ConfigPublisher> logger, BackgroundTasks tasks)
 {
     private const string VersionKey = "version=";
 
@@ -26,7 +26,7 @@ internal sealed partial class ConfigPublisher(
         {
             LogUnpublished(unpublished.Entry.ClientAddress);
         }
-        var task = (tasks ?? new BackgroundTasks(time)).Get("ensemble configuration");
+        var task = tasks.Get("ensemble configuration");
         return new LeaderTask(cluster, writer, lease, time, task).RunAsync(Due, written: null, cancellationToken);
     }
 

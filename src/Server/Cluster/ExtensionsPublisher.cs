@@ -1,9 +1,9 @@
 using System.Text;
 using Coordination.Engine;
 using Coordination.Engine.Requests;
+using Coordination.Protocol;
 using Coordination.Server.Background;
 using Coordination.Server.Writing;
-using Coordination.Protocol;
 
 namespace Coordination.Server.Cluster;
 
@@ -11,12 +11,12 @@ namespace Coordination.Server.Cluster;
 /// is the leader.</summary>
 /// <remarks>In a log that an older version created, the znode appears when no silo of that version is left.</remarks>
 internal sealed class ExtensionsPublisher(
-    ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, TimeProvider time, BackgroundTasks? tasks = null)
+    ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, TimeProvider time, BackgroundTasks tasks)
 {
     private static readonly byte[] _path = Encoding.UTF8.GetBytes(ExtensionList.Path);
 
     public Task RunAsync(CancellationToken cancellationToken) =>
-        new LeaderTask(cluster, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("extensions")).RunAsync(
+        new LeaderTask(cluster, writer, lease, time, tasks.Get("extensions")).RunAsync(
             Due, written: null, cancellationToken);
 
     // If another silo has written meanwhile, the write fails because of the version or the existing znode; the next check repeats

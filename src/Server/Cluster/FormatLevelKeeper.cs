@@ -11,7 +11,7 @@ namespace Coordination.Server.Cluster;
 /// operator can set a maximum below that of this version, so that silos of the previous version can be started again.</remarks>
 internal sealed partial class FormatLevelKeeper(
     ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, int maxLevel, TimeProvider time,
-    ILogger<FormatLevelKeeper> logger, BackgroundTasks? tasks = null)
+    ILogger<FormatLevelKeeper> logger, BackgroundTasks tasks)
 {
     // A standalone silo gains only speed from the levels above the initial one. So a start writes nothing for them: that would
     // change the zxid of imported data, and close the way back before the new version has done any work.
@@ -35,7 +35,7 @@ internal sealed partial class FormatLevelKeeper(
             : maxLevel;
 
     public Task RunAsync(CancellationToken cancellationToken) =>
-        new LeaderTask(cluster, writer, lease, time, (tasks ?? new BackgroundTasks(time)).Get("format level"))
+        new LeaderTask(cluster, writer, lease, time, tasks.Get("format level"))
         {
             Interval = () =>
                 MaxLevel >= LogFormat.ForwardingLevel && Current < MaxLevel ? _untilForwarding : lease.HeartbeatInterval,

@@ -8,13 +8,13 @@ namespace Coordination.Server.Cluster;
 /// as silos may differ in noticing it.</remarks>
 internal sealed class IsolationDetector(
     ServingPermission permission, SiloLease lease, ClusterView cluster, IServingSilos silos, TimeProvider time,
-    BackgroundTasks? tasks = null)
+    BackgroundTasks tasks)
 {
     /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="SiloIsolatedException">This silo may not serve, and another silo serves.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var task = (tasks ?? new BackgroundTasks(time)).Get("check for isolation");
+        var task = tasks.Get("check for isolation");
         long? isolatedSince = null;
         while (true)
         {

@@ -7,12 +7,12 @@ namespace Coordination.Server.Cluster;
 /// <summary>Disconnects the clients of a silo that may not serve them, so that they connect to another.</summary>
 internal sealed partial class LeaseGuard(
     SessionTracker tracker, ServingPermission permission, SiloLease lease, TimeProvider time, ILogger<LeaseGuard> logger,
-    BackgroundTasks? tasks = null)
+    BackgroundTasks tasks)
 {
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        var task = (tasks ?? new BackgroundTasks(time)).Get("check of the lease");
+        var task = tasks.Get("check of the lease");
         bool wasServing = true;
         while (!cancellationToken.IsCancellationRequested)
         {

@@ -11,7 +11,7 @@ namespace Coordination.Server.Cluster;
 /// <para>There may be a million sessions, so they are taken over in steps, between which writers can enter the replica's
 /// lock.</para>
 /// </remarks>
-internal sealed partial class SessionAdoption(Replica replica, SessionTracker tracker, ILogger logger, BackgroundTask? task = null)
+internal sealed partial class SessionAdoption(Replica replica, SessionTracker tracker, ILogger logger, BackgroundTask task)
 {
     private const int MaxPerLock = 256;
 
@@ -51,7 +51,7 @@ internal sealed partial class SessionAdoption(Replica replica, SessionTracker tr
             int remaining = int.MaxValue;
             do
             {
-                task?.Progressed();
+                task.Progressed();
                 // Continues on another thread, so that the heartbeat is not delayed.
                 await Task.Yield();
                 cancellationToken.ThrowIfCancellationRequested();
@@ -61,7 +61,7 @@ internal sealed partial class SessionAdoption(Replica replica, SessionTracker tr
             while (remaining > 0);
             _adopted[silo] = lastAttachZxid;
         }
-        task?.Idle();
+        task.Idle();
         if (adopted > 0)
             LogAdopted(adopted);
     }

@@ -11,12 +11,12 @@ namespace Coordination.Server.Cluster;
 /// <remarks>A silo that is stalled sends none, so that the others declare it dead and take over its sessions.</remarks>
 internal sealed partial class SiloLiveness(
     ISiloTable silos, LogTailReader reader, Replica replica, SessionTracker tracker, ServingPermission permission,
-    ClusterView cluster, SiloLease lease, TimeProvider time, ILogger<SiloLiveness> logger, BackgroundTasks? tasks = null,
-    VanishedSilos? vanished = null, SiloTableTimes? times = null)
+    ClusterView cluster, SiloLease lease, TimeProvider time, ILogger<SiloLiveness> logger, BackgroundTasks tasks,
+    VanishedSilos vanished, SiloTableTimes times)
 {
     private readonly SiloFailureDetector _detector = new(silos, replica.Identity, lease, permission, logger);
     private readonly SessionAdoption _adoption = new(
-        replica, tracker, logger, (tasks ?? new BackgroundTasks(time)).Get("adoption of sessions"));
+        replica, tracker, logger, tasks.Get("adoption of sessions"));
     private readonly StallDetector _stall = new(replica, tracker, permission, lease);
     private readonly OptionComparison _options = new(replica.Identity, logger);
     private Task _adopting = Task.CompletedTask;
@@ -30,7 +30,7 @@ internal sealed partial class SiloLiveness(
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(lease.HeartbeatInterval, time);
-        var task = (tasks ?? new BackgroundTasks(time)).Get("heartbeat");
+        var task = tasks.Get("heartbeat");
         tracker.Service = _stall.Service;
         tracker.Handover = tracker.Handover.After(cluster.Silos, requested: long.MinValue, permission.Now);
         bool hasFailed = false, wasStalled = false;
@@ -134,7 +134,7 @@ internal sealed partial class SiloLiveness(
         var (requested, started) = (permission.Now, time.GetTimestamp());
         if (!await silos.SendHeartbeatAsync(replica.Identity, cancellationToken))
             throw new SiloDeclaredDeadException();
-        times?.AddHeartbeat(time.GetElapsedTime(started));
+        times.AddHeartbeat(time.GetElapsedTime(started));
         if (_lastHeartbeat is null || permission.Now - _lastHeartbeat > lease.MaxPause.TotalMilliseconds)
         {
             // The database was unavailable, or this machine stood still: neither silos nor clients could show that they are alive.
@@ -173,10 +173,10 @@ internal sealed partial class SiloLiveness(
         if (entered.All(silo => silo.Identity != replica.Identity))
             throw new SiloDeclaredDeadException();
         _lastRead = permission.Now;
-        times?.AddRead(time.GetElapsedTime(started));
+        times.AddRead(time.GetElapsedTime(started));
         cluster.Update(entered);
         tracker.Handover = tracker.Handover.After(entered, requested, permission.Now);
-        vanished?.Observe(entered);
+        vanished.Observe(entered);
         _options.Observe(entered);
         _stall.Observe(entered, requested);
         return entered;

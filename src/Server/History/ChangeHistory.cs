@@ -10,13 +10,12 @@ namespace Coordination.Server.History;
 /// <summary>Reads from the log which client changed a znode or a subtree, when, and with which data before and after.</summary>
 /// <remarks>The log has no index by path, so a call searches it backwards, up to <see cref="HistoryLimits"/>. The log of a data
 /// folder is read on the caller's thread, which must not be that of a socket.</remarks>
-internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room, HistoryLimits? limits = null) : IDisposable
+internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room, HistoryLimits limits) : IDisposable
 {
     private const int MaxSearches = 2;
 
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(30);
 
-    private readonly HistoryLimits _limits = limits ?? new HistoryLimits();
     private readonly LogPoints _points = new(log, replica);
     private readonly SemaphoreSlim _searches = new(MaxSearches);
 
@@ -25,7 +24,7 @@ internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room,
     /// <exception cref="LogUnavailableException">The log cannot be read now, or too many searches are running.</exception>
     public async Task<HistoryPage> ReadAsync(HistoryQuery query, CancellationToken cancellationToken)
     {
-        var (changes, next) = await SearchAsync(query, _limits.PageCost, cancellationToken);
+        var (changes, next) = await SearchAsync(query, limits.PageCost, cancellationToken);
         return new HistoryPage(changes, next, await ReadReachAsync(cancellationToken));
     }
 
@@ -40,7 +39,7 @@ internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room,
         if (cursor.Index == int.MaxValue)
             return null;
         var query = new HistoryQuery(path, reader) { Limit = 1, Before = cursor with { Index = cursor.Index + 1 } };
-        var (changes, _) = await SearchAsync(query, _limits.ChangeCost, cancellationToken);
+        var (changes, _) = await SearchAsync(query, limits.ChangeCost, cancellationToken);
         return changes.Find(change => change.Cursor == cursor);
     }
 
@@ -63,9 +62,9 @@ internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room,
 
         async Task<PastState> SearchAsync(LogReadRoom.Lease lease)
         {
-            var state = await new PastStateSearch(log, replica, scope, zxid, _limits, lease).RunAsync(cancellationToken);
+            var state = await new PastStateSearch(log, replica, scope, zxid, limits, lease).RunAsync(cancellationToken);
             var roots = state.Znodes.Where(znode => isRecursive && znode.Existed).Select(static znode => znode.Path);
-            var deletions = new DeletionSearch(log, replica, _limits.ChangeCost);
+            var deletions = new DeletionSearch(log, replica, limits.ChangeCost);
             return state with { Deletion = await deletions.FindAroundAsync(zxid, roots, cancellationToken) };
         }
     }
@@ -101,7 +100,7 @@ internal sealed class ChangeHistory(ILog log, Replica replica, LogReadRoom room,
         if (query.Limit is < 1 or > HistoryQuery.MaxLimit)
             throw new ArgumentException($"the limit must be between 1 and {HistoryQuery.MaxLimit}", nameof(query));
         return LimitAsync(
-            query.Reader, lease => new PageSearch(log, replica, scope, query, _limits, maxCost, lease).RunAsync(cancellationToken),
+            query.Reader, lease => new PageSearch(log, replica, scope, query, limits, maxCost, lease).RunAsync(cancellationToken),
             cancellationToken);
     }
 }

@@ -11,7 +11,7 @@ namespace Coordination.Server.Memory;
 /// result, with an increasing interval.</remarks>
 internal sealed partial class MemoryMonitor(
     MemoryLimits limits, IProcessMemory memory, MemoryBudget clients, Replica replica, WritePipeline pipeline, TimeProvider time,
-    ILogger<MemoryMonitor> logger, BackgroundTasks? tasks = null)
+    ILogger<MemoryMonitor> logger, BackgroundTasks tasks)
 {
     private static readonly TimeSpan _maxAgeAboveLimit = TimeSpan.FromMinutes(1);
 
@@ -38,7 +38,7 @@ internal sealed partial class MemoryMonitor(
             LogLimitsExceedHeap(limits.Total >> 20, limits.Heap >> 20);
         // An event for watchers that are behind changes no account.
         replica.RowApplied += _ => clients.Enforce();
-        var task = (tasks ?? new BackgroundTasks(time)).Get("check of the memory");
+        var task = tasks.Get("check of the memory");
         while (!cancellationToken.IsCancellationRequested)
         {
             task.Progressed();

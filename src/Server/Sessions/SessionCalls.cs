@@ -2,7 +2,6 @@ using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Orleans;
 using Orleans.Runtime;
 
@@ -15,7 +14,7 @@ namespace Coordination.Server.Sessions;
 /// attachment, that of the caller is valid, because the grain's fails if it comes later.</remarks>
 internal sealed partial class SessionCalls(
     SessionWriter writer, ILog log, LogTailReader tail, Replica replica, TimeProvider time, GrainReadiness readiness,
-    ILogger<SessionCalls>? logger = null, SessionTracker? tracker = null)
+    SessionTracker tracker, ILogger<SessionCalls> logger)
 {
     private const int BypassSlots = 1024;
     // A grain, its directory entry and its reminder cost several times as much as the entry of a session. So a crowd of clients
@@ -44,7 +43,7 @@ internal sealed partial class SessionCalls(
     public async Task<SessionTicket> OpenAsync(long id, SessionOpening opening)
     {
         var ticket = await writer.OpenAsync(id, opening);
-        tracker?.Find(id)?.DirectOpenZxid = ticket.AttachZxid;
+        tracker.Find(id)?.DirectOpenZxid = ticket.AttachZxid;
         return ticket;
     }
 
@@ -101,7 +100,7 @@ internal sealed partial class SessionCalls(
             },
             () => writer.CloseAsync(id, attachZxid));
 
-    private bool HasNoGrain(long id, long attachZxid) => tracker?.Find(id)?.DirectOpenZxid == attachZxid;
+    private bool HasNoGrain(long id, long attachZxid) => tracker.Find(id)?.DirectOpenZxid == attachZxid;
 
     // The grain cannot verify that a silo calls it, because clients can forge the sender. But only silos and the client know the
     // password.
@@ -202,7 +201,7 @@ internal sealed partial class SessionCalls(
         if (failure is OrleansException or ObjectDisposedException || time.GetTimestamp() < Volatile.Read(ref _quietUntil))
             return;
         Volatile.Write(ref _quietUntil, EndOfBypass);
-        LogGrainFailed(logger ?? NullLogger<SessionCalls>.Instance, failure, id);
+        LogGrainFailed(logger, failure, id);
     }
 
     private bool IsBypassed(long id) => time.GetTimestamp() < Volatile.Read(ref _bypassedUntil[(ulong)id % BypassSlots]);

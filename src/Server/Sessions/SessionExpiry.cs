@@ -7,14 +7,14 @@ namespace Coordination.Server.Sessions;
 /// <summary>Closes the sessions whose clients have been silent for their timeout.</summary>
 internal sealed partial class SessionExpiry(
     SessionTracker tracker, SessionCalls sessions, TimeProvider time, ILogger<SessionExpiry> logger,
-    BackgroundTasks? tasks = null)
+    BackgroundTasks tasks)
 {
     private const int MaxConcurrent = 256;
     private const int MaxLogged = 10;
 
     private static readonly TimeSpan _slowBatch = TimeSpan.FromSeconds(1);
 
-    private readonly BackgroundTask _task = (tasks ?? new BackgroundTasks(time)).Get("session expiry");
+    private readonly BackgroundTask _task = tasks.Get("session expiry");
     private long _expired;
 
     /// <summary>How many sessions have expired since the start.</summary>

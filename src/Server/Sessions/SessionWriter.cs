@@ -9,8 +9,8 @@ namespace Coordination.Server.Sessions;
 
 /// <summary>Writes the log entries that open, attach and close sessions.</summary>
 internal sealed class SessionWriter(
-    SiloWriter writer, Replica replica, SessionLimits limits, TicketSigner signer, DigestAlgorithm? digestAlgorithm = null,
-    SessionTracker? tracker = null)
+    SiloWriter writer, Replica replica, SessionLimits limits, TicketSigner signer, DigestAlgorithm digestAlgorithm,
+    SessionTracker tracker)
 {
     // The writes in flight. Session ids share slots by their remainder.
     private readonly int[] _writing = new int[1024];
@@ -66,7 +66,7 @@ internal sealed class SessionWriter(
     public async Task<bool> CloseAsync(long id, long attachZxid)
     {
         // The entry names the client, because the entries that created its ephemerals may be trimmed earlier.
-        var caller = tracker?.Find(id) is { } session and not { Identities: null, ClientName: null }
+        var caller = tracker.Find(id) is { } session and not { Identities: null, ClientName: null }
             ? new Caller(0, 0, session.Identities ?? []) { ClientName = session.ClientName }
             : Caller.Service;
         var reply = await CountAsync(id, writer.WriteAsync(caller, new CloseSessionOperation(id, attachZxid)));
@@ -96,7 +96,7 @@ internal sealed class SessionWriter(
     // For Orleans clients. The frontend sets the identities and names of its connections, which present neither here.
     private void Remember(long id, Identity[] identities, SessionOpening opening, WriteReply reply)
     {
-        if (reply.Error != ErrorCode.Ok || tracker?.Find(id) is not { } session)
+        if (reply.Error != ErrorCode.Ok || tracker.Find(id) is not { } session)
             return;
         session.Identities = identities.Length > 0 ? identities : null;
         session.ClientName = ClientNames.Clean(opening.ClientName);

@@ -12,10 +12,10 @@ namespace Coordination.Server.Sweeping;
 /// whether the znode is still unused, so that two silos that both consider themselves the leader do no harm.</remarks>
 internal sealed partial class Sweeper(
     Replica replica, SiloWriter writer, ClusterView cluster, SweepOptions options, TimeProvider time, ILogger<Sweeper> logger,
-    BackgroundTasks? tasks = null)
+    BackgroundTasks tasks)
 {
     private const int MaxCheckedPerLock = 1024;
-    private readonly BackgroundTask _task = (tasks ?? new BackgroundTasks(time)).Get("removal of containers and expired znodes");
+    private readonly BackgroundTask _task = tasks.Get("removal of containers and expired znodes");
     private readonly long _maxNeverUsed = (long)options.MaxNeverUsed.TotalMilliseconds;
     // As many as may be removed in a tenth of a second, and at least one.
     private readonly int _batchSize = Math.Clamp(options.MaxPerMinute / 600, 1, 256);

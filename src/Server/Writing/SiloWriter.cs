@@ -7,7 +7,7 @@ using Coordination.Server.Fairness;
 namespace Coordination.Server.Writing;
 
 /// <summary>Writes through the pipeline, for callers that await the result: grains and background tasks.</summary>
-internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = null, GrainAdmission? admission = null)
+internal sealed class SiloWriter(WritePipeline pipeline, GrainAdmission admission, IWriteAudit? audit = null)
 {
     /// <inheritdoc cref="WritePipeline.HasRoomToGrow"/>
     public bool HasRoomToGrow => pipeline.HasRoomToGrow;
@@ -23,11 +23,9 @@ internal sealed class SiloWriter(WritePipeline pipeline, IWriteAudit? audit = nu
     {
         // Counters have no ACL and no owner.
         var author = operation is TakeNumbersOperation ? Caller.Service : caller;
-        return admission is null
-            ? WriteAsync(author, operation)
-            : admission.RunAsync(
-                caller, key, length, grant => WriteAsync(new PendingWrite(author, operation, audit) { Grant = grant }, default),
-                overhead);
+        return admission.RunAsync(
+            caller, key, length, grant => WriteAsync(new PendingWrite(author, operation, audit) { Grant = grant }, default),
+            overhead);
     }
 
     /// <summary>Writes as the service, unless the write is withdrawn before the leader of an ensemble has received it.</summary>

@@ -5,9 +5,9 @@ using Coordination.Storage;
 namespace Coordination.ZooKeeperFrontend.Serving;
 
 /// <summary>Determines which clients the silo serves at the moment, and its mode in ZooKeeper's terms.</summary>
-internal sealed class ServingState(SessionTracker tracker, ClusterView cluster, FrontendOptions options, Drain? drain = null)
+internal sealed class ServingState(SessionTracker tracker, ClusterView cluster, FrontendOptions options, Drain drain)
 {
-    public bool IsDraining => drain is { IsActive: true };
+    public bool IsDraining => drain.IsActive;
 
     public ServingMode Mode =>
         tracker.MayServe(tracker.Now) ? ServingMode.ReadWrite

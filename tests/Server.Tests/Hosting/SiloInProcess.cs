@@ -1,9 +1,13 @@
 using System.Diagnostics.Metrics;
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Requests;
+using Coordination.Engine.Security;
 using Coordination.Grains;
+using Coordination.Grains.GatewayPort;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Setup;
 using Coordination.Server.Activity;
+using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Fairness;
@@ -141,19 +145,22 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton(tracker);
         services.AddSingleton(permission);
         services.AddSingleton(new SessionLimits(settings.MinTimeout, settings.MaxTimeout));
-        services.AddSingleton(settings.CheckpointOptions ?? new CheckpointOptions());
         services.AddSingleton<CommitMetrics>();
-        services.AddSingleton<WritePipeline>();
+        services.AddSingleton<BackgroundTasks>().AddSingleton(DigestAlgorithm.Sha1);
+        services.AddSingleton(provider => Defaults.Pipeline(replica, settings.Time, limits: provider.GetService<MemoryLimits>()));
         services.AddSingleton<CommitLoop>();
         if (settings.Audit is not null)
             services.AddSingleton(settings.Audit);
         if (settings.Connections is not null)
             services.AddSingleton(settings.Connections);
-        services.AddSingleton<SiloWriter>();
+        services.AddSingleton<SiloWriter>().AddSingleton<GrainAdmission>().AddSingleton<ICallRestrictions, NoRestrictions>();
+        services.AddSingleton<IProcessMemory, ProcessMemory>().AddSingleton<MemoryMonitor>();
         services.AddSingleton<LogTailReader>();
         services.AddSingleton<ActivityRecorder>();
         // The checkpoint uses the system clock, whatever the clock of the test is.
-        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<Checkpointer>(provider, TimeProvider.System));
+        services.AddSingleton(provider => Defaults.Checkpointer(
+            log, folder.Checkpoint, replica, provider.GetRequiredService<ClusterView>(),
+            settings.CheckpointOptions ?? new CheckpointOptions(), TimeProvider.System));
         services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));
         services.AddSingleton(settings.Grains);
         services.AddSingleton(MemoryLimits.Default with { FixedClients = settings.ConnectionMemory }).AddSingleton<MemoryBudget>();
@@ -183,4 +190,13 @@ internal sealed class SiloInProcess : IAsyncDisposable
 
     private T Get<T>()
         where T : notnull => _host.Services.GetRequiredService<T>();
+
+    private sealed class NoRestrictions : ICallRestrictions
+    {
+        public void ThrowIfBlocked(Caller caller, string path)
+        {
+        }
+
+        public ValueTask AdmitAsync(Caller caller, string path) => default;
+    }
 }

@@ -19,7 +19,8 @@ internal sealed class WriterInProcess : IAsyncDisposable
         Log = log;
         Replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         // This heap permits 64 MB of writes in flight.
-        Pipeline = new WritePipeline(Replica, time ?? TimeProvider.System, limits: new MemoryLimits(Heap: 1280 << 20));
+        Pipeline = Defaults.Pipeline(Replica, time ?? TimeProvider.System, limits: new MemoryLimits(Heap: 1280 << 20));
+        Writer = Defaults.Writer(Pipeline, Replica, time ?? TimeProvider.System);
         Loop = new CommitLoop(
             log, new TestNotices(), Replica, Pipeline, new CommitMetrics(_meters), NullLogger<CommitLoop>.Instance);
         _lastCxid = firstCxid - 1;
@@ -30,6 +31,8 @@ internal sealed class WriterInProcess : IAsyncDisposable
     public Replica Replica { get; }
 
     public WritePipeline Pipeline { get; }
+
+    public SiloWriter Writer { get; }
 
     public CommitLoop Loop { get; }
 

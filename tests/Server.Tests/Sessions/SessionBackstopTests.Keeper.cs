@@ -2,6 +2,7 @@ using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Grains.Sessions;
 using Coordination.Grains.Setup;
+using Coordination.Server.Background;
 using Orleans;
 
 namespace Coordination.Server.Tests.Sessions;
@@ -161,7 +162,7 @@ public sealed partial class SessionBackstopTests
     }
 
     private SessionKeeper NewKeeper(TimeProvider pace) =>
-        new(_silo.Tracker, _silo.Grains, new GrainOptions { SessionReminderPeriod = _period }, pace);
+        new(_silo.Tracker, _silo.Grains, new GrainOptions { SessionReminderPeriod = _period }, pace, new BackgroundTasks(pace));
 
     private async Task KeepAfterAsync(TimeSpan span)
     {

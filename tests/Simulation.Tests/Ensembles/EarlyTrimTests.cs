@@ -16,6 +16,7 @@ using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -142,7 +143,7 @@ public sealed class EarlyTrimTests : IPeers, IAsyncLifetime
             NullLogger<DiskSpaceMonitor>.Instance);
         disk.Refresh();
         var trim = new TrimSignal();
-        var checkpointer = new Checkpointer(
+        var checkpointer = Defaults.Checkpointer(
             log, checkpoint, _replica, new ClusterView(_replica.Identity, SiloRole.Participant, []),
             new CheckpointOptions { PollInterval = TimeSpan.FromMilliseconds(2), LogRetention = 256 * Megabyte },
             TimeProvider.System, trim, disk: disk);

@@ -8,6 +8,7 @@ using Coordination.Ensemble.Rows;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Forwarding;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -32,8 +33,8 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     public ForwarderTests()
     {
         var quotas = new QuotaSettings { Listener = new FailingListener() };
-        _pipeline = new WritePipeline(_replica, _time, new WriteValidator(_replica.State, _replica.Identity, quotas));
-        _writer = new SiloWriter(_pipeline);
+        _pipeline = Defaults.Pipeline(_replica, _time, new WriteValidator(_replica.State, _replica.Identity, quotas));
+        _writer = Defaults.Writer(_pipeline, _replica, _time);
         _forwarder = new Forwarder(this, _replica, _pipeline, new CommitMetrics(_meters), new(), _time, NullLogger.Instance);
         _pipeline.BeginForwarding(static () => { });
         Run();

@@ -1,6 +1,7 @@
 using Coordination.Engine;
 using Coordination.Protocol;
 using Coordination.Server;
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 using Coordination.Storage;
@@ -19,9 +20,9 @@ public sealed class ServingMonitorTests
         var tracker = new SessionTracker(silo, tick, new ServingPermission(tick, time));
         var sessions = new ReadOnlySessions(
             tracker, new SessionLimits(tick, tick), new Replica(silo, CoordinationState.Genesis(), default));
-        var state = new ServingState(tracker, new ClusterView(silo, SiloRole.Participant, []), new FrontendOptions());
+        var state = new ServingState(tracker, new ClusterView(silo, SiloRole.Participant, []), new FrontendOptions(), new Drain());
         using var stopping = new CancellationTokenSource();
-        var running = new ServingMonitor(state, sessions, time).RunAsync(stopping.Token);
+        var running = new ServingMonitor(state, sessions, time, new BackgroundTasks(time)).RunAsync(stopping.Token);
         for (int round = 0; round < 2; round++)
         {
             Assert.False(time.IsAnySetTo(_period));

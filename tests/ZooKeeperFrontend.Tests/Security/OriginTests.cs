@@ -62,7 +62,7 @@ public sealed class OriginTests
     private static async Task<PastChange[]> ReadHistoryAsync(IDataStore store, long sessionId)
     {
         var replica = await ReplicaLoader.LoadAsync(Guid.NewGuid(), store.Log, store.Checkpoint, null, default);
-        using var history = new ChangeHistory(store.Log, replica, new LogReadRoom(static () => 1 << 30));
+        using var history = new ChangeHistory(store.Log, replica, new LogReadRoom(static () => 1 << 30), new HistoryLimits());
         var page = await history.ReadAsync(new HistoryQuery("/", Caller.Service.Identities) { IsRecursive = true }, default);
         return [.. page.Changes.Where(change => change.SessionId == sessionId)];
     }

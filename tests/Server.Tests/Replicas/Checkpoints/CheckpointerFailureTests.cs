@@ -98,7 +98,7 @@ public sealed class CheckpointerFailureTests : IAsyncLifetime
     private Task RunAsync(ClusterView cluster, ICheckpoint checkpoint)
     {
         var pace = new CheckpointOptions { PollInterval = TimeSpan.FromMilliseconds(2), MaxLagBytes = 1, MaxAge = TimeSpan.Zero };
-        var checkpointer = new Checkpointer(
+        var checkpointer = Defaults.Checkpointer(
             _silo.Log, checkpoint, _silo.Replica, cluster, pace, TimeProvider.System, _lines, _tasks);
         return Task.Run(() => checkpointer.RunAsync(_stopping.Token));
     }

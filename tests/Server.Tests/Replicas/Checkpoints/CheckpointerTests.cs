@@ -7,7 +7,6 @@ using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Server.Tests.Replicas.Cluster;
 using Coordination.Storage;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Replicas.Checkpoints;
 
@@ -128,9 +127,8 @@ public sealed class CheckpointerTests : CheckpointTest
             await (i < znodes ? znode.CreateAsync(new ZnodeCreation(data)) : (Task)znode.SetAsync(data));
         }
         var counted = new FlushedCheckpoint(_silo.Checkpoint);
-        var checkpointer = new Checkpointer(
-            _silo.Log, counted, _silo.Replica, _silo.Cluster, new() { StopTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System,
-            NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(
+            _silo.Log, counted, _silo.Replica, _silo.Cluster, new() { StopTimeout = TimeSpan.FromMinutes(1) }, TimeProvider.System);
         await Wait.UntilAsync(() => _silo.Replica.Tail.Position == TailPosition(), "the last row is applied");
         await checkpointer.FinishAsync(default);
         Assert.Equal(steps, counted.Advances);
@@ -162,8 +160,7 @@ public sealed class CheckpointerTests : CheckpointTest
                 early.Add(FirstPosition());
             return more;
         };
-        var checkpointer = new Checkpointer(
-            _log, flushed, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System, NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(_log, flushed, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System);
         using var stopping = new CancellationTokenSource();
         var running = Task.Run(() => checkpointer.RunAsync(stopping.Token));
         for (int round = 0; Volatile.Read(ref trims) < 10; round++)
@@ -246,9 +243,9 @@ public sealed class CheckpointerTests : CheckpointTest
                 await AppliedAsync();
             },
         };
-        var checkpointer = new Checkpointer(
+        var checkpointer = Defaults.Checkpointer(
             log, _silo.Checkpoint, _silo.Replica, _silo.Cluster,
-            _eager with { MaxThrottledLagBytes = mostBytesBehind, LogRetention = 1 << 30 }, time, NullLogger<Checkpointer>.Instance);
+            _eager with { MaxThrottledLagBytes = mostBytesBehind, LogRetention = 1 << 30 }, time);
         using var stopping = new CancellationTokenSource();
         var running = Task.Run(() => checkpointer.RunAsync(stopping.Token));
         await CheckpointedAsync();
@@ -316,8 +313,7 @@ public sealed class CheckpointerTests : CheckpointTest
     public async Task Corrupt_log_stops_checkpointer()
     {
         _log.Trim = _ => throw new LogCorruptException("damaged");
-        var checkpointer = new Checkpointer(
-            _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System, NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(_log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System);
         using var stopping = new CancellationTokenSource();
         var running = checkpointer.RunAsync(stopping.Token);
         await SetAsync(3);
@@ -331,8 +327,8 @@ public sealed class CheckpointerTests : CheckpointTest
         var running = new List<Task>();
         for (int i = 0; i < 2; i++)
         {
-            var checkpointer = new Checkpointer(
-                _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System, NullLogger<Checkpointer>.Instance);
+            var checkpointer = Defaults.Checkpointer(
+                _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, _eager, TimeProvider.System);
             running.Add(Task.Run(() => checkpointer.RunAsync(stopping.Token)));
         }
         await ChurnAsync(TimeSpan.FromMilliseconds(500));
@@ -373,11 +369,10 @@ public sealed class CheckpointerTests : CheckpointTest
 
     private Task RunAsync(ClusterView cluster, CancellationToken cancellationToken)
     {
-        var checkpointer = new Checkpointer(
-            _log, _silo.Checkpoint, _silo.Replica, cluster, _eager, TimeProvider.System, NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(_log, _silo.Checkpoint, _silo.Replica, cluster, _eager, TimeProvider.System);
         return Task.Run(() => checkpointer.RunAsync(cancellationToken), CancellationToken.None);
     }
 
-    private Checkpointer Finisher(ClusterView cluster, CheckpointOptions pace) => new(
-        _log, _silo.Checkpoint, _silo.Replica, cluster, pace, TimeProvider.System, NullLogger<Checkpointer>.Instance);
+    private Checkpointer Finisher(ClusterView cluster, CheckpointOptions pace) =>
+        Defaults.Checkpointer(_log, _silo.Checkpoint, _silo.Replica, cluster, pace, TimeProvider.System);
 }

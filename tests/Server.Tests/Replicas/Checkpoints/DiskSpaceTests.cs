@@ -2,6 +2,7 @@ using Coordination.Engine.Requests;
 using Coordination.Server.Background;
 using Coordination.Server.Backups;
 using Coordination.Server.Checkpoints;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
@@ -99,7 +100,9 @@ public sealed class DiskSpaceTests : CheckpointTest
             new IdleDetector(), TimeProvider.System, NullLogger<DiskSpaceMonitor>.Instance);
         disk.Refresh();
         var options = _eager with { LogRetention = 256 * Megabyte };
-        return (new(_log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, TimeProvider.System, logger, disk: disk), disk);
+        var checkpointer = Defaults.Checkpointer(
+            _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, TimeProvider.System, logger, disk: disk);
+        return (checkpointer, disk);
     }
 
     private static async Task RunUntilAsync(Checkpointer checkpointer, Func<Task> wait)

@@ -1,5 +1,5 @@
 using Coordination.Server.Checkpoints;
-using Microsoft.Extensions.Logging.Abstractions;
+using Coordination.Server.Tests.Hosting;
 
 namespace Coordination.Server.Tests.Replicas.Checkpoints;
 
@@ -21,8 +21,7 @@ public sealed class LazyCheckpointTests : CheckpointTest
         await AppliedAsync();
         var time = new PauseRecordingTimeProvider(options.PollInterval);
         var counted = new FlushedCheckpoint(_silo.Checkpoint);
-        var checkpointer = new Checkpointer(
-            _log, counted, _silo.Replica, _silo.Cluster, options, time, NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(_log, counted, _silo.Replica, _silo.Cluster, options, time);
         using var stopping = new CancellationTokenSource();
         var running = Task.Run(() => checkpointer.RunAsync(stopping.Token));
         await CheckpointedAsync();
@@ -55,8 +54,7 @@ public sealed class LazyCheckpointTests : CheckpointTest
         await SetAsync(10);
         await RestartAsync(null);
         var stoppedClock = new PauseRecordingTimeProvider(options.PollInterval);
-        var checkpointer = new Checkpointer(
-            _log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, stoppedClock, NullLogger<Checkpointer>.Instance);
+        var checkpointer = Defaults.Checkpointer(_log, _silo.Checkpoint, _silo.Replica, _silo.Cluster, options, stoppedClock);
         Assert.InRange(checkpointer.LagBytes, 9 * RowBytes, 12 * RowBytes);
 
         using var stopping = new CancellationTokenSource();

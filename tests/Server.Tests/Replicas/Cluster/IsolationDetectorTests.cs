@@ -1,3 +1,4 @@
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Storage;
 
@@ -21,7 +22,7 @@ public sealed class IsolationDetectorTests : IAsyncLifetime
     {
         _permission.LogResponded(_permission.Now);
         _permission.SetLeaseEnd(_lease.EndOfService(_permission.Now));
-        var detector = new IsolationDetector(_permission, _lease, _cluster, _others, _time);
+        var detector = new IsolationDetector(_permission, _lease, _cluster, _others, _time, new BackgroundTasks(_time));
         _watching = Task.Run(() => detector.RunAsync(_stopping.Token));
         return SendHeartbeatAsync(0);
     }

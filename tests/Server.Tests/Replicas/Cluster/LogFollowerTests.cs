@@ -115,7 +115,7 @@ public sealed class LogFollowerTests : IAsyncLifetime
         await new LogFollower(
             new LogTailReader(_log, _silo.Replica, _silo.Pipeline, _time), notices, _silo.Replica, _silo.Pipeline,
             new ServingPermission(TimeSpan.FromMilliseconds(tick), _time), TimeSpan.FromMilliseconds(syncLimit), _time,
-            NullLogger<LogFollower>.Instance).RunAsync(stopping.Token);
+            NullLogger<LogFollower>.Instance, new BackgroundTasks(_time)).RunAsync(stopping.Token);
         // Each wait but the last is followed by a read.
         Assert.Equal(2, _log.TailReads);
         return waits;

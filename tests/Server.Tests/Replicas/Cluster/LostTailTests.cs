@@ -1,3 +1,4 @@
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
@@ -20,7 +21,8 @@ public sealed class LostTailTests
         using var stopping = new CancellationTokenSource();
         var following = new LogFollower(
             ReaderOf(silo), new TestNotices(), silo.Replica, silo.Pipeline, permission, TimeSpan.FromMinutes(5),
-            TimeProvider.System, NullLogger<LogFollower>.Instance).RunAsync(stopping.Token);
+            TimeProvider.System, NullLogger<LogFollower>.Instance, new BackgroundTasks(TimeProvider.System))
+            .RunAsync(stopping.Token);
         await Wait.UntilAsync(() => _log.TailReads > 1);
         Assert.False(permission.MayServe(permission.Now));
 

@@ -1,3 +1,4 @@
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Replicas.Sessions;
@@ -24,7 +25,8 @@ public sealed class SessionAdoptionTests
         _tracker = new SessionTracker(_self, tick, new ServingPermission(tick, new ManualTimeProvider()));
         _sessions = new SessionState(_tracker);
         _replica = new Replica(_self, _sessions.State, default);
-        _adoption = new SessionAdoption(_replica, _tracker, NullLogger.Instance);
+        _adoption = new SessionAdoption(
+            _replica, _tracker, NullLogger.Instance, new BackgroundTasks(TimeProvider.System).Get("adoption"));
     }
 
     [Fact]

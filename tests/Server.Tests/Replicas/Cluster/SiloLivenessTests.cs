@@ -1,5 +1,7 @@
+using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Server.Tests.Replicas.Sessions;
 using Coordination.Server.Writing;
@@ -34,10 +36,11 @@ public sealed class SiloLivenessTests : IAsyncLifetime
         _tracker = new SessionTracker(_self, tick, _permission);
         _sessions = new SessionState(_tracker);
         _replica = new Replica(_self, _sessions.State, default);
-        _pipeline = new WritePipeline(_replica, _time);
+        _pipeline = Defaults.Pipeline(_replica, _time);
         _liveness = new SiloLiveness(
             _silos, new LogTailReader(new MemoryLog(), _replica, _pipeline, _time), _replica, _tracker,
-            _permission, new ClusterView(_self, SiloRole.Participant, []), _lease, _time, NullLogger<SiloLiveness>.Instance);
+            _permission, new ClusterView(_self, SiloRole.Participant, []), _lease, _time, NullLogger<SiloLiveness>.Instance,
+            new BackgroundTasks(_time), new VanishedSilos(_lease, _time), new SiloTableTimes());
         Open(1, Many, _other);
     }
 

@@ -54,7 +54,7 @@ public sealed class DeletionSearchTests : HistoryTest
     public async Task State_names_the_deletion_only_at_the_moments_inside_it()
     {
         long[] zxids = await RunAsync("1-/a/x 3=/ab 1-/a/y/z 1-/a/y 1-/a");
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, new HistoryLimits());
         for (long zxid = zxids[0] - 1; zxid <= zxids[^1]; zxid++)
         {
             var expected = zxid >= zxids[0] && zxid < zxids[^1] ? new SplitDeletion("/a", zxids[0]) : null;

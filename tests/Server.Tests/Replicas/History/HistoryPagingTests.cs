@@ -12,7 +12,7 @@ public sealed class HistoryPagingTests(ITestOutputHelper output) : HistoryTest
         output.WriteLine($"seed {seed}");
         var random = new Random(seed);
         var expected = await WriteRandomlyAsync(random);
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, new HistoryLimits());
         for (int round = 0; round < 6; round++)
         {
             var limits = new HistoryLimits { PageCost = 1 << (round * 4), PageBytes = random.Next(1, 400) };
@@ -71,7 +71,7 @@ public sealed class HistoryPagingTests(ITestOutputHelper output) : HistoryTest
         Assert.Equal((0, null), (second.Changes.Count, second.Next));
         await WriteAsync(Alice, Writes.Delete("/a"));
         Assert.Single((await ReadAsync(new HistoryQuery("/a", Super) { Before = new HistoryCursor(long.MaxValue, 0) })).Changes);
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, new HistoryLimits());
         Assert.Null(await history.ReadChangeAsync("/a", first.Changes[0].Cursor, Super, default));
     }
 

@@ -40,7 +40,7 @@ public abstract class HistoryTest : IAsyncLifetime
 
     private protected async Task<HistoryPage> ReadAsync(HistoryQuery query, HistoryLimits? limits = null)
     {
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, limits);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, limits ?? new HistoryLimits());
         return await history.ReadAsync(query, default);
     }
 

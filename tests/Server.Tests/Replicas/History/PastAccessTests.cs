@@ -21,7 +21,7 @@ public sealed class PastAccessTests : PastAccessTest
         await WriteAsync(Alice, Create("/a", "secret", Closed), Writes.Set("/a", "2"), SetAcl("/a", Open), Writes.Set("/a", "3"));
         await ExpectAsync("/a", Bob, "AclSet /a: 2 -> 2", "DataSet /a: 2 -> 3");
         var hidden = (await ReadAsync(new HistoryQuery("/a", Alice))).Changes[2];
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, new HistoryLimits());
         Assert.Equal("DataSet /a: secret -> 2", TextOf((await history.ReadChangeAsync("/a", hidden.Cursor, Alice, default))!));
         Assert.Null(await history.ReadChangeAsync("/a", hidden.Cursor, Bob, default));
     }

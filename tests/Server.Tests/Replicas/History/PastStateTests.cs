@@ -90,7 +90,7 @@ public sealed class PastStateTests(ITestOutputHelper output) : PastAccessTest
 
     private async Task<PastState> ReadStateAsync(string top, Identity[] reader, HistoryLimits? limits = null)
     {
-        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, limits);
+        using var history = new ChangeHistory(Silo.Log, Silo.Replica, Room, limits ?? new HistoryLimits());
         return await history.ReadStateAsync(top, isRecursive: true, Start, reader, default);
     }
 

@@ -1,5 +1,7 @@
 using Coordination.Engine;
+using Coordination.Server.Background;
 using Coordination.Server.Memory;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Server.Writing;
 
@@ -21,9 +23,10 @@ public sealed class MemoryMonitorTests : IDisposable
     public MemoryMonitorTests()
     {
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
-        _pipeline = new WritePipeline(replica, _time);
+        _pipeline = Defaults.Pipeline(replica, _time);
         _memory = new TestProcessMemory { Buffers = s_limits.Slack };
-        _monitor = new MemoryMonitor(s_limits, _memory, new MemoryBudget(s_limits, replica), replica, _pipeline, _time, _log);
+        _monitor = new MemoryMonitor(
+            s_limits, _memory, new MemoryBudget(s_limits, replica), replica, _pipeline, _time, _log, new BackgroundTasks(_time));
     }
 
     public void Dispose() => _pipeline.Dispose();
@@ -131,7 +134,8 @@ public sealed class MemoryMonitorTests : IDisposable
     {
         var limits = s_limits with { FixedClients = 200 * Megabyte };
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
-        var monitor = new MemoryMonitor(limits, _memory, new MemoryBudget(limits, replica), replica, _pipeline, _time, _log);
+        var monitor = new MemoryMonitor(
+            limits, _memory, new MemoryBudget(limits, replica), replica, _pipeline, _time, _log, new BackgroundTasks(_time));
 
         await _monitor.RunAsync(new CancellationToken(canceled: true));
         await monitor.RunAsync(new CancellationToken(canceled: true));

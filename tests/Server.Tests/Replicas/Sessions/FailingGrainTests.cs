@@ -1,3 +1,4 @@
+using Coordination.Engine.Security;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -5,6 +6,7 @@ using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Replicas.Sessions;
 
@@ -112,14 +114,15 @@ public sealed class FailingGrainTests : IDisposable
 
     private static SessionWriter WriterOf(SiloInProcess silo) => new(
         silo.Writer, silo.Replica, new SessionLimits(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40)),
-        new TicketSigner(new byte[32]));
+        new TicketSigner(new byte[32]), DigestAlgorithm.Sha1, silo.Tracker);
 
     private Task<SiloInProcess> StartAsync(Func<ILog, ILog> wrap) =>
         SiloInProcess.StartAsync(_folder.Path, new SiloSettings { WrapLog = wrap });
 
     private SessionCalls CallsOf(SiloInProcess silo, SessionWriter writer, Func<long, ISessionGrain> grainOf) => new(
         writer, silo.Log, new LogTailReader(silo.Log, silo.Replica, silo.Pipeline, TimeProvider.System), silo.Replica, _time,
-        new GrainReadiness { Grains = FactoryProxy.Of<Orleans.IGrainFactory>(id => grainOf(id)) });
+        new GrainReadiness { Grains = FactoryProxy.Of<Orleans.IGrainFactory>(id => grainOf(id)) }, silo.Tracker,
+        NullLogger<SessionCalls>.Instance);
 
     // One second is the grain's timeout.
     private Task<T> CompleteAsync<T>(Task<T> call)

@@ -5,6 +5,7 @@ using Coordination.Protocol;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Replicas.Sessions;
 
@@ -30,10 +31,12 @@ public sealed class SessionCallsTests : IAsyncLifetime
     {
         _silo = await SiloInProcess.StartAsync(_folder.Path, new SiloSettings { WrapLog = log => new LogWithAppendLock(log, _turn) });
         var limits = new SessionLimits(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40));
-        _writer = new SessionWriter(_silo.Writer, _silo.Replica, limits, new TicketSigner(new byte[32]));
+        _writer = new SessionWriter(
+            _silo.Writer, _silo.Replica, limits, new TicketSigner(new byte[32]), DigestAlgorithm.Sha1, _silo.Tracker);
         _grain = new HeldSession(Id, _writer);
         var tail = new LogTailReader(_silo.Log, _silo.Replica, _silo.Pipeline, TimeProvider.System);
-        _calls = new SessionCalls(_writer, _silo.Log, tail, _silo.Replica, _time, _readiness);
+        _calls = new SessionCalls(
+            _writer, _silo.Log, tail, _silo.Replica, _time, _readiness, _silo.Tracker, NullLogger<SessionCalls>.Instance);
         _opened = await _writer.OpenAsync(Id, _opening);
         _readiness.Grains = FactoryProxy.Of<Orleans.IGrainFactory>(_ => _grain);
     }
@@ -60,7 +63,8 @@ public sealed class SessionCallsTests : IAsyncLifetime
     {
         var algorithm = DigestAlgorithm.Find("SHA-256")!;
         var limits = new SessionLimits(TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40));
-        var writer = new SessionWriter(_silo.Writer, _silo.Replica, limits, new TicketSigner(new byte[32]), algorithm);
+        var writer = new SessionWriter(
+            _silo.Writer, _silo.Replica, limits, new TicketSigner(new byte[32]), algorithm, _silo.Tracker);
         var opened = await writer.OpenAsync(Id + 1, _opening with { Credentials = [new Credential("digest", "anna:secret"u8.ToArray())] });
         Assert.Equal([DigestIdentity.FromCredentials("anna:secret"u8, algorithm)], opened.Identities);
     }
@@ -70,7 +74,7 @@ public sealed class SessionCallsTests : IAsyncLifetime
     {
         var starting = new SessionCalls(
             _writer, _silo.Log, new LogTailReader(_silo.Log, _silo.Replica, _silo.Pipeline, _time),
-            _silo.Replica, _time, new GrainReadiness());
+            _silo.Replica, _time, new GrainReadiness(), _silo.Tracker, NullLogger<SessionCalls>.Instance);
         var attached = await Wait.ForAsync(starting.AttachAsync(Id, _opened.Password, _opening));
         Assert.Equal(AttachZxid, attached!.AttachZxid);
         Assert.Equal(0, _grain.Asked);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
+using Coordination.Server.Background;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
@@ -80,7 +81,8 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         await stopped.DisposeAsync();
 
         tracker.SessionAttached(session);
-        var expiry = new SessionExpiry(tracker, sessions, TimeProvider.System, NullLogger<SessionExpiry>.Instance);
+        var expiry = new SessionExpiry(
+            tracker, sessions, TimeProvider.System, NullLogger<SessionExpiry>.Instance, new BackgroundTasks(TimeProvider.System));
         using var stopping = new CancellationTokenSource();
         var running = expiry.RunAsync(stopping.Token);
         await Task.WhenAny(running, Task.Delay(250));

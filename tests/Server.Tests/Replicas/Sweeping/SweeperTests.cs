@@ -2,6 +2,7 @@ using Coordination.Engine.Requests;
 using Coordination.Engine.Tree;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
+using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.Sweeping;
@@ -118,7 +119,7 @@ public sealed class SweeperTests : IAsyncLifetime
         var cluster = new ClusterView(self.Identity, SiloRole.Participant, [SiloRecords.Participant(1, 1), self]);
         var sweeper = new Sweeper(
             _silo.Replica, _silo.Writer, cluster, new SweepOptions { Interval = TimeSpan.FromMinutes(1) }, _time,
-            NullLogger<Sweeper>.Instance);
+            NullLogger<Sweeper>.Instance, new BackgroundTasks(_time));
         var running = sweeper.RunAsync(stopping.Token);
         await CreateUnusedContainerAsync("/c");
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -175,7 +176,7 @@ public sealed class SweeperTests : IAsyncLifetime
     }
 
     private Sweeper SweeperOf(SweepOptions pace) =>
-        new(_silo.Replica, _silo.Writer, _silo.Cluster, pace, _time, NullLogger<Sweeper>.Instance);
+        new(_silo.Replica, _silo.Writer, _silo.Cluster, pace, _time, NullLogger<Sweeper>.Instance, new BackgroundTasks(_time));
 
     private Task<int> SweepAsync() => SweepAsync(SweeperOf(new SweepOptions { MaxPerMinute = 1_000_000 }));
 

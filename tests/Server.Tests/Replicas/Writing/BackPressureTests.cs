@@ -2,7 +2,6 @@ using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Logs;
-using Coordination.Server.Writing;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
@@ -61,7 +60,7 @@ public sealed class BackPressureTests : IAsyncLifetime
         var set = Writes.Set("/a", "x");
         for (int i = 0; i < MaxRequests; i++)
             _writer.Submit(set);
-        var writer = new SiloWriter(_writer.Pipeline);
+        var writer = _writer.Writer;
         var waiting = Enumerable.Range(0, 100).Select(_ => writer.WriteAsync(Caller.Service, set)).ToArray();
         await Wait.AssertPendingAsync(waiting);
         Assert.Equal(MaxRequests, _writer.Pipeline.RequestsInFlight);

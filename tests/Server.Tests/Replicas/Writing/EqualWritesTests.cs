@@ -69,8 +69,8 @@ public sealed class EqualWritesTests : IAsyncLifetime
         Assert.Equal(_silos[1].Replica.LastZxid, _silos[0].Replica.LastZxid);
         return
         [
-            await Wait.ForAsync(new SiloWriter(_silos[0].Pipeline).WriteAsync(caller, operation)),
-            await Wait.ForAsync(new SiloWriter(_silos[1].Pipeline).WriteAsync(caller, operation)),
+            await Wait.ForAsync(_silos[0].Writer.WriteAsync(caller, operation)),
+            await Wait.ForAsync(_silos[1].Writer.WriteAsync(caller, operation)),
         ];
     }
 }

@@ -189,7 +189,7 @@ public sealed class LongWriteTests : IAsyncLifetime
     {
         var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
         var hearing = new RoomListener();
-        using var pipeline = new WritePipeline(
+        using var pipeline = Defaults.Pipeline(
             replica, TimeProvider.System,
             new WriteValidator(replica.State, replica.Identity, new QuotaSettings { Listener = hearing }));
         hearing.Pipeline = pipeline;

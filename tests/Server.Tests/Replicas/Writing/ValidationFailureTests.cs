@@ -20,7 +20,7 @@ public sealed class ValidationFailureTests : IDisposable
     private Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
     private WritePipeline _pipeline;
 
-    public ValidationFailureTests() => _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
+    public ValidationFailureTests() => _pipeline = Defaults.Pipeline(_replica, TimeProvider.System, logger: _logger);
 
     public void Dispose() => _pipeline.Dispose();
 
@@ -81,7 +81,7 @@ public sealed class ValidationFailureTests : IDisposable
         // The next start has only the committed rows.
         _pipeline.Dispose();
         _replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
-        _pipeline = new WritePipeline(_replica, TimeProvider.System, logger: _logger);
+        _pipeline = Defaults.Pipeline(_replica, TimeProvider.System, logger: _logger);
         _rows.ForEach(row => _pipeline.Applier.ApplyRow(row));
         _pipeline.Batches.Revalidate([]);
         Assert.Equal([1], _replica.State.Sessions.Keys);

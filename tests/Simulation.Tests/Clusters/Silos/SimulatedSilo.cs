@@ -1,12 +1,15 @@
 using Coordination.Engine.Log;
+using Coordination.Engine.Security;
 using Coordination.Engine.Validation;
 using Coordination.Server;
+using Coordination.Server.Background;
 using Coordination.Server.Checkpoints;
 using Coordination.Server.Cluster;
 using Coordination.Server.LogGrain;
 using Coordination.Server.Memory;
 using Coordination.Server.Sessions;
 using Coordination.Server.Sweeping;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Writing;
 using Coordination.Simulation.Tests.Clusters.Connecting;
 using Coordination.Simulation.Tests.Clusters.Database;
@@ -201,19 +204,20 @@ internal sealed class SimulatedSilo
         {
             BeginsEpoch = Role == SiloRole.Participant || World.Mutations.ObserversBeginEpochs,
         };
-        Pipeline = new WritePipeline(Replica, time, validator);
+        Pipeline = Defaults.Pipeline(Replica, time, validator);
         // So that appends have several rows, although the requests are small.
         if (shape.HasLogGrain && Index % 2 == 1)
             Pipeline.Batches.FullLength = 100;
-        Writer = new SiloWriter(Pipeline);
+        Writer = Defaults.Writer(Pipeline, Replica, time);
         Tail = new LogTailReader(_log, Replica, Pipeline, time);
         var limits = new SessionLimits(shape.MinTimeout, shape.MaxTimeout);
-        SessionWriter = new SessionWriter(Writer, Replica, limits, new TicketSigner(new byte[32]));
+        SessionWriter = new SessionWriter(Writer, Replica, limits, new TicketSigner(new byte[32]), DigestAlgorithm.Sha1, Tracker);
         Sessions = new SessionCalls(
             SessionWriter, _log, Tail, Replica, time,
-            new GrainReadiness { Grains = FactoryProxy.Of<IGrainFactory>(id => new SimulatedSession(id, this)) });
+            new GrainReadiness { Grains = FactoryProxy.Of<IGrainFactory>(id => new SimulatedSession(id, this)) },
+            Tracker, NullLogger<SessionCalls>.Instance);
         var cluster = new ClusterView(Replica.Identity, World.Mutations.RoleInEnsemble(Role), _entered);
-        Serving = new ServingState(Tracker, cluster, new FrontendOptions());
+        Serving = new ServingState(Tracker, cluster, new FrontendOptions(), new Drain());
         ReadOnlySessions = new ReadOnlySessions(Tracker, limits, Replica) { MakeRandom = MakeRandom };
         var pace = new CheckpointOptions
         {
@@ -226,6 +230,7 @@ internal sealed class SimulatedSilo
         };
         var (terms, polls) = Level >= LogFormat.ForwardingLevel ? StartTerms(notices, cluster) : default;
         var commits = StartCommitting(notices, terms);
+        var tasks = new BackgroundTasks(time);
         IsListening = true;
         World.Simulator.Log($"{Name}: serves as {_number}, {Replica.Identity}, at row {Replica.Tail.Position}");
         return
@@ -233,23 +238,23 @@ internal sealed class SimulatedSilo
             commits,
             .. polls is null ? [] : new[] { polls },
             new SiloLiveness(
-                _silos, Tail, Replica, Tracker, Permission, cluster, _lease, time,
-                NullLogger<SiloLiveness>.Instance).RunAsync(default),
-            new LeaseGuard(Tracker, Permission, _lease, time, NullLogger<LeaseGuard>.Instance).RunAsync(default),
-            new LogFollower(Tail, notices, Replica, Pipeline, Permission, SyncLimit, time, NullLogger<LogFollower>.Instance)
+                _silos, Tail, Replica, Tracker, Permission, cluster, _lease, time, NullLogger<SiloLiveness>.Instance, tasks,
+                new VanishedSilos(_lease, time), new SiloTableTimes()).RunAsync(default),
+            new LeaseGuard(Tracker, Permission, _lease, time, NullLogger<LeaseGuard>.Instance, tasks).RunAsync(default),
+            new LogFollower(Tail, notices, Replica, Pipeline, Permission, SyncLimit, time, NullLogger<LogFollower>.Instance, tasks)
                 .RunAsync(default),
-            new ServingMonitor(Serving, ReadOnlySessions, time).RunAsync(default),
-            new SessionExpiry(Tracker, Sessions, time, NullLogger<SessionExpiry>.Instance).RunAsync(default),
-            new Checkpointer(_log, checkpoint, Replica, cluster, pace, time, NullLogger<Checkpointer>.Instance).RunAsync(default),
-            new ConfigPublisher(cluster, Replica, Writer, _lease, time, NullLogger<ConfigPublisher>.Instance)
+            new ServingMonitor(Serving, ReadOnlySessions, time, tasks).RunAsync(default),
+            new SessionExpiry(Tracker, Sessions, time, NullLogger<SessionExpiry>.Instance, tasks).RunAsync(default),
+            Defaults.Checkpointer(_log, checkpoint, Replica, cluster, pace, time, tasks: tasks).RunAsync(default),
+            new ConfigPublisher(cluster, Replica, Writer, _lease, time, NullLogger<ConfigPublisher>.Instance, tasks)
                 .RunAsync(default),
-            new ExtensionsPublisher(cluster, Replica, Writer, _lease, time).RunAsync(default),
+            new ExtensionsPublisher(cluster, Replica, Writer, _lease, time, tasks).RunAsync(default),
             new FormatLevelKeeper(
-                cluster, Replica, Writer, _lease, Level, time, NullLogger<FormatLevelKeeper>.Instance)
+                cluster, Replica, Writer, _lease, Level, time, NullLogger<FormatLevelKeeper>.Instance, tasks)
                 .RunAsync(default),
             new Sweeper(
                 Replica, Writer, cluster, new SweepOptions { Interval = TimeSpan.FromSeconds(2) }, time,
-                NullLogger<Sweeper>.Instance).RunAsync(default),
+                NullLogger<Sweeper>.Instance, tasks).RunAsync(default),
         ];
     }
 

@@ -7,6 +7,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Rows;
 using Coordination.Server;
 using Coordination.Server.Forwarding;
+using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Writing;
 using Coordination.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -47,7 +48,7 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
         }
         _replica = new Replica(new Guid(world.Random.Next(), 1, 0, new byte[8]), state, loaded);
         _replica.CheckpointedLevel = world.Upgrades ? LogFormat.InitialLevel : LogFormat.MaxLevel;
-        _pipeline = new WritePipeline(_replica, world, new WriteValidator(state, _replica.Identity)
+        _pipeline = Defaults.Pipeline(_replica, world, new WriteValidator(state, _replica.Identity)
         {
             BeginsEpoch = false,
             HasRoomToGrow = server.Settings.HasRoomToGrow,
