@@ -47,7 +47,7 @@ internal sealed class SequencerGrain(
         if (!writer.HasRoomToGrow && await reader.LookAsync(counter, 0, state => state.NextOfCounter(counter) == 0))
             throw new ZnodeException(ErrorCode.SystemError, counter, "the silo is above its memory limit, and adds no counter");
         var take = new TakeNumbersOperation(counter, count);
-        var reply = await writer.WriteInTurnAsync(caller, take, counter, counter.Length);
+        var reply = await writer.AdmitAndWriteAsync(caller, take, counter, counter.Length);
         var usage = new Usage(1, counter.Length, 0, reply.Error == ErrorCode.Ok ? 0 : 1);
         if (activity.IsSample(usage, out double gap))
             activity.Add(caller, null, default, usage, gap);

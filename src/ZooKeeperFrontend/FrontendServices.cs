@@ -30,7 +30,7 @@ internal static class FrontendServices
         services.AddSingleton<ServingState>().AddSingleton<ServingMonitor>().AddSingleton<ReadOnlySessions>();
         services.AddSingleton<FourLetterWordHandler>().AddSingleton<ServerMonitor>().AddSingleton<ServerListings>();
         services.AddSingleton<ConnectRejections>().AddSingleton<ControlTable>().AddSingleton<IControlHandler, BalanceControl>();
-        services.AddSingleton<SharedCapacity>().AddSingleton<TurnScheduler>().AddSingleton<ClientRestrictions>();
+        services.AddSingleton<SharedCapacity>().AddSingleton<TimeSliceScheduler>().AddSingleton<ClientRestrictions>();
         services.AddSingleton<EventSender>().AddSingleton<IControlHandler, TicketControl>();
         return services.AddSingleton<ServerVersion>().AddSingleton<ServerStatistics>();
     }

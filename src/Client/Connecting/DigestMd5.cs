@@ -15,7 +15,7 @@ internal sealed class DigestMd5(
     byte[] secret, string nonce, string clientNonce, string count, string digestUri, string? authorizationId)
 {
     /// <summary>Computes <c>H(user:realm:password)</c>. Even with UTF-8, a value is hashed in ISO 8859-1 if it can be encoded in
-    /// it. </summary>
+    /// it.</summary>
     public static byte[] Secret(string user, string realm, string password, bool isUtf8) =>
         Hash([.. Encode(user, isUtf8), (byte)':', .. Encode(realm, isUtf8), (byte)':', .. Encode(password, isUtf8)]);
 

@@ -9,7 +9,7 @@ internal sealed class KerberosTickets
     private static readonly ConcurrentDictionary<(string?, string?, string?), KerberosTickets> s_all = [];
 
     // A call for a KDC that does not respond cannot be cancelled. It blocks one thread, however often the clients retry.
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
     private readonly KerberosCredential _credential;
     private readonly string? _cache;
     private volatile bool _areRejected;
@@ -28,7 +28,7 @@ internal sealed class KerberosTickets
     /// <exception cref="KerberosException">There is no ticket.</exception>
     internal async Task<GssapiLogin> BeginLoginAsync(string servicePrincipal, string host, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         var beginning = Task.Run(() => BeginLogin(servicePrincipal, host), CancellationToken.None);
         return await beginning.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -64,7 +64,7 @@ internal sealed class KerberosTickets
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 

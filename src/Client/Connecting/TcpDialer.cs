@@ -65,14 +65,14 @@ internal static class TcpDialer
         var error = SocketError.HostNotFound;
         foreach (var (index, address) in server.Addresses.Index())
         {
-            using var turn = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             if (index < server.Addresses.Length - 1)
-                turn.CancelAfter(limit / 2);
+                attempt.CancelAfter(limit / 2);
             try
             {
-                return Connect(address, server.Port, turn.Token);
+                return Connect(address, server.Port, attempt.Token);
             }
-            catch (Exception) when (turn.IsCancellationRequested)
+            catch (Exception) when (attempt.IsCancellationRequested)
             {
                 cancellationToken.ThrowIfCancellationRequested();
             }

@@ -32,7 +32,7 @@ internal sealed class ReportClient(
         if (versionOf(member) is not >= Hello.ReportVersion)
             return null;
         var pool = _pools.GetOrAdd(member.Server, static _ => new Pool());
-        await pool.Turns.WaitAsync(cancellationToken);
+        await pool.Slots.WaitAsync(cancellationToken);
         try
         {
             // An idle connection fails if its server has restarted. Requests change nothing, so they can be repeated.
@@ -55,7 +55,7 @@ internal sealed class ReportClient(
         }
         finally
         {
-            pool.Turns.Release();
+            pool.Slots.Release();
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class ReportClient(
 
     private sealed class Pool
     {
-        public SemaphoreSlim Turns { get; } = new(MaxConnectionsPerServer);
+        public SemaphoreSlim Slots { get; } = new(MaxConnectionsPerServer);
 
         public ConcurrentStack<(FrameStream Frames, MemberId Peer, long Since)> Idle { get; } = new();
     }

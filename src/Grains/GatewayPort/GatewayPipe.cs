@@ -4,12 +4,12 @@ using System.IO.Pipelines;
 
 namespace Coordination.Grains.GatewayPort;
 
-/// <summary>The connection of an Orleans client as Orleans sees it: with checked headers, and in turns.</summary>
+/// <summary>The connection of an Orleans client as Orleans sees it: with checked headers, and in time slices.</summary>
 /// <remarks>Orleans queues every message that it can read, and every response. Here, a flood waits in its sender's socket instead,
 /// and so do the calls of a client that does not read its responses.</remarks>
 internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, HeaderRewriter rewriter) : PipeReader, IDuplexPipe
 {
-    public const int MessagesPerTurn = 16;
+    public const int MessagesPerSlice = 16;
 
     private const int MaxLength = int.MaxValue / 2;
 
@@ -17,7 +17,7 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
     private readonly byte[] _start = new byte[HeaderRewriter.MaxStart];
     // The bytes of the current message that are still to be copied.
     private long _remaining;
-    private int _turn = MessagesPerTurn;
+    private int _slice = MessagesPerSlice;
     private bool _isIntroduced;
 
     public PipeReader Input => this;
@@ -32,16 +32,16 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
             if (output.Flushing is { IsCompleted: false } flushing)
             {
                 await flushing.WaitAsync(cancellationToken);
-                _turn = 1;
+                _slice = 1;
             }
-            else if (_turn == 0)
+            else if (_slice == 0)
             {
                 await Task.Yield();
-                _turn = MessagesPerTurn;
+                _slice = MessagesPerSlice;
             }
             var input = await socket.ReadAsync(cancellationToken);
             var rest = Copy(input.Buffer);
-            bool needsMore = _turn > 0;
+            bool needsMore = _slice > 0;
             socket.AdvanceTo(rest.Start, needsMore ? rest.End : rest.Start);
             if (input.IsCanceled || (input.IsCompleted && needsMore))
                 await _checked.Writer.CompleteAsync();
@@ -70,7 +70,7 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
     // Returns what is left for later.
     private ReadOnlySequence<byte> Copy(ReadOnlySequence<byte> input)
     {
-        while (!input.IsEmpty && (_remaining > 0 || (_turn > 0 && TryBeginMessage(ref input))))
+        while (!input.IsEmpty && (_remaining > 0 || (_slice > 0 && TryBeginMessage(ref input))))
         {
             var part = input.Slice(0, Math.Min(input.Length, _remaining));
             foreach (var segment in part)
@@ -105,7 +105,7 @@ internal sealed class GatewayPipe(PipeReader socket, ResponseWindow output, Head
         int replaced = rewriter.Rewrite(start, _checked.Writer);
         input = input.Slice(replaced);
         _remaining = HeaderRewriter.FramingLength + header + body - replaced;
-        _turn--;
+        _slice--;
         return true;
     }
 }

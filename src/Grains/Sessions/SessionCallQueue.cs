@@ -30,11 +30,11 @@ internal sealed class SessionCallQueue(TimeProvider time)
         }
     }
 
-    private async Task WaitAsync(Task turn)
+    private async Task WaitAsync(Task predecessor)
     {
         try
         {
-            await turn.WaitAsync(MaxWait, time);
+            await predecessor.WaitAsync(MaxWait, time);
         }
         catch (TimeoutException)
         {

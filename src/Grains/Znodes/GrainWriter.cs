@@ -29,7 +29,7 @@ internal sealed class GrainWriter(SiloWriter writer, TicketVerifier verifier, Ac
         long length = LengthOf(operation);
         verifier.CheckLength(path, length);
         var caller = await verifier.VerifyAsync(path, ticket);
-        var reply = await writer.WriteInTurnAsync(caller, operation, path, (int)length, OverheadOf(operation));
+        var reply = await writer.AdmitAndWriteAsync(caller, operation, path, (int)length, OverheadOf(operation));
         var usage = new Usage(1, PayloadOf(operation), 0, reply.Error == ErrorCode.Ok ? 0 : 1);
         if (activity.IsSample(usage, out double gap))
             activity.Add(caller, null, SampledPath.Of(operation), usage, gap);

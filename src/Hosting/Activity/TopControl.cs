@@ -23,7 +23,7 @@ internal sealed class TopControl(
     private const int MaxSlowed = 10;
 
     // A report takes milliseconds, and every client may ask for one.
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
 
     public IEnumerable<ControlOperation> Operations => [new(OperationCode.Top, ControlAccess.Administrator, AnswerAsync)];
 
@@ -113,7 +113,7 @@ internal sealed class TopControl(
 
     private async Task<PeerTopReport> ReadOwnAsync(SiloTopQuery query, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _gate.WaitAsync(cancellationToken);
         try
         {
             string address = options.ReportedAddress;
@@ -123,7 +123,7 @@ internal sealed class TopControl(
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 }

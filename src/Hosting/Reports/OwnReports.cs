@@ -11,7 +11,7 @@ internal sealed class OwnReports(SessionTracker tracker, IServiceProvider servic
 {
     private const int MaxConcurrentReports = 2;
 
-    private readonly SemaphoreSlim _turns = new(MaxConcurrentReports);
+    private readonly SemaphoreSlim _slots = new(MaxConcurrentReports);
 
     private SiloReporter Reporter => field ??= ActivatorUtilities.CreateInstance<SiloReporter>(services);
 
@@ -26,7 +26,7 @@ internal sealed class OwnReports(SessionTracker tracker, IServiceProvider servic
             return JsonSerializer.Serialize(Serves, ReportJson.Default.Boolean);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(PeerReportExtensions.Timeout);
-        await _turns.WaitAsync(timeout.Token);
+        await _slots.WaitAsync(timeout.Token);
         try
         {
             return request.Kind switch
@@ -42,7 +42,7 @@ internal sealed class OwnReports(SessionTracker tracker, IServiceProvider servic
         }
         finally
         {
-            _turns.Release();
+            _slots.Release();
         }
     }
 }

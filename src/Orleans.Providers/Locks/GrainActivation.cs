@@ -43,7 +43,7 @@ internal sealed class GrainActivation
     /// <summary>Runs a callback like a call of the grain. Completes without it if the grain is deactivated first.</summary>
     /// <remarks>A task on the grain's scheduler would run between the awaits of a call. The tick of a timer waits for its
     /// end.</remarks>
-    public async Task RunInTurnAsync(Func<Task> callback)
+    public async Task RunInGrainAsync(Func<Task> callback)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var timer = await StartTimerAsync(TickAsync, new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan))

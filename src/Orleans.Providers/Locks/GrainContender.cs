@@ -46,7 +46,7 @@ internal sealed partial class GrainContender
         try
         {
             if (_onLost is { } onLost && !held.IsDisposed)
-                await Activation.RunInTurnAsync(() => held.IsDisposed ? Task.CompletedTask : onLost(held)).ConfigureAwait(false);
+                await Activation.RunInGrainAsync(() => held.IsDisposed ? Task.CompletedTask : onLost(held)).ConfigureAwait(false);
         }
         catch (Exception exception)
         {

@@ -94,7 +94,7 @@ public sealed class GrainElection : IAsyncDisposable
             if (HasLeft)
                 return;
             // The grain may have left the election, or lost the leadership again, before its turn.
-            await _contender.Activation.RunInTurnAsync(
+            await _contender.Activation.RunInGrainAsync(
                 () => HasLeft || !held.IsHeld ? Task.CompletedTask : _onElected(_leadership = held))
                 .ConfigureAwait(false);
             if (_leadership == held)

@@ -22,7 +22,7 @@ internal sealed class GrainAdmission(WriteAdmission admission, MemoryBudget memo
     private long _waitingLength;
     private long _waitingBytes;
 
-    /// <summary>Waits for the caller's turn, and then writes.</summary>
+    /// <summary>Waits until the caller is admitted, and then writes.</summary>
     /// <param name="key">The path or the counter, which tells callers without a session apart.</param>
     /// <param name="length">The length of the path and the data.</param>
     /// <param name="write">Submits the write, which completes the grant.</param>

@@ -11,8 +11,9 @@ internal sealed class SessionAdmission(WriteAdmission admission, WritePipeline p
     private readonly RequestPacer[] _sessionPacers =
         [.. Enumerable.Range(0, 256).Select(_ => new RequestPacer(SessionsPerSecondWhenFull, time))];
 
-    /// <summary>Opens a session in its principal's turn. Attaching needs no turn, so returning sessions go first.</summary>
-    /// <exception cref="TimeoutException">The turn did not come in time.</exception>
+    /// <summary>Opens a session when its principal is admitted. Attaching needs no admission, so returning sessions go
+    /// first.</summary>
+    /// <exception cref="TimeoutException">The session was not admitted in time.</exception>
     public async Task<T> OpenAsync<T>(string principal, Func<Task<T>> open, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!pipeline.HasRoomToGrow)

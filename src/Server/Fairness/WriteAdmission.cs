@@ -69,7 +69,7 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
         }
     }
 
-    /// <summary>Waits for the flow's turn.</summary>
+    /// <summary>Waits until the flow is admitted.</summary>
     /// <returns>Null after the timeout.</returns>
     public async Task<WriteGrant?> AdmitAsync(WriteFlow flow, int cost, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -104,7 +104,7 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
         }
     }
 
-    /// <summary>Waits for the turn of a write, a timeout or the cancellation. It does not throw.</summary>
+    /// <summary>Waits for the admission of a write, a timeout or the cancellation. It does not throw.</summary>
     public async Task WaitAsync(WaitingWrite write, TimeSpan timeout, CancellationToken cancellationToken)
     {
         long began = time.GetTimestamp();
@@ -113,7 +113,7 @@ internal sealed class WriteAdmission(Replica replica, SlowedClients slowed, Memo
     }
 
     /// <summary>Ends a wait.</summary>
-    /// <returns>The grant; null if the turn of the write has not come.</returns>
+    /// <returns>The grant; null if the write is not admitted yet.</returns>
     public WriteGrant? Withdraw(WaitingWrite write)
     {
         lock (_lock)

@@ -21,7 +21,7 @@ internal sealed class ReplayRows(
     private const int ChunkBytes = 1 << 20;
     private const int ChunkRows = 2048;
     // A turn also has room to track about 10,000 znodes. Otherwise all replays that have one could wait for more together.
-    private const int TurnBytes = 2 * ReadBytes;
+    private const int WorkingBytes = 2 * ReadBytes;
     private const long MaxValueBytes = 32 << 20;
     // So few values are kept even if other replays have used up the optional memory.
     private const long MinValueBytes = 128 << 10;
@@ -111,10 +111,10 @@ internal sealed class ReplayRows(
     // their earlier rows side by side, and fill the memory with what they track before any of them could finish.
     private async ValueTask ReserveChunkAsync(CancellationToken cancellationToken)
     {
-        bool keepsTurn = _reserved > 0 && !_hasUpdates;
-        long needed = Math.Max(TurnBytes, KeptBytes + ReadBytes);
-        await ResizeAsync(keepsTurn ? needed : KeptBytes, cancellationToken);
-        if (keepsTurn)
+        bool keepsRoom = _reserved > 0 && !_hasUpdates;
+        long needed = Math.Max(WorkingBytes, KeptBytes + ReadBytes);
+        await ResizeAsync(keepsRoom ? needed : KeptBytes, cancellationToken);
+        if (keepsRoom)
             return;
         await lease.ReserveAsync(needed - _reserved, cancellationToken);
         _reserved = needed;
@@ -168,8 +168,8 @@ internal sealed class ReplayRows(
             replay.KeepsValues = TryKeepValues(values);
         }
         long kept = Math.Min(tracked, UpdateReplay.MaxBytes) + Math.Min(replay.ValueBytes + values, MinValueBytes);
-        bool endsTurn = _hasUpdates && !_isSearching;
-        return ResizeAsync(Math.Max(kept + rowBytes + largestPart, endsTurn ? 0 : _reserved), cancellationToken);
+        bool releasesRoom = _hasUpdates && !_isSearching;
+        return ResizeAsync(Math.Max(kept + rowBytes + largestPart, releasesRoom ? 0 : _reserved), cancellationToken);
     }
 
     private bool TryKeepValues(long bytes) => bytes <= MaxValueBytes && lease.TrySetOptional(Math.Max(0, bytes - MinValueBytes));

@@ -22,14 +22,14 @@ internal sealed class LogReadRoom(Func<long> limit)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Application> _applications = [];
     // The applications with waiting readers, the next one first.
-    private readonly LinkedList<Application> _turns = [];
+    private readonly LinkedList<Application> _rotation = [];
     private Lease? _overdrawn;
     private long _needed;
     private long _optional;
 
     public long Bytes => Volatile.Read(ref _needed) + Volatile.Read(ref _optional);
 
-    public bool HasWaiters => _turns.Count > 0;
+    public bool HasWaiters => _rotation.Count > 0;
 
     private MemoryShares Shares => new(limit());
 
@@ -76,19 +76,19 @@ internal sealed class LogReadRoom(Func<long> limit)
     {
         if (_needed <= Shares.LogReads || _overdrawn?.Bytes == 0)
             _overdrawn = null;
-        var turn = _turns.First;
-        while (turn is not null)
+        var place = _rotation.First;
+        while (place is not null)
         {
-            var next = turn.Next;
-            var waiter = turn.Value.Waiters.First!;
+            var next = place.Next;
+            var waiter = place.Value.Waiters.First!;
             bool isGranted = TryGrant(waiter.Value.Lease, waiter.Value.Bytes, waiter.Value.HasBegun);
             if (isGranted)
             {
                 Remove(waiter);
                 waiter.Value.SetResult();
-                next ??= turn.List is null ? null : turn;
+                next ??= place.List is null ? null : place;
             }
-            turn = next;
+            place = next;
         }
     }
 
@@ -97,9 +97,9 @@ internal sealed class LogReadRoom(Func<long> limit)
     {
         var application = waiter.Value.Lease.Application;
         application.Waiters.Remove(waiter);
-        _turns.Remove(application.Turn);
+        _rotation.Remove(application.Place);
         if (application.Waiters.Count > 0)
-            _turns.AddLast(application.Turn);
+            _rotation.AddLast(application.Place);
     }
 
     private async ValueTask ReserveAsync(Lease lease, long bytes, bool hasBegun, CancellationToken cancellationToken)
@@ -113,7 +113,7 @@ internal sealed class LogReadRoom(Func<long> limit)
             if (isGranted)
                 return;
             if (waiters.Count == 0)
-                _turns.AddLast(lease.Application.Turn);
+                _rotation.AddLast(lease.Application.Place);
             var added = new Waiter(lease, bytes, hasBegun);
             waiter = hasBegun ? waiters.AddFirst(added) : waiters.AddLast(added);
         }
@@ -197,7 +197,7 @@ internal sealed class LogReadRoom(Func<long> limit)
     {
         public string Principal => principal;
 
-        public LinkedListNode<Application> Turn => field ??= new LinkedListNode<Application>(this);
+        public LinkedListNode<Application> Place => field ??= new LinkedListNode<Application>(this);
 
         public LinkedList<Waiter> Waiters { get; } = [];
 

@@ -19,7 +19,7 @@ internal sealed class SiloWriter(WritePipeline pipeline, GrainAdmission admissio
 
     /// <summary>Writes for the client of a grain, which shares the pipeline with all other clients.</summary>
     /// <inheritdoc cref="GrainAdmission.RunAsync"/>
-    public Task<WriteReply> WriteInTurnAsync(Caller caller, WriteOperation operation, string key, int length, long overhead = 0)
+    public Task<WriteReply> AdmitAndWriteAsync(Caller caller, WriteOperation operation, string key, int length, long overhead = 0)
     {
         // Counters have no ACL and no owner.
         var author = operation is TakeNumbersOperation ? Caller.Service : caller;

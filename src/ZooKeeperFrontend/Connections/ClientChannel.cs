@@ -126,7 +126,7 @@ internal sealed class ClientChannel(
         capacity.Events.Add(this);
     }
 
-    /// <summary>Sends one chunk of the outbox on this thread, and the rest in turns.</summary>
+    /// <summary>Sends one chunk of the outbox on this thread, and the rest in time slices.</summary>
     public void SendEvents()
     {
         lock (outbox.Gate)

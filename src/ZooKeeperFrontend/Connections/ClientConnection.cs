@@ -134,7 +134,7 @@ internal sealed class ClientConnection(
             {
                 share.Refresh();
                 if (!remaining.IsEmpty && (share.Left <= 0 || step.Kind == RequestStepKind.LeaveSocketThread))
-                    await share.NextTurnAsync(cancellationToken);
+                    await share.NextSliceAsync(cancellationToken);
                 long now = tracker.Now;
                 if (!_session.IsServed(now) || channel.IsEnding)
                     return;
@@ -146,7 +146,7 @@ internal sealed class ClientConnection(
                 remaining = remaining.Slice(consumed);
                 channel.Memory.HoldInput(remaining.Length, hasHandled: remaining.Length < before);
                 bool isReceiving = step is { Kind: RequestStepKind.Receive, Length: > 0 };
-                if (isReceiving && !channel.Memory.IsReceiving && ConnectionShare.NeedsTurnToReceive(step.Length))
+                if (isReceiving && !channel.Memory.IsReceiving && ConnectionShare.NeedsSliceToReceive(step.Length))
                     await share.Yield();
                 channel.Memory.SetReceiving(isReceiving);
                 switch (step.Kind)

@@ -29,7 +29,7 @@ internal sealed class ClientConnectionFactory(
         var channel = new ClientChannel(
             session, input, outbox, abort, client.Remote, client.Traffic, activity, replica, tracker, options, statistics, log,
             capacity);
-        var watcher = new ConnectionWatcher(channel, authentication, replica, capacity.Turns);
+        var watcher = new ConnectionWatcher(channel, authentication, replica, capacity.Slices);
         channel.CountMemory(Principal.Of(caller.SharingIdentities), watcher);
         var share = new ConnectionShare(capacity, channel, authentication, client.Socket);
         var updates = updatesFactory.Create(channel, watcher);

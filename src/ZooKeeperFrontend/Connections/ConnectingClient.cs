@@ -31,7 +31,7 @@ internal sealed record ConnectingClient(
     {
         ClientSocket.LimitUnsent(Socket);
         var output = new ClientOutput(Connection.Transport.Output, GetPlainSocket());
-        return new Outbox(output, Connection.Abort, replica.State.Watches.Events, capacity.Memory, capacity.Turns);
+        return new Outbox(output, Connection.Abort, replica.State.Watches.Events, capacity.Memory, capacity.Slices);
     }
 
     public void RejectSession(Outbox outbox, bool isReadOnly)

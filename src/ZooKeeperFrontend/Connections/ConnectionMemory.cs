@@ -46,7 +46,7 @@ internal sealed class ConnectionMemory : IMemoryHolder
     /// <summary>The buffers of a backup or a search that the client reads chunk by chunk.</summary>
     public long TransferBytes { get; set; }
 
-    /// <summary>The results of a read that takes several turns.</summary>
+    /// <summary>The results of a read that takes several time slices.</summary>
     public long ReadBytes { get; set; }
 
     /// <summary>The caller holds no lock.</summary>

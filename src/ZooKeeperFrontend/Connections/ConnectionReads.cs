@@ -47,7 +47,7 @@ internal sealed class ConnectionReads(
     }
 
     /// <summary>Answers requests until one needs something else first.</summary>
-    /// <param name="maxTaken">The number of taken frames at which the connection's turn ends.</param>
+    /// <param name="maxTaken">The number of taken frames at which the connection's time slice ends.</param>
     public RequestStep AnswerNext(ref FrameSplitter frames, long readAt, int maxTaken)
     {
         int answered = 0;

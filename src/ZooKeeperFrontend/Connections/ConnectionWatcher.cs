@@ -10,7 +10,7 @@ namespace Coordination.ZooKeeperFrontend.Connections;
 
 /// <summary>Sends the events of a connection's watches.</summary>
 internal sealed class ConnectionWatcher(
-    ClientChannel channel, ConnectionAuthentication authentication, Replica replica, TurnScheduler turns) : Watcher
+    ClientChannel channel, ConnectionAuthentication authentication, Replica replica, TimeSliceScheduler slices) : Watcher
 {
     /// <summary>How many watches are set or removed while the replica's lock is held once.</summary>
     public const int MaxWatchesPerLock = 256;
@@ -66,7 +66,7 @@ internal sealed class ConnectionWatcher(
                     return;
             }
             // Do not hold up the other connections of a socket thread, or a writer.
-            await turns.NextTurn();
+            await slices.NextSlice();
             replica.Lock.YieldToWriter();
         }
     }

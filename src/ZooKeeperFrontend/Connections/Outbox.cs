@@ -11,11 +11,11 @@ namespace Coordination.ZooKeeperFrontend.Connections;
 /// <remarks>Several threads add to the <see cref="OutputQueue"/> under <see cref="Gate"/>; one at a time sends. It takes one chunk
 /// from the queue, and the next when the client has received that. So no thread waits for a client, and a large response or a long
 /// backlog of events needs only the memory of a chunk.</remarks>
-internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents events, MemoryBudget memory, TurnScheduler turns)
+internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents events, MemoryBudget memory, TimeSliceScheduler slices)
     : IAsyncDisposable
 {
     private const int SmallChunkBytes = 8 * 1024;
-    private const int BytesPerTurn = 128 * 1024;
+    private const int BytesPerSlice = 128 * 1024;
 
     private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(5);
 
@@ -92,9 +92,9 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
 
     /// <summary>Sends the queue, unless another thread is sending, which then sends all of it. After the connection is closed, the
     /// queue is emptied, so that the remaining requests have room for their responses.</summary>
-    /// <param name="maxBytes">After this many bytes, or at a deferred response if that is 0, the rest is sent in turns of the
-    /// <see cref="TurnScheduler"/>. One chunk is sent in any case.</param>
-    public void Flush(int maxBytes = BytesPerTurn)
+    /// <param name="maxBytes">After this many bytes, or at a deferred response if that is 0, the rest is sent in time slices of the
+    /// <see cref="TimeSliceScheduler"/>. One chunk is sent in any case.</param>
+    public void Flush(int maxBytes = BytesPerSlice)
     {
         lock (Gate)
         {
@@ -176,7 +176,7 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
                 if (_queue.Incomplete is { } response)
                 {
                     if (left <= 0 || response.IsSlow)
-                        left = await NextTurnAsync();
+                        left = await NextSliceAsync();
                     left -= SendWithoutCopy(response, out sent);
                     Encode(response);
                 }
@@ -189,7 +189,7 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
                     isOpen = sending.IsCompleted ? sending.Result : await WaitForClientAsync(sending);
                 }
                 if (left <= 0 && isOpen && HasMore())
-                    left = await NextTurnAsync();
+                    left = await NextSliceAsync();
             }
             while (TryTakeNextChunk(isOpen));
         }
@@ -239,11 +239,11 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
         return isOpen;
     }
 
-    private async ValueTask<int> NextTurnAsync()
+    private async ValueTask<int> NextSliceAsync()
     {
         CountChunk(0);
-        await turns.NextTurn();
-        return BytesPerTurn;
+        await slices.NextSlice();
+        return BytesPerSlice;
     }
 
     // At least one step, because the budget checks only the connections that have bytes in transit.

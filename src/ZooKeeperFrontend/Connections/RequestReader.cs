@@ -27,7 +27,7 @@ internal sealed class RequestReader(
     private bool IsOperator => channel.Remote is IInProcessEndPoint
         || (!options.Authentication.SkipsAcls && AccessRules.IsSuperuser(authentication.Caller.Identities));
 
-    /// <summary>Handles requests until one needs a step that takes time, or the turn ends.</summary>
+    /// <summary>Handles requests until one needs a step that takes time, or the time slice ends.</summary>
     /// <param name="input">The bytes that have arrived.</param>
     /// <param name="isOnSocketThread">Whether other connections wait for this thread.</param>
     /// <param name="consumed">The start of the first request that was not handled.</param>

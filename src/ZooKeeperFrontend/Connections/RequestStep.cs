@@ -6,7 +6,7 @@ namespace Coordination.ZooKeeperFrontend.Connections;
 /// <summary>What a connection does before it looks at the next request.</summary>
 internal enum RequestStepKind
 {
-    /// <summary>Look at the next request, if necessary in a new turn.</summary>
+    /// <summary>Look at the next request, if necessary in a new time slice.</summary>
     Continue,
 
     /// <summary>Wait for more input: the next request has not arrived in full.</summary>
@@ -30,7 +30,7 @@ internal enum RequestStepKind
     /// <summary>Wait until no entry is applied in part.</summary>
     AwaitSettled,
 
-    /// <summary>Continue in a new turn: the next request takes long to decode or to validate.</summary>
+    /// <summary>Continue in a new time slice: the next request takes long to decode or to validate.</summary>
     LeaveSocketThread,
 
     /// <summary>Apply the log up to its tail: the znode of the next read may exist on another silo already.</summary>

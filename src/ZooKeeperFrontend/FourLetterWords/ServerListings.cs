@@ -10,8 +10,8 @@ using Coordination.ZooKeeperFrontend.Serving;
 namespace Coordination.ZooKeeperFrontend.FourLetterWords;
 
 /// <summary>Lists connections, session timeouts, ephemeral znodes and watches.</summary>
-/// <remarks>There may be a million watches, so they are enumerated lazily, a few hundred per turn of a lock. As in ZooKeeper, a
-/// listing is therefore not of one moment.</remarks>
+/// <remarks>There may be a million watches, so they are enumerated lazily, a few hundred for each hold of a lock. As in ZooKeeper,
+/// a listing is therefore not of one moment.</remarks>
 internal sealed class ServerListings(
     ConnectionTable connections, SessionTracker tracker, Replica replica, ServingState serving, ClusterView cluster)
 {

@@ -9,23 +9,23 @@ using Coordination.ZooKeeperFrontend.Connections;
 
 namespace Coordination.ZooKeeperFrontend.Sharing;
 
-/// <summary>One connection's part of the <see cref="SharedCapacity"/>: its turns on threads, and its admission to the pipeline.
-/// </summary>
-/// <remarks>Only the task that reads the connection's requests calls it. A turn is measured in work and not in time, so that a
-/// thread that was preempted does not make its client look busy.</remarks>
+/// <summary>One connection's part of the <see cref="SharedCapacity"/>: its time slices on threads, and its admission to the
+/// pipeline.</summary>
+/// <remarks>Only the task that reads the connection's requests calls it. A time slice is measured in work and not in time, so that
+/// a thread that was preempted does not make its client look busy.</remarks>
 internal sealed class ConnectionShare(
     SharedCapacity capacity, ClientChannel channel, ConnectionAuthentication authentication, Socket? socket) : IDisposable
 {
     // In small requests: about a fifth of a millisecond.
-    private const int Turn = 512;
+    private const int Slice = 512;
     private const int BytesPerRequest = 256;
-    private const int AlonePerTurn = 8;
-    private const int SlowedTurn = 16;
-    private const int TurnsPerSecond = 20;
+    private const int AlonePerSlice = 8;
+    private const int SlowedSlice = 16;
+    private const int SlicesPerSecond = 20;
     // What a connection may at least submit after each wait for admission.
     private const int Quantum = 32 << 10;
 
-    private static readonly TimeSpan _slowedPause = TimeSpan.FromSeconds(1) / TurnsPerSecond;
+    private static readonly TimeSpan _slowedPause = TimeSpan.FromSeconds(1) / SlicesPerSecond;
     private static readonly TimeSpan _timeToLogIn = TimeSpan.FromSeconds(5);
 
     private readonly long _began = capacity.Time.GetTimestamp();
@@ -42,8 +42,8 @@ internal sealed class ConnectionShare(
     private long _lastInput = capacity.Time.GetTimestamp();
     private long _lastSilenceCheck;
 
-    /// <summary>How many more requests the current turn has.</summary>
-    public int Left { get; private set; } = Turn;
+    /// <summary>How many more requests the current time slice has.</summary>
+    public int Left { get; private set; } = Slice;
 
     private MemoryAccount Account => channel.Memory.Account;
 
@@ -88,15 +88,15 @@ internal sealed class ConnectionShare(
     public void Charge(int requests, long bytes)
     {
         // An operator's limit counts requests of any size.
-        Left -= requests + (_restriction is null ? (int)Math.Min(Turn, bytes / BytesPerRequest) : 0);
+        Left -= requests + (_restriction is null ? (int)Math.Min(Slice, bytes / BytesPerRequest) : 0);
         if (Account.IsSlowed)
-            Left = Math.Min(Left, SlowedTurn);
+            Left = Math.Min(Left, SlowedSlice);
     }
 
     /// <summary>Charges a request that is carried out and answered alone, such as a sync.</summary>
-    /// <remarks>It has system calls of its own, which a turn of reads shares. It need not wait for anything, so full turns of many
-    /// connections would keep a socket thread for seconds.</remarks>
-    public void ChargeAlone() => Charge(0, Turn / AlonePerTurn * BytesPerRequest);
+    /// <remarks>It has system calls of its own, which a time slice of reads shares. It need not wait for anything, so full time
+    /// slices of many connections would keep a socket thread for seconds.</remarks>
+    public void ChargeAlone() => Charge(0, Slice / AlonePerSlice * BytesPerRequest);
 
     /// <summary>Whether an operator's block ends the connection at a request. The client can still log in as the
     /// superuser.</summary>
@@ -114,20 +114,20 @@ internal sealed class ConnectionShare(
         return true;
     }
 
-    /// <summary>Waits for the next turn, and longer if the connection is slowed down.</summary>
-    public async ValueTask NextTurnAsync(CancellationToken cancellationToken)
+    /// <summary>Waits for the next time slice, and longer if the connection is slowed down.</summary>
+    public async ValueTask NextSliceAsync(CancellationToken cancellationToken)
     {
-        int turn = _restriction is null ? Turn : Math.Clamp((_restriction.Pacer?.PerSecond ?? 0) / TurnsPerSecond, 1, Turn);
-        var delay = _restriction?.Pacer?.Take(turn, MaxDelay) ?? TimeSpan.Zero;
+        int slice = _restriction is null ? Slice : Math.Clamp((_restriction.Pacer?.PerSecond ?? 0) / SlicesPerSecond, 1, Slice);
+        var delay = _restriction?.Pacer?.Take(slice, MaxDelay) ?? TimeSpan.Zero;
         if (delay > TimeSpan.Zero)
         {
             // The pacer does not count what exceeds the longest delay.
-            turn = delay >= MaxDelay - TimeSpan.FromMilliseconds(1) ? 1 : turn;
+            slice = delay >= MaxDelay - TimeSpan.FromMilliseconds(1) ? 1 : slice;
             capacity.Slowed.Note(_restriction!.Client, SessionId, SlowReason.Limit, delay);
         }
         else if (IsSlowedForMemory)
         {
-            (turn, delay) = (Math.Min(turn, SlowedTurn), _slowedPause < MaxDelay ? _slowedPause : MaxDelay);
+            (slice, delay) = (Math.Min(slice, SlowedSlice), _slowedPause < MaxDelay ? _slowedPause : MaxDelay);
             // Otherwise the finding of its disconnection explains the delay.
             if (Account.IsSlowed)
                 capacity.Slowed.Note(Account.Principal, SessionId, SlowReason.Memory, delay);
@@ -137,18 +137,19 @@ internal sealed class ConnectionShare(
             await Task.Delay(delay, capacity.Time, cancellationToken);
             EndIfSilent();
         }
-        await capacity.Turns.NextTurn(_isLight && !_hasCausedEvents);
-        Left = turn;
+        await capacity.Slices.NextSlice(_isLight && !_hasCausedEvents);
+        Left = slice;
         _isLight = false;
         _hasCausedEvents = false;
     }
 
     /// <summary>Whether a connection must <see cref="Yield"/> before it receives the rest of a request. A request is charged only
     /// when it is complete. If hundreds of connections begin a large one together, a socket thread would copy them all.</summary>
-    public static bool NeedsTurnToReceive(int requestLength) => requestLength > Turn * BytesPerRequest && !TurnScheduler.IsInTurn;
+    public static bool NeedsSliceToReceive(int requestLength) =>
+        requestLength > Slice * BytesPerRequest && !TimeSliceScheduler.IsInSlice;
 
     /// <summary>Lets the other connections go first, within a request that takes long.</summary>
-    public TurnScheduler.Awaitable Yield() => capacity.Turns.NextTurn();
+    public TimeSliceScheduler.Awaitable Yield() => capacity.Slices.NextSlice();
 
     /// <summary>Reserves room in the pipeline for a write, if that is possible without waiting.</summary>
     public bool TryAdmit(int requestLength)
@@ -168,7 +169,7 @@ internal sealed class ConnectionShare(
     public async Task AdmitAsync(int requestLength, CancellationToken cancellationToken)
     {
         if (Left <= 0)
-            await NextTurnAsync(cancellationToken);
+            await NextSliceAsync(cancellationToken);
         int cost = _flow!.CostOf(requestLength);
         // A row frees room for many grants at once, and a connection waits for one at a time. So few sessions need larger ones.
         int quantum = Quantum * 4 / Math.Min(4, 1 + _flow.Principal.Waiting.Count);
@@ -217,8 +218,8 @@ internal sealed class ConnectionShare(
         _flow?.Dispose();
     }
 
-    // Events are sent in turns, too. A writer that pays for their bytes, and waits in the same queue as its watchers, cannot cause
-    // events faster than this silo sends them. A watcher whose client is slow is not in that queue, and so delays no writer.
+    // Events are sent in time slices, too. A writer that pays for their bytes, and waits in the same queue as its watchers, cannot
+    // cause events faster than this silo sends them. A watcher whose client is slow is not in that queue, and so delays no writer.
     private void ChargeEvents()
     {
         int requests = _flow!.EventBytes / BytesPerRequest;

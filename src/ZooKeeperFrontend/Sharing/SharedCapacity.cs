@@ -5,10 +5,10 @@ namespace Coordination.ZooKeeperFrontend.Sharing;
 
 /// <summary>What the connections of a silo share: threads, the write pipeline and memory.</summary>
 internal sealed class SharedCapacity(
-    TurnScheduler turns, WriteAdmission admission, MemoryBudget memory, ClientRestrictions restrictions, SlowedClients slowed,
+    TimeSliceScheduler slices, WriteAdmission admission, MemoryBudget memory, ClientRestrictions restrictions, SlowedClients slowed,
     SessionAdmission newSessions, EventSender events, TimeProvider time)
 {
-    public TurnScheduler Turns => turns;
+    public TimeSliceScheduler Slices => slices;
 
     public WriteAdmission Admission => admission;
 

@@ -75,14 +75,14 @@ public sealed class GatewayPipeTests
     }
 
     [Fact]
-    public async Task Calls_are_read_in_turns_and_not_while_responses_wait()
+    public async Task Calls_are_read_in_slices_and_not_while_responses_wait()
     {
         int length = Message("sys.client/a+silo+10.0.0.1+CN=a+b").Length;
         await _fromClient.Writer.WriteAsync(
             (byte[])[.. s_introduction, .. Enumerable.Range(0, 100).SelectMany(static _ => Message("sys.client/a"))]);
-        var turn = (await _pipe.ReadAsync()).Buffer;
-        Assert.Equal(s_introduction.Length + (GatewayPipe.MessagesPerTurn * length), turn.Length);
-        _pipe.AdvanceTo(turn.End);
+        var slice = (await _pipe.ReadAsync()).Buffer;
+        Assert.Equal(s_introduction.Length + (GatewayPipe.MessagesPerSlice * length), slice.Length);
+        _pipe.AdvanceTo(slice.End);
 
         var responding = _pipe.Output.WriteAsync(new byte[100_000]).AsTask();
         var reading = _pipe.ReadAsync().AsTask();

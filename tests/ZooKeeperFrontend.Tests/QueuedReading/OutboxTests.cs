@@ -22,7 +22,7 @@ public sealed class OutboxTests : IAsyncLifetime
 
     private readonly Pipe _pipe = new(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
     private readonly TaskCompletionSource _aborted = new();
-    private readonly TurnScheduler _turns = new();
+    private readonly TimeSliceScheduler _slices = new();
     private readonly Replica _replica = new(Guid.NewGuid(), CoordinationState.Genesis(), default);
     private MemoryBudget _memory = null!;
     private Outbox _outbox = null!;
@@ -32,13 +32,13 @@ public sealed class OutboxTests : IAsyncLifetime
     {
         _memory = new MemoryBudget(new MemoryLimits(Heap: 1 << 30), _replica);
         var output = new ClientOutput(_pipe.Writer, socket: null);
-        _outbox = new Outbox(output, _aborted.SetResult, _replica.State.Watches.Events, _memory, _turns);
+        _outbox = new Outbox(output, _aborted.SetResult, _replica.State.Watches.Events, _memory, _slices);
         return Task.CompletedTask;
     }
 
     public Task DisposeAsync()
     {
-        _turns.Dispose();
+        _slices.Dispose();
         return _pipe.Reader.CompleteAsync().AsTask();
     }
 
@@ -145,7 +145,7 @@ public sealed class OutboxTests : IAsyncLifetime
         var activity = new ConnectionActivity(new(replica, _memory, time), new(options.Authentication, Caller.Service), null);
         var channel = new ClientChannel(
             null!, _pipe.Reader, _outbox, _aborted.SetResult, null, new(), activity, replica, null!, options, statistics, null!,
-            new SharedCapacity(_turns, null!, _memory, null!, null!, null!, null!, time));
+            new SharedCapacity(_slices, null!, _memory, null!, null!, null!, null!, time));
         // Nothing is there that could answer from the state.
         var reads = new QueuedReads(channel, reads: null!, replica, options);
         var writes = new ConnectionWrites(channel, null!, reads, null!, new(options), options, statistics, audit: null);

@@ -27,7 +27,7 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
 
     private readonly Dictionary<string, Line> _lines = _linesByClient.GetOrCreateValue(job.Client);
     private LinkedListNode<Action<WatchEvent>>? _place;
-    private SlotTurn? _turn;
+    private SlotWaiter? _waiter;
 
     /// <summary>Joins the line, and returns a slot or the reason why there is none.</summary>
     internal async Task<(FreeSlot? Slot, Obstacle? Obstacle)> FindAsync(CancellationToken cancellationToken)
@@ -42,16 +42,16 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
         if (!int.TryParse(number.Text.Trim('\uFEFF').Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             return (null, new Obstacle($"a slot of {path}, whose data is not a number", IsStuck: true));
         var taken = await client.GetChildrenAsync(leases, watch(leases), cancellationToken).ConfigureAwait(false);
-        _turn ??= new SlotTurn(client, path);
-        return await _turn.TryAsync(count - taken.Names.Count, watch(path), cancellationToken).ConfigureAwait(false)
+        _waiter ??= new SlotWaiter(client, path);
+        return await _waiter.TryAsync(count - taken.Names.Count, watch(path), cancellationToken).ConfigureAwait(false)
             ? (new FreeSlot(path, number.Version, taken.Stat.Version), null)
             : (null, full);
     }
 
     internal void Leave()
     {
-        _turn?.Leave();
-        _turn = null;
+        _waiter?.Leave();
+        _waiter = null;
         lock (_lines)
         {
             if (_place is not { List: { } line })

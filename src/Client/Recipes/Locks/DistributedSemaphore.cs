@@ -47,16 +47,16 @@ public sealed class DistributedSemaphore
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
-            var turn = await _lock.AcquireAsync(cancellationToken).ConfigureAwait(false);
+            var held = await _lock.AcquireAsync(cancellationToken).ConfigureAwait(false);
             LockHandle? lease = null;
             try
             {
-                (_, lease) = await TakeAsync(mayWait: true, turn.LostToken, cancellationToken).ConfigureAwait(false);
-                await turn.DisposeAsync().ConfigureAwait(false);
+                (_, lease) = await TakeAsync(mayWait: true, held.LostToken, cancellationToken).ConfigureAwait(false);
+                await held.DisposeAsync().ConfigureAwait(false);
             }
             catch
             {
-                EphemeralNode.Abandon(DistributedMultiLock.ReleaseAsync(lease is null ? [turn] : [turn, lease]));
+                EphemeralNode.Abandon(DistributedMultiLock.ReleaseAsync(lease is null ? [held] : [held, lease]));
                 throw;
             }
             if (lease is not null)
@@ -87,13 +87,13 @@ public sealed class DistributedSemaphore
     }
 
     private async Task<(Outcome Outcome, LockHandle? Lease)> TakeAsync(
-        bool mayWait, CancellationToken turnLost, CancellationToken cancellationToken)
+        bool mayWait, CancellationToken lockLost, CancellationToken cancellationToken)
     {
         var node = await ContenderNode.EnterAsync(_client, _leases, Prefix, default, cancellationToken).ConfigureAwait(false);
         var outcome = Outcome.Lost;
         try
         {
-            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Session.Ended, turnLost);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Session.Ended, lockLost);
             outcome = await WaitAsync(node, mayWait, linked.Token).ConfigureAwait(false);
             return (outcome, outcome == Outcome.Acquired ? new LockHandle(_client, node) : null);
         }

@@ -10,13 +10,13 @@ internal sealed class QueueConsumer(DistributedQueue queue)
 
     private readonly ICoordinationClient _client = queue.Client;
     private readonly ElementFinder _finder = new(queue);
-    private readonly SemaphoreSlim _turnToWait = new(1, 1);
+    private readonly SemaphoreSlim _waitGate = new(1, 1);
 
     internal async Task<QueueItem> TakeAsync(CancellationToken cancellationToken)
     {
         if (await TryTakeAsync(null, cancellationToken).ConfigureAwait(false) is { } first)
             return first;
-        await _turnToWait.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _waitGate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             for (int round = 1; ; round++)
@@ -38,7 +38,7 @@ internal sealed class QueueConsumer(DistributedQueue queue)
         }
         finally
         {
-            _turnToWait.Release();
+            _waitGate.Release();
         }
     }
 

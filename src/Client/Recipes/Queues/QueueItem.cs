@@ -9,7 +9,7 @@ public sealed class QueueItem : IAsyncDisposable
     private readonly List<(string Path, byte[] Data)> _successors = [];
 
     // Two deletions at the same time could both find the claim, and the second would delete that of the next consumer.
-    private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly SemaphoreSlim _gate = new(1, 1);
     private bool _isCompleted;
     private bool _isFinished;
 
@@ -71,7 +71,7 @@ public sealed class QueueItem : IAsyncDisposable
     /// claim exists as long as the session, so the call can be repeated.</exception>
     public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
     {
-        await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _gate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             if (_isFinished)
@@ -82,7 +82,7 @@ public sealed class QueueItem : IAsyncDisposable
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 
@@ -103,10 +103,10 @@ public sealed class QueueItem : IAsyncDisposable
 
     private async ValueTask ReturnAsync(Func<ClaimedElement, Task> move)
     {
-        await _turn.WaitAsync().ConfigureAwait(false);
+        await _gate.WaitAsync().ConfigureAwait(false);
         bool wasFinished = _isFinished;
         _isFinished = true;
-        _turn.Release();
+        _gate.Release();
         if (!wasFinished && Element is not null)
             await move(Element).ConfigureAwait(false);
     }

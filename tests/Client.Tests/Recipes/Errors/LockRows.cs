@@ -102,7 +102,7 @@ internal static class LockRows
         // The row above needs a place only if its callers happen to overlap.
         new("place among those who wait for a slot", "DistributedJob.RunNowAsync", static async (trial, _) =>
         {
-            var turn = new SlotTurn(trial.Client, trial.Path);
+            var turn = new SlotWaiter(trial.Client, trial.Path);
             try
             {
                 Assert.False(await Attempts.RunAsync(trial.Client, () => turn.TryAsync(0, static _ => { }, default), default));

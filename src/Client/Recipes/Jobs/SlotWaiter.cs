@@ -2,8 +2,9 @@ namespace Coordination.Client.Recipes;
 
 /// <summary>The place of a client among those that wait for the same slots. Without it, the client that frees a slot would always
 /// be the first to take it again.</summary>
-internal sealed class SlotTurn(ICoordinationClient client, string path)
+internal sealed class SlotWaiter(ICoordinationClient client, string path)
 {
+    // Released clients look for znodes of this name.
     private const string Prefix = "turn-";
 
     private readonly string _name = $"{Prefix}{Guid.NewGuid():n}-";
@@ -17,9 +18,9 @@ internal sealed class SlotTurn(ICoordinationClient client, string path)
         if (_isRejected)
             return free > 0;
         var children = await client.GetChildrenAsync(path, watcher, cancellationToken).ConfigureAwait(false);
-        var turns = SequentialName.Sort(children.Names.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal)));
-        int place = turns.FindIndex(IsOwn);
-        if (place >= 0 || turns.Count < free)
+        var waiters = SequentialName.Sort(children.Names.Where(static name => name.StartsWith(Prefix, StringComparison.Ordinal)));
+        int place = waiters.FindIndex(IsOwn);
+        if (place >= 0 || waiters.Count < free)
             return place < free;
         _place = $"{path}/{_name}";
         try

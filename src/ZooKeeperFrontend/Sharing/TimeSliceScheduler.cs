@@ -2,19 +2,19 @@ using System.Runtime.CompilerServices;
 
 namespace Coordination.ZooKeeperFrontend.Sharing;
 
-/// <summary>Runs the turns of busy connections, one after the other, on threads of its own.</summary>
+/// <summary>Runs the time slices of busy connections, one after the other, on threads of its own.</summary>
 /// <remarks>The threads that poll sockets also receive the messages of Raft, and the thread pool runs leases, timers and health
-/// checks. Neither may wait behind clients. So a connection that has used up its turn continues here, on all processors but one.
-/// </remarks>
-internal sealed class TurnScheduler : IDisposable
+/// checks. Neither may wait behind clients. So a connection that has used up its time slice continues here, on all processors but
+/// one.</remarks>
+internal sealed class TimeSliceScheduler : IDisposable
 {
     private static readonly int _maxThreads = Math.Max(1, Environment.ProcessorCount - 1);
 
     [ThreadStatic]
-    private static bool t_runsTurns;
+    private static bool t_runsSlices;
 
     private readonly object _lock = new();
-    // The lanes alternate, so a light connection waits for few turns however many busy ones there are.
+    // The lanes alternate, so a light connection waits for few time slices however many busy ones there are.
     private readonly Queue<Action> _light = new();
     private readonly Queue<Action> _busy = new();
     private bool _wasLight;
@@ -22,13 +22,14 @@ internal sealed class TurnScheduler : IDisposable
     private int _idleThreads;
     private bool _isDisposed;
 
-    public static bool IsInTurn => t_runsTurns;
+    public static bool IsInSlice => t_runsSlices;
 
-    /// <summary>Continues the caller in its next turn. The wait needs no cancellation, since all earlier turns are short.</summary>
-    /// <param name="isLight">Whether the connection had time to spare in its last turn.</param>
-    public Awaitable NextTurn(bool isLight = false) => new(this, isLight);
+    /// <summary>Continues the caller in its next time slice. The wait needs no cancellation, since all earlier time slices are
+    /// short.</summary>
+    /// <param name="isLight">Whether the connection had time to spare in its last time slice.</param>
+    public Awaitable NextSlice(bool isLight = false) => new(this, isLight);
 
-    /// <summary>Ends the threads after the waiting turns. Later ones run on the thread pool.</summary>
+    /// <summary>Ends the threads after the waiting time slices. Later ones run on the thread pool.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -38,16 +39,16 @@ internal sealed class TurnScheduler : IDisposable
         }
     }
 
-    private void Enqueue(Action turn, bool isLight)
+    private void Enqueue(Action slice, bool isLight)
     {
         lock (_lock)
         {
             if (_isDisposed)
             {
-                ThreadPool.UnsafeQueueUserWorkItem(static run => run(), turn, preferLocal: false);
+                ThreadPool.UnsafeQueueUserWorkItem(static run => run(), slice, preferLocal: false);
                 return;
             }
-            (isLight ? _light : _busy).Enqueue(turn);
+            (isLight ? _light : _busy).Enqueue(slice);
             if (_idleThreads > 0)
             {
                 Monitor.Pulse(_lock);
@@ -55,16 +56,16 @@ internal sealed class TurnScheduler : IDisposable
             else if (_threads < _maxThreads)
             {
                 _threads++;
-                new Thread(Run) { IsBackground = true, Name = "client turns" }.UnsafeStart();
+                new Thread(Run) { IsBackground = true, Name = "client slices" }.UnsafeStart();
             }
         }
     }
 
     private void Run()
     {
-        t_runsTurns = true;
-        while (Take() is { } turn)
-            turn();
+        t_runsSlices = true;
+        while (Take() is { } slice)
+            slice();
     }
 
     private Action? Take()
@@ -84,7 +85,7 @@ internal sealed class TurnScheduler : IDisposable
         }
     }
 
-    public readonly struct Awaitable(TurnScheduler scheduler, bool isLight) : ICriticalNotifyCompletion
+    public readonly struct Awaitable(TimeSliceScheduler scheduler, bool isLight) : ICriticalNotifyCompletion
     {
         public bool IsCompleted => false;
 
