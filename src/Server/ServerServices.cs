@@ -40,7 +40,8 @@ internal static class ServerServices
         services.AddSingleton<Checkpointer>().AddSingleton<Sweeper>().AddSingleton<ActivityRecorder>();
         services.AddSingleton(provider => ActivatorUtilities.CreateInstance<DiskSpaceMonitor>(provider, () => store.MeasureDisk()));
         services.AddSingleton<IProcessMemory, ProcessMemory>().AddSingleton<MemoryMonitor>();
-        return services.AddSingleton(provider => new BackupProducer(store.Log, store.Checkpoint, TimeProvider.System)
+        return services.AddSingleton(provider => new BackupProducer(
+            store.Log, store.Checkpoint, provider.GetRequiredService<TimeProvider>())
         {
             Replica = replica,
             Room = provider.GetRequiredService<MemoryBudget>().Backups,

@@ -11,7 +11,9 @@ internal static class Polling
     /// <remarks>Waking a thread is most of an idle silo's work. So short pauses end at multiples of their interval on the clock of
     /// the system's timers, and the tasks share their wake-ups.</remarks>
     public static TimeSpan Align(TimeSpan interval, TimeProvider time) =>
+#pragma warning disable RS0030 // It reads the system's clock only if that is the injected one.
         time == TimeProvider.System && (long)interval.TotalMilliseconds is > 0 and <= 1000 and var milliseconds
             ? TimeSpan.FromMilliseconds(milliseconds - (Environment.TickCount64 % milliseconds))
             : interval;
+#pragma warning restore RS0030
 }

@@ -35,7 +35,9 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         var tail = await log.ReadTailAsync(cancellationToken);
         using var held = new BackupRoom.Lease(Room);
         var changes = await ReadChangesAsync(tail.Position, held, cancellationToken);
+#pragma warning disable RS0030 // A backup blocks its own thread, and is not simulated.
         var pace = Replica is { } replica ? new BackupPace(() => replica.AppliedBytes, time, Thread.Sleep) : null;
+#pragma warning restore RS0030
         using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken);
         try
         {

@@ -13,7 +13,9 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
     // The limit's zxid, or that of its time.
     private long? _zxid = limit.Zxid;
 
+#pragma warning disable RS0030 // Only the tool searches backups, and tests set the time.
     public DateTimeOffset Now { get; init; } = DateTimeOffset.UtcNow;
+#pragma warning restore RS0030
 
     public Action<string> OnWarning { get; init; } = static _ => { };
 

@@ -30,7 +30,9 @@ internal sealed class DatabaseRecovery(IDataStore store, ISiloTable silos, SiloL
         {
             cancellationToken.ThrowIfCancellationRequested();
             // An append blocks, so it leaves the thread that polls the sockets.
+#pragma warning disable RS0030 // Only the tool recovers a database.
             bool isAppended = await Task.Run(() => store.Log.AppendAsync(row, tail).AsTask(), CancellationToken.None);
+#pragma warning restore RS0030
             if (!isAppended)
                 return null;
             tail = row.AsTail();

@@ -51,7 +51,9 @@ internal sealed partial class CommitLoop : IAsyncDisposable
     public void Start()
     {
         _isStarted = true;
+#pragma warning disable RS0030 // The simulation commits on a simulated thread, instead of this loop.
         new Thread(Run) { IsBackground = true, Name = "commit" }.Start();
+#pragma warning restore RS0030
     }
 
     /// <summary>Rejects new requests, completes those in flight, and ends the thread.</summary>
@@ -128,7 +130,9 @@ internal sealed partial class CommitLoop : IAsyncDisposable
 
     private void Forward(ILeaderLink link)
     {
+#pragma warning disable RS0030 // The simulation creates its own forwarder.
         using var forwarder = new Forwarder(link, _replica, _pipeline, _metrics, _rules, TimeProvider.System, _logger);
+#pragma warning restore RS0030
         _pipeline.BeginForwarding(_signal.Set);
         try
         {
