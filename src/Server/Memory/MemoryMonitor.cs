@@ -36,6 +36,8 @@ internal sealed partial class MemoryMonitor(
     {
         if (limits.Total > limits.Heap)
             LogLimitsExceedHeap(limits.Total >> 20, limits.Heap >> 20);
+        if (limits.Hard <= limits.Base)
+            LogLimitAdmitsNoTree(limits.Hard >> 20, limits.Base >> 20);
         // An event for watchers that are behind changes no account.
         replica.RowApplied += _ => clients.Enforce();
         var task = tasks.Get("check of the memory");
@@ -135,6 +137,12 @@ internal sealed partial class MemoryMonitor(
         Message = "The limits on memory admit {Total} MB, but the heap has {Heap} MB; lower --memory-hard-limit or "
             + "--connection-memory-limit, or the silo can run out of memory")]
     private partial void LogLimitsExceedHeap(long total, long heap);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The hard limit on memory of {Limit} MB admits no tree, because an empty silo counts as {Empty} MB. Creates "
+            + "will fail; set --memory-hard-limit to {Empty} more than the tree's megabytes, or give the silo more memory")]
+    private partial void LogLimitAdmitsNoTree(long limit, long empty);
 }
 
 /// <summary>The size of the state that a silo keeps for its clients.</summary>

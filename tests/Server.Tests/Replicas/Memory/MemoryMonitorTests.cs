@@ -143,6 +143,24 @@ public sealed class MemoryMonitorTests : IDisposable
         Assert.StartsWith("Warning: The limits on memory admit 468 MB, but the heap has 400 MB", Assert.Single(_log.Lines));
     }
 
+    [Theory]
+    [InlineData(60, false, 1)]
+    [InlineData(64, false, 1)]
+    [InlineData(65, false, 0)]
+    [InlineData(60, true, 0)]
+    public async Task Limit_that_admits_no_tree_causes_a_warning(int megabytes, bool isEmbedded, int warnings)
+    {
+        var limits = s_limits with { Hard = megabytes * Megabyte, IsEmbedded = isEmbedded };
+        var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        var monitor = new MemoryMonitor(
+            limits, _memory, new MemoryBudget(limits, replica), replica, _pipeline, _time, _log, new BackgroundTasks(_time));
+
+        await monitor.RunAsync(new CancellationToken(canceled: true));
+
+        Assert.Equal(warnings, _log.Lines.Length);
+        Assert.All(_log.Lines, line => Assert.StartsWith($"Warning: The hard limit on memory of {megabytes} MB admits no", line));
+    }
+
     [Fact]
     public void Insufficient_deletes_request_fewer_collections()
     {
