@@ -17,11 +17,11 @@ public sealed class PackedLibraries : IAsyncLifetime
     public string ToActualFolder(string commands) => Replace(commands, PrintedFolder, Folder);
 
     /// <summary>Creates a folder whose projects find the packages, as docs/develop/client.md describes.</summary>
-    public async Task<string> CreateFolderAsync(string name)
+    public async Task<string> CreateFolderAsync(string name, string? feed = null)
     {
         string folder = Directory.CreateDirectory(Path.Combine(Machine.Folder, name)).FullName;
         string settings = (await DocumentationPage.ReadCodeAsync("docs/develop/client.md"))["xml"].Single();
-        await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), ToActualFolder(settings));
+        await File.WriteAllTextAsync(Path.Combine(folder, "nuget.config"), Replace(settings, PrintedFolder, feed ?? Folder));
         return folder;
     }
 

@@ -32,6 +32,9 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
 
     public Func<string, string> ChooseVersion { get; init; } = VersionOf;
 
+    /// <summary>The compiled program, relative to the folder above its project.</summary>
+    public string Assembly => $"{Name}/bin/{BuiltProgram.Configuration}/net10.0/{Name}.dll";
+
     public static async Task<ReadmeProgram> ReadAsync(string page)
     {
         var code = await DocumentationPage.ReadCodeAsync(page);
@@ -80,8 +83,7 @@ internal sealed partial record ReadmeProgram(string Name, IReadOnlyList<string> 
     /// <summary>Runs the program, which was built, and checks its output.</summary>
     public async Task RunAsync(string folder)
     {
-        string file = $"{Name}/bin/{BuiltProgram.Configuration}/net10.0/{Name}.dll";
-        string output = await UserMachine.RunAsync(folder, $"dotnet {file}");
+        string output = await UserMachine.RunAsync(folder, $"dotnet {Assembly}");
         // A log can be in between.
         Assert.All(Output.Split('\n'), line => Assert.Contains(line, output, StringComparison.Ordinal));
     }
