@@ -197,7 +197,11 @@ internal sealed partial class ServedConnection(SimulatedSilo silo, Connection co
         var opening = new SessionOpening(connect.TimeoutMilliseconds, silo.Replica.Identity);
         if (connect.SessionId != 0)
             return await silo.Sessions.AttachAsync(connect.SessionId, connect.Password, opening);
-        return await silo.Sessions.OpenAsync(silo.NextSessionId(), opening);
+        var ticket = await silo.Sessions.OpenAsync(silo.NextSessionId(), opening);
+        // The checker learns of an expiry from the session's grain. So each session gets its grain at once, instead of later from
+        // SessionKeeper.
+        silo.Tracker.Find(ticket.SessionId)?.DirectOpenZxid = 0;
+        return ticket;
     }
 
     private bool IsOpen(long sessionId)
