@@ -3,6 +3,7 @@ using Microsoft.Extensions.Hosting;
 using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
+using Orleans.Runtime;
 
 namespace Coordination.Server.Tests.Hosting;
 
@@ -25,10 +26,23 @@ internal static class GrainHosting
             silo.Configure<GrainDirectoryOptions>(static directory => directory.CacheSize = 1000);
             silo.AddReminders();
             silo.Services.AddSingleton<IReminderTable>(ReminderTable.At(remindersPath));
+            silo.AddIncomingGrainCallFilter(
+                call => IsTick(call) ? CountTickAsync(call, ReminderTable.At(remindersPath)) : call.Invoke());
             silo.Configure<ReminderOptions>(options => options.MinimumReminderPeriod = settings.Grains.SessionReminderPeriod);
         });
     }
 
     public static int CountReminders(string remindersPath) =>
         ReminderTable.At(remindersPath).ReadRows(0, 0).GetAwaiter().GetResult().Reminders.Count;
+
+    // SessionKeeper sends its requests through the same method, but without a period.
+    private static bool IsTick(IIncomingGrainCallContext call) =>
+        call.InterfaceMethod.DeclaringType == typeof(IRemindable)
+        && call.Request.GetArgument(1) is TickStatus { Period.Ticks: > 0 };
+
+    private static async Task CountTickAsync(IIncomingGrainCallContext call, ReminderTable table)
+    {
+        await call.Invoke();
+        table.CountTick(call.TargetId);
+    }
 }

@@ -10,6 +10,7 @@ internal sealed class ReminderTable : IReminderTable
     private static readonly ConcurrentDictionary<string, ReminderTable> Stores = new();
 
     private readonly ConcurrentDictionary<(GrainId Grain, string Name), ReminderEntry> _rows = new();
+    private readonly ConcurrentDictionary<GrainId, int> _ticks = new();
     private int _lookups;
     private int _registrations;
 
@@ -26,6 +27,11 @@ internal sealed class ReminderTable : IReminderTable
 
     public static ReminderTable At(string? store) =>
         store is null ? new ReminderTable() : Stores.GetOrAdd(store, static _ => new ReminderTable());
+
+    /// <summary>How many ticks of its reminders a grain has processed to their end.</summary>
+    public int TicksOf(GrainId grain) => _ticks.GetValueOrDefault(grain);
+
+    public void CountTick(GrainId grain) => _ticks.AddOrUpdate(grain, 1, static (_, ticks) => ticks + 1);
 
     public Task Init() => Task.CompletedTask;
 

@@ -49,9 +49,13 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
         _time.Advance(_period / 2);
         Assert.Equal(0, _silo.CountReminders());
         await _silo.Session(1).CloseAsync(ticket.AttachZxid);
-        _time.Advance(_period * 2);
-        await Task.Delay(Wait.Short);
-        Assert.Equal(0, _silo.CountReminders());
+        await ExpectNothingLeftAsync();
+
+        // The first session's reminder would be due before that of a later session.
+        await _silo.OpenSessionAsync(2);
+        await PassUntilAsync(reminders: 1);
+        await PassUntilTickAsync(2);
+        Assert.Equal(1, _silo.Reminders.Registrations);
         Assert.Equal(0, _silo.Reminders.Lookups);
     }
 
@@ -119,8 +123,8 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
         await _silo.OpenSessionAsync(2);
         await PassUntilAsync(reminders: 2);
         ticket = (await _silo.Session(1).AttachAsync(ticket.Password, new SessionOpening(5_000)))!;
-        _time.Advance(_period * 3);
-        await Task.Delay(Wait.Short);
+        for (int i = 0; i < 3; i++)
+            await PassUntilTickAsync(1, 2);
         Assert.Equal(2, _silo.CountReminders());
 
         await _silo.Session(1).CloseAsync(ticket.AttachZxid);
@@ -168,10 +172,11 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
         await RestartAsync(adopts: true);
         var connection = new Connection { HasWritesInFlight = true };
         Assert.NotNull(_silo.Tracker.Bind(1, ticket.AttachZxid, connection));
+        var owned = _silo.Tracker.Find(1);
         for (int i = 0; i < 5; i++)
         {
-            _time.Advance(_period);
-            await Task.Delay(Wait.Short);
+            await PassUntilTickAsync(1);
+            Assert.Same(owned, _silo.Tracker.Find(1));
             Assert.Empty(_silo.Tracker.Advance());
         }
         Assert.Equal((0, 0), (connection.Moved, connection.Closed));
@@ -202,6 +207,14 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
     {
         _time.Advance(_period);
         await Wait.UntilAsync(() => _silo.CountReminders() == reminders, $"there are {reminders} reminders");
+    }
+
+    private Task PassUntilTickAsync(params long[] sessions)
+    {
+        var grains = sessions.Select(id => Orleans.GrainExtensions.GetGrainId(_silo.Session(id)));
+        var before = grains.ToDictionary(static grain => grain, _silo.Reminders.TicksOf);
+        return PassPeriodsUntilAsync(
+            () => before.All(ticks => _silo.Reminders.TicksOf(ticks.Key) > ticks.Value), "the reminder does not tick");
     }
 
     // Orleans may set the timer of the reminder after the clock has advanced, and then waits for the next period.
