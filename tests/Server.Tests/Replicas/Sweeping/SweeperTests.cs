@@ -77,32 +77,29 @@ public sealed class SweeperTests : IAsyncLifetime
             await CreateUnusedContainerAsync($"/c{i}");
         var sweeper = SweeperOf(new SweepOptions { MaxPerMinute = 6000 });
         var sweep = sweeper.SweepAsync(default);
-        // Ten at once, then a pause of a tenth of a second.
-        foreach (int left in (int[])[15, 5, 0])
+        // Ten at once, then a pause of 10 ms for each.
+        foreach (var (left, milliseconds) in ((int, int)[])[(15, 100), (5, 100), (0, 50)])
         {
-            await Wait.UntilAsync(() => _silo.Replica.State.ExpiringZnodes.Count == left, $"{left} are left");
-            await Task.Delay(50);
+            var pause = TimeSpan.FromMilliseconds(milliseconds);
+            await Wait.UntilAsync(() => _time.IsAnySetTo(pause) || sweep.IsCompleted, "the sweeper pauses");
             Assert.Equal(left, _silo.Replica.State.ExpiringZnodes.Count);
             Assert.False(sweep.IsCompleted);
-            await Wait.UntilAsync(
-                () =>
-                {
-                    _time.Advance(TimeSpan.FromMilliseconds(25));
-                    return _silo.Replica.State.ExpiringZnodes.Count != left || sweep.IsCompleted;
-                },
-                "the pause ends");
+            _time.Advance(pause);
         }
-        Assert.Equal(25, await sweep);
+        Assert.Equal(25, await Wait.ForAsync(sweep));
     }
 
     [Fact]
     public async Task Sweeper_runs_at_interval_until_stopped()
     {
         using var stopping = new CancellationTokenSource();
-        var running = SweeperOf(new SweepOptions { Interval = TimeSpan.FromMinutes(1) }).RunAsync(stopping.Token);
+        // No other timer of the silo has this length.
+        var interval = TimeSpan.FromSeconds(61);
         await CreateUnusedContainerAsync("/c");
-        _time.Advance(TimeSpan.FromSeconds(59));
-        await Task.Delay(50);
+        var running = SweeperOf(new SweepOptions { Interval = interval }).RunAsync(stopping.Token);
+        await WaitForTimerOrRemovalAsync(interval);
+        _time.Advance(interval - TimeSpan.FromSeconds(1));
+        Assert.True(_time.IsAnySetTo(interval));
         Assert.Equal(1, _silo.Replica.State.ExpiringZnodes.Count);
         _time.Advance(TimeSpan.FromSeconds(1));
         await Wait.UntilAsync(() => _silo.Replica.State.ExpiringZnodes.Count == 0, "the sweep has run");
@@ -122,6 +119,7 @@ public sealed class SweeperTests : IAsyncLifetime
         var running = sweeper.RunAsync(stopping.Token);
         await CreateUnusedContainerAsync("/c");
         _time.Advance(TimeSpan.FromMinutes(1));
+        await WaitForTimerOrRemovalAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(1, _silo.Replica.State.ExpiringZnodes.Count);
         cluster.Update([self]);
         await Wait.UntilAsync(
@@ -190,6 +188,9 @@ public sealed class SweeperTests : IAsyncLifetime
         }
         return await sweep;
     }
+
+    private Task WaitForTimerOrRemovalAsync(TimeSpan interval) => Wait.UntilAsync(
+        () => _time.IsAnySetTo(interval) || _silo.Replica.State.ExpiringZnodes.Count == 0, "the sweeper has set its timer");
 
     private async Task CreateUnusedContainerAsync(string path)
     {
