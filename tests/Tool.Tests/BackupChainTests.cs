@@ -150,14 +150,21 @@ public sealed class BackupChainTests : IDisposable
         await SaveAsync(silo.ConnectionString, "/shop");
         await File.WriteAllTextAsync(_files.Combine("fault"), "while [ -e fault ]; do sleep 1; done");
         await CreateAsync(silo.ConnectionString, "/shop/first");
-        // The finding appears only after a minute and two intervals.
-        await Task.Delay(TimeSpan.FromSeconds(62));
+        // A minute and two intervals. ChangeRecorderTests checks the exact threshold with a manual clock.
+        const int OverdueSeconds = 62;
+        await Wait.UntilAsync(() => IsOlderAsync(3));
+        Assert.True(!await HasFindingAsync() || await IsOlderAsync(OverdueSeconds), "the finding appears too early");
+        await Wait.UntilAsync(
+            () => IsOlderAsync(OverdueSeconds), TimeSpan.FromSeconds(OverdueSeconds) + Wait.Timeout,
+            static () => "the age of the write does not rise");
         await Wait.UntilAsync(HasFindingAsync);
 
         File.Delete(_files.Combine("fault"));
 
         await Wait.UntilAsync(async () => !await HasFindingAsync());
         Assert.Contains(": 7 znodes", (await RestoreAsync(0, "restored")).Text);
+
+        async Task<bool> IsOlderAsync(int seconds) => await ReadMetricAsync("backup_uncopied_age_seconds") >= seconds;
 
         async Task<bool> HasFindingAsync() => (await ToolRun.RunAsync(silo.ConnectionString, "status")).Error
             .Contains("Check whether --backup-dir and --backup-program respond");

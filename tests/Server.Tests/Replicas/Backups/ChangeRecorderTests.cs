@@ -167,6 +167,22 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         Assert.True(Recorder.WriteIfDue(default));
     }
 
+    [Fact]
+    public async Task Write_is_overdue_after_a_minute_and_two_intervals_until_copied()
+    {
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        await _service.WriteAsync(Writes.Set("/a", "1"));
+        Assert.True(Recorder.WriteIfDue(default));
+
+        _service.Time.Advance(TimeSpan.FromMinutes(1) + (2 * RecordedService.Interval));
+        Assert.False(Recorder.IsOverdue);
+        _service.Time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.True(Recorder.IsOverdue);
+
+        await _service.CopyAsync();
+        Assert.False(Recorder.IsOverdue);
+    }
+
     [Theory]
     [InlineData("log")]
     [InlineData("folder")]
