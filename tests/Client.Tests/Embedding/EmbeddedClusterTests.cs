@@ -94,7 +94,10 @@ public sealed class EmbeddedClusterTests : EmbeddingTest
         slow.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await Wait.UntilAsync(async () => (await slow.Client.GetChildrenAsync("/zookeeper")).Names.Any(IsMarker));
 
+        var clients = copies[1..].ConvertAll(static copy => copy.Client);
         var stops = Task.WhenAll(copies[1..].Select(static copy => copy.StopAsync()));
+        // After its session, a copy has only its server left to stop.
+        await Wait.UntilAsync(() => clients.TrueForAll(static client => client.State == SessionState.Closed));
         await Task.WhenAny(stops, Task.Delay(TimeSpan.FromSeconds(4)));
 
         Assert.False(stops.IsCompleted);

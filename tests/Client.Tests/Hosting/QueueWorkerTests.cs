@@ -104,11 +104,13 @@ public sealed class QueueWorkerTests(Servers servers) : ClientTest(servers)
         await Queue(host).PutAsync(new(1));
         var call = await NextAsync();
         await Wait.UntilAsync(() => call.Token.IsCancellationRequested);
-        await Task.Delay(Wait.Short);
         var claim = await host.Services.GetRequiredService<ICoordinationClient>().ExistsAsync($"{_path}/claims/queue-0000000000");
         Assert.Equal(call.Item.FencingToken, claim?.Czxid);
-        call.End.SetCanceled();
-        Assert.StartsWith("the work has exceeded its time limit", (await DeadLetterAsync(host)).Reason, StringComparison.Ordinal);
+        call.End.SetException(new OperationCanceledException("returned late"));
+        string reason = (await DeadLetterAsync(host)).Reason;
+        Assert.StartsWith("the work has exceeded its time limit", reason, StringComparison.Ordinal);
+        // Only the owner of the claim can write the dead letter, and only after the return can it know this text.
+        Assert.Contains("returned late", reason, StringComparison.Ordinal);
         await host.StopAsync();
     }
 

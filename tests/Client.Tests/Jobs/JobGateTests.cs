@@ -117,10 +117,12 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         await using var a = await StartAsync(client, Dependent);
-        await using var b = await StartAsync(client, Named("b") with { DependsOn = ["third"] });
+        var clockOfB = new ShiftedClock("00:30");
+        await using var b = await StartAsync(client, Named("b") with { DependsOn = ["third"], TimeProvider = clockOfB });
         Clock.Set("01:00");
+        clockOfB.Set("01:00");
         await WaitsAsync(client, "does not exist");
-        await Task.Delay(Wait.Short * 6);
+        await WaitUntilAtRestAsync([Clock, clockOfB]);
         Assert.InRange((await client.GetDataAsync(JobPath)).Version, 2, 4);
     }
 
@@ -134,13 +136,15 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         string slots = Sibling("slots");
         var options = Named("a") with { Slots = slots, InitialSlots = 2 };
         using var ends = new SemaphoreSlim(0);
-        var jobs = await Task.WhenAll(Enumerable.Range(0, 6).Select(number => StartOtherAsync(
-            number % 2 == 0 ? client : second, $"{number}", options, (tick, token) =>
+        ShiftedClock[] clocks = [.. Enumerable.Range(0, 6).Select(static _ => new ShiftedClock("00:30"))];
+        var jobs = await Task.WhenAll(clocks.Select((clock, number) => StartOtherAsync(
+            number % 2 == 0 ? client : second, $"{number}", options with { TimeProvider = clock }, (tick, token) =>
             {
                 Started.Enqueue(tick);
                 return ends.WaitAsync(token);
             })));
-        Clock.Set("01:00");
+        foreach (var clock in clocks.Append(Clock))
+            clock.Set("01:00");
         await StartsAsync(2);
         await client.SetDataAsync(slots, "\uFEFF3\r\n");
         await StartsAsync(3);
@@ -161,8 +165,18 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         async Task StartsAsync(int count)
         {
             await AttemptAsync(count);
-            await Task.Delay(Wait.Short);
+            // The events of all earlier writes arrive before these responses.
+            await client.SyncAsync(slots);
+            await second.SyncAsync(slots);
+            await WaitUntilAtRestAsync(clocks.Where((_, number) => Started.All(tick => tick.JobPath != Sibling($"{number}"))));
             Assert.Equal(count, Started.Count);
         }
+    }
+
+    // Each instance has its own clock, and sets a timer only when it has acted on all events that it has received.
+    private static Task WaitUntilAtRestAsync(IEnumerable<ShiftedClock> clocks)
+    {
+        var before = clocks.ToDictionary(static clock => clock, static clock => clock.Sleeps);
+        return Wait.UntilAsync(() => before.All(static sleeps => sleeps.Key.Sleeps >= sleeps.Value + 20), "all instances sleep");
     }
 }

@@ -125,9 +125,10 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
         var client = Client(kind);
         var application = await StartAsync(client);
         var tokens = new ConcurrentQueue<long>();
-        var a = await JoinAsync("a");
+        var grainOfB = NewGrain(application);
+        var a = await JoinAsync(NewGrain(application), "a");
         await ExpectAsync("a elected");
-        var b = await JoinAsync("b");
+        var b = await JoinAsync(grainOfB, "b");
         await WaitForCandidatesAsync(2);
         Assert.Null(b.Leadership);
 
@@ -142,13 +143,15 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
 
         Assert.Null(b.Leadership);
         await WaitForCandidatesAsync(0);
-        await ExpectAsync();
+        // A report of the end would reach the grain before this one.
+        await JoinAsync(grainOfB, "c");
+        await ExpectAsync("c elected");
         Assert.Equal(tokens.Distinct().Order(), tokens);
 
         Task WaitForCandidatesAsync(int count) =>
             Wait.UntilAsync(async () => (await new LeaderSelector(client, Path).GetCandidatesAsync()).Count == count);
 
-        Task<GrainElection> JoinAsync(string name) => CallAsync(NewGrain(application), grain =>
+        Task<GrainElection> JoinAsync(IScriptGrain candidate, string name) => CallAsync(candidate, grain =>
         {
             var scheduler = TaskScheduler.Current;
             return Task.FromResult(grain.JoinElection(
@@ -168,7 +171,8 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
     public async Task Leaving_releases_a_leadership_whose_callback_still_waits()
     {
         var client = Client(ServerKind.Silo);
-        await CallAsync(NewGrain(await StartAsync(client)), async grain =>
+        var candidate = NewGrain(await StartAsync(client));
+        await CallAsync(candidate, async grain =>
         {
             var election = grain.JoinElection(Path, _ => ReportAsync("elected"), Reporting);
             await Wait.UntilAsync(async () => (await new LeaderSelector(client, Path).GetCandidatesAsync()).Count == 1);
@@ -176,7 +180,9 @@ public sealed class GrainLockTests(Servers servers) : ProviderTest(servers)
             await election.DisposeAsync();
             await using var held = await grain.AcquireLockAsync(Path, TimeSpan.FromSeconds(20));
         });
-        await ExpectAsync();
+        // The waiting callback has its turn before that of a later election.
+        await CallAsync(candidate, grain => Task.FromResult(grain.JoinElection(Path, _ => ReportAsync("elected later"))));
+        await ExpectAsync("elected later");
     }
 
     [Fact]

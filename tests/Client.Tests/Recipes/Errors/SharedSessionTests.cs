@@ -113,12 +113,15 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
         string path = NewPath();
-        var older = new PersistentNode(client, path, "older"u8.ToArray());
+        var faulty = FaultyClient.Around(client);
+        var rounds = new NodeRounds();
+        faulty.Choose = rounds.Observe;
+        var older = rounds.Start(faulty.Client, path, "older"u8.ToArray());
         await older.CreatedAsync();
         var before = await client.GetDataAsync(path);
-        var newer = new PersistentNode(client, path, "newer"u8.ToArray());
+        var newer = new PersistentNode(faulty.Client, path, "newer"u8.ToArray());
         await newer.CreatedAsync();
-        await Task.Delay(Wait.Short);
+        await rounds.CompleteOneAsync();
         await older.DisposeAsync();
         var after = await client.GetDataAsync(path);
         Assert.Equal(("newer", before.Stat.Czxid, 1), (after.Text, after.Stat.Czxid, after.Version));
@@ -133,24 +136,28 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
         var faulty = FaultyClient.Around(client);
         string path = NewPath();
         var takenOver = new TaskCompletionSource<PersistentNode>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var rounds = new NodeRounds();
         int reads = 0;
         faulty.Choose = request =>
         {
             if (request.Method == nameof(client.GetDataAsync) && Interlocked.Increment(ref reads) == 1)
                 TakeOver();
-            return null;
+            return rounds.Observe(request);
         };
 
-        await using var older = new PersistentNode(faulty.Client, path, "older"u8.ToArray());
+        await using var older = rounds.Start(faulty.Client, path, "older"u8.ToArray());
         await using var newer = await Wait.ForAsync(takenOver.Task);
-        await Task.Delay(Wait.Short);
+        await rounds.CompleteOneAsync();
 
         var after = await client.GetDataAsync(path);
         Assert.Equal(("newer", 1), (after.Text, after.Version));
 
         void TakeOver()
         {
-            var node = new PersistentNode(faulty.Client, path, "newer"u8.ToArray());
+            // The newer node must not inherit the context by which the requests of the older one are recognized.
+            PersistentNode node;
+            using (ExecutionContext.SuppressFlow())
+                node = new PersistentNode(faulty.Client, path, "newer"u8.ToArray());
             if (SpinWait.SpinUntil(() => node.CreatedAsync().IsCompleted, Wait.Timeout))
                 takenOver.SetResult(node);
         }
