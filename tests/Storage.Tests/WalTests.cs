@@ -74,7 +74,15 @@ public class WalTests
         using var other = SqliteDatabase.Open(folder.File("log.db"), SqliteAccess.WriteSynced, cacheKilobytes: 64);
 
         other.Execute("BEGIN IMMEDIATE");
-        var append = Task.Run(async () => await log.AppendAsync(LogRows.After(tail, "two"), tail));
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var append = Task.Run(async () =>
+        {
+            var row = LogRows.After(tail, "two");
+            begun.SetResult();
+            return await log.AppendAsync(row, tail);
+        });
+        await Wait.ForAsync(begun.Task);
+        // SQLite does not show that it waits for the lock, so the lock is held for much longer than an append takes.
         await Task.Delay(100);
         Assert.False(append.IsCompleted);
         other.Execute("COMMIT");

@@ -40,6 +40,9 @@ internal sealed class DiskTrace(string folder, string records)
         ["FLUSHES_RECORD"] = Directory.CreateDirectory(records).FullName,
     };
 
+    /// <summary>Whether any flush has been stalled so far.</summary>
+    public bool HasStalled => Directory.Exists(PathOf("stalled"));
+
     public void StallFlushes() => File.Create(PathOf("stall")).Dispose();
 
     public void IgnoreFlushes() => File.Create(PathOf("ignore")).Dispose();

@@ -35,6 +35,7 @@ public sealed class FlushTests
 
         Array.ForEach(followers, folders.Stall);
         var write = client.CreateAsync("/stalled", null);
+        await Wait.UntilAsync(() => followers.Any(folders.HasStalled) || write.IsCompleted);
         await Task.WhenAny(write, Task.Delay(TimeSpan.FromSeconds(1)));
         Assert.False(write.IsCompleted, "a write was answered although no follower had flushed it");
         Array.ForEach(followers, folders.Resume);

@@ -17,6 +17,8 @@ internal sealed class FlushedFolders
 
     public void Stall(int silo) => TraceOf(silo).StallFlushes();
 
+    public bool HasStalled(int silo) => TraceOf(silo).HasStalled;
+
     public void Resume(int silo) => TraceOf(silo).Heal();
 
     /// <summary>Until the next power failure, the disk reports flushes that it does not carry out.</summary>

@@ -5,7 +5,7 @@
  * FLUSHES_FOLDER  the data folder
  * FLUSHES_RECORD  a folder for the file "trace", which DiskTrace.cs reads. Other files there control the flushes: while "stall"
  *                 exists, they do not return. With "ignore" they succeed without an effect, and with "fail" they fail without one.
- *                 What the process writes to "note" becomes a note in the trace.
+ *                 What the process writes to "note" becomes a note in the trace. The first stalled flush creates "stalled".
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -155,11 +155,13 @@ int ftruncate64(int file, off64_t length)
 
 int fsync(int file)
 {
-    char path[PATH_MAX];
+    char path[PATH_MAX], mark[PATH_MAX];
     if (relative(path_of(file, path)) == NULL)
         return syscall(SYS_fsync, file);
-    while (is_set("stall"))
+    while (is_set("stall")) {
+        syscall(SYS_mkdirat, AT_FDCWD, in_records("stalled", mark), 0777);
         usleep(10000);
+    }
     if (is_set("ignore"))
         return 0;
     if (is_set("fail")) {

@@ -169,6 +169,7 @@ public sealed partial class SwitchTests
         await Migrate.ExpectAsync(0, null, ["import", .. folders, "--data-dir", FolderOf(first)]);
         first.LaunchAgain();
         await ExpectZnodesAsync(ensemble.Servers[2], "/before");
+        await Wait.UntilAsync(() => IsOkAsync(ensemble.Servers[2]));
     }
 
     [Fact]

@@ -94,13 +94,18 @@ public sealed class ReattachTests(SessionSilo silo)
     public async Task Reattachment_closes_the_old_connection()
     {
         await using var first = await silo.ConnectAsync();
+        await first.ExistsAsync("/", watch: true);
+        Assert.True(await HasWatchesAsync());
         await using var second = await silo.ReattachAsync(first);
         await first.Ended.WaitAsync(RunningSilo.Soon);
         Assert.True((await second.ExistsAsync("/")).IsOk);
-        // The end of the old connection does not affect the new one.
-        await Task.Delay(SessionSilo.TickTime);
+        // The end of the old connection does not affect the new one. Its last step removes the watches.
+        await Wait.UntilAsync(async () => !await HasWatchesAsync());
         Assert.True((await second.ExistsAsync("/")).IsOk);
         await second.CloseSessionAsync();
+
+        async Task<bool> HasWatchesAsync() =>
+            !(await FourLetterWord.AskAsync(silo.EndPoint, "mntr", RunningSilo.Soon)).Contains("zk_watch_count\t0\n");
     }
 
     [Trait("Length", "long")]

@@ -111,7 +111,14 @@ public sealed class ExpiringZnodeTests(SweepingSilo silo) : IClassFixture<Sweepi
         await client.CreateContainerAsync("/never-used", null);
         await client.CreateAsync("/used/child", null);
         Assert.True((await client.ExistsAsync("/used", watch: true)).IsOk);
-        await Task.Delay(200);
+        // When the second marker is gone, the sweep that has removed the first one has ended.
+        for (int sweep = 0; sweep < 2; sweep++)
+        {
+            Assert.True((await client.CreateContainerAsync("/marker", null)).IsOk);
+            await client.CreateAsync("/marker/child", null);
+            await client.DeleteAsync("/marker/child");
+            await Wait.UntilAsync(async () => (await client.ExistsAsync("/marker")).Error == ErrorCode.NoNode);
+        }
         Assert.True((await client.ExistsAsync("/used")).IsOk);
         await client.DeleteAsync("/used/child");
         var heard = await client.NextNotificationAsync(RunningSilo.Soon);

@@ -360,10 +360,15 @@ public sealed class CheckpointerTests : CheckpointTest
     public async Task Observer_never_advances_checkpoint()
     {
         using var stopping = new CancellationTokenSource();
-        var observer = RunAsync(new ClusterView(_silo.Replica.Identity, SiloRole.Observer, []), stopping.Token);
+        var checkpointer = Finisher(new ClusterView(_silo.Replica.Identity, SiloRole.Observer, []), _eager);
+        var observer = Task.Run(() => checkpointer.RunAsync(stopping.Token));
         long before = (await _silo.Checkpoint.ReadStateAsync(default)).Position;
-        await SetAsync(3);
-        await Task.Delay(20 * _eager.PollInterval);
+        // Each poll begins by measuring the lag. So the poll that has found the first writes has ended when the next are found.
+        for (int round = 0; round < 2; round++)
+        {
+            await SetAsync(3);
+            await Wait.UntilAsync(() => checkpointer.Lag == checkpointer.CurrentLag, "the writes are found");
+        }
         Assert.Equal(before, (await _silo.Checkpoint.ReadStateAsync(default)).Position);
         await stopping.CancelAsync();
         await Wait.ForAsync(observer);

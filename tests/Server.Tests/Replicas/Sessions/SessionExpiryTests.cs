@@ -73,6 +73,13 @@ public sealed class SessionExpiryTests : IAsyncLifetime
             _folder.Combine("other"), new SiloSettings { MinTimeout = TimeSpan.FromMilliseconds(50) });
         await stopped.OpenSessionAsync(1, 50);
         var sessions = stopped.Sessions;
+        var grains = stopped.Grains;
+        int attempts = 0;
+        stopped.Readiness.Grains = FactoryProxy.Of<Orleans.IGrainFactory>(id =>
+        {
+            Interlocked.Increment(ref attempts);
+            return grains.GetGrain<ISessionGrain>(id);
+        });
         var tick = TimeSpan.FromMilliseconds(20);
         var tracker = new SessionTracker(
             stopped.Replica.Identity, tick, new ServingPermission(tick, TimeProvider.System));
@@ -83,7 +90,7 @@ public sealed class SessionExpiryTests : IAsyncLifetime
         var expiry = new SessionExpiry(tracker, sessions, TimeProvider.System, NullLogger<SessionExpiry>.Instance);
         using var stopping = new CancellationTokenSource();
         var running = expiry.RunAsync(stopping.Token);
-        await Task.WhenAny(running, Task.Delay(250));
+        await Wait.UntilAsync(() => Volatile.Read(ref attempts) > 1 || running.IsCompleted, "the expiry is repeated");
         Assert.False(running.IsCompleted);
         await stopping.CancelAsync();
         await Wait.ForAsync(running);
