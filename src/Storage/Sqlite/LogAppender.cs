@@ -27,6 +27,7 @@ internal sealed class LogAppender : IDisposable
     private readonly SqliteStatement _confirm;
     private readonly WalCheckpointer _walCheckpointer;
     private readonly GatheredWrites _gathered;
+    private readonly WalIndexRoom _indexRoom;
     private SqliteStatement? _writeRaft;
 
     public LogAppender(string path, FailureLatch latch, int walLimitPages, ValueFileOptions values)
@@ -37,6 +38,7 @@ internal sealed class LogAppender : IDisposable
         {
             LogFile.Format.Check(_database);
             _gathered = new GatheredWrites(_database);
+            _indexRoom = new WalIndexRoom(_database);
             _database.Execute($"PRAGMA cache_spill = {MaxUnwrittenPages}");
             _reader = new LogReader(_database);
             // Without the predecessor the checksum is null, so the row is ignored, as it is at a position that is taken. With
@@ -165,6 +167,7 @@ internal sealed class LogAppender : IDisposable
     {
         Values.Write(() =>
         {
+            _indexRoom.Require(bytes: 0);
             _begin.Run();
             _recordTrim.Bind(1, last.Position);
             _recordTrim.Bind(2, last.LastZxid);
@@ -196,8 +199,10 @@ internal sealed class LogAppender : IDisposable
             {
                 long unused = FileSpace.ReadUnusedBytes(_database);
                 long used = FileSpace.ReadAllBytes(_database) - unused;
-                if (used <= maxCopied && unused >= minUnused)
-                    FileSpace.Compact(_database);
+                if (used > maxCopied || unused < minUnused)
+                    return;
+                _indexRoom.Require(used);
+                FileSpace.Compact(_database);
             });
         }
         catch (LogUnavailableException)
@@ -213,6 +218,7 @@ internal sealed class LogAppender : IDisposable
         // Earlier versions look for the format in the database file first.
         if (!Values.AllowsReferences)
             return _walCheckpointer.TryCopyAll();
+        _indexRoom.Require(MarginRules.RoomForAppend);
         Values.MoveBack();
         _walCheckpointer.Committed(_database.TakePagesWritten());
         return false;
@@ -273,6 +279,7 @@ internal sealed class LogAppender : IDisposable
     {
         if (raft is null && rows.Count == 1 && TryInsert(rows, previous))
             return;
+        _indexRoom.Require(rows);
         _begin.Run();
         foreach (var row in rows)
         {
@@ -294,6 +301,7 @@ internal sealed class LogAppender : IDisposable
 
     private bool TryInsert(IReadOnlyList<LogRow> rows, LogTail expected)
     {
+        _indexRoom.Require(rows);
         // A single statement is a transaction, and a faster one.
         if (rows is [var only] && !Values.HasStaged)
             return TryInsert(only, expected);

@@ -14,8 +14,11 @@ internal readonly record struct SqliteFile(nint Handle)
     private const int ChunkSize = 6;
     // SQLITE_SYNC_FULL, which also empties the cache of the drive on macOS.
     private const int FullSync = 3;
-    // Each region indexes 4096 pages of the WAL.
+    // The layout of the WAL index is from sqlite.org/walformat.html. Its header takes the place of some pages of the first region.
     private const int WalIndexRegionLength = 32 << 10;
+    private const int PagesPerRegion = 4096;
+    private const int PagesOfHeader = 34;
+    private const int OffsetOfWalLength = 16;
 
     [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
     public delegate int TransferMethod(nint file, nint bytes, int length, long offset);
@@ -74,10 +77,25 @@ internal readonly record struct SqliteFile(nint Handle)
         return result;
     }
 
-    /// <summary>Extends the WAL index of this database file to a number of regions.</summary>
-    /// <returns>SQLite's result code.</returns>
-    public int ExtendWalIndex(int regions) =>
-        GetMethod<MapMethod>(Slot.MapWalIndex)(Handle, regions - 1, WalIndexRegionLength, extends: 1, out _);
+    /// <summary>Extends the WAL index of this database file, so that it has room for at least so many pages of the WAL.</summary>
+    /// <returns>The pages for which it has room; null if it cannot be extended.</returns>
+    public long? ExtendWalIndex(long pages)
+    {
+        int last = (int)((pages + PagesOfHeader - 1) / PagesPerRegion);
+        return MapWalIndex(last) == 0 ? null : ((last + 1L) * PagesPerRegion) - PagesOfHeader;
+    }
+
+    /// <summary>Returns the address of the number of committed pages in the WAL. It is valid while the connection is open, which
+    /// must have read the database.</summary>
+    public nint FindWalLength() => MapWalIndex(region: 0) is not 0 and var header
+        ? header + OffsetOfWalLength
+        : throw new IOException("no WAL index is mapped");
+
+    private nint MapWalIndex(int region)
+    {
+        int result = GetMethod<MapMethod>(Slot.MapWalIndex)(Handle, region, WalIndexRegionLength, extends: 1, out nint memory);
+        return result == SQLITE_OK ? memory : 0;
+    }
 
     // A file that is not open has no methods.
     private static SqliteFile? Find(ConnectionHandle connection, int pointer)

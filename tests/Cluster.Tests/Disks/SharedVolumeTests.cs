@@ -171,6 +171,34 @@ public sealed class SharedVolumeTests
             Assert.True((await client.CreateAsync($"/{i}", new byte[1_000_000])).IsOk);
     }
 
+    [SiloTheory]
+    [InlineData(LogFile.Name)]
+    [InlineData(CheckpointFile.Name)]
+    public async Task WAL_that_outgrows_its_index_on_a_full_disk_ends_no_silo(string file)
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        int created = 0;
+        using (var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, file), SqliteAccess.Read, 64))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM state");
+            disk.FillDiskOf("*-shm");
+            while (created < 150 && (await client.CreateAsync($"/{created}", new byte[1_000_000])).IsOk)
+                created++;
+            await silo.ExpectOutputAsync("no room for the index of its WAL");
+            disk.Heal();
+            await Wait.UntilAsync(async () => (await client.CreateAsync("/last", [1])).IsOk, s_recovery, () => silo.Output);
+            if (file == CheckpointFile.Name)
+                await silo.ExpectOutputAsync("Checkpoint updates work again");
+        }
+
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        Assert.Equal(created, (await silo.ListAsync()).Count(static name => char.IsDigit(name[0])));
+    }
+
     private static long LengthOf(string file) => new FileInfo(file).Length;
 
     // Returns the zxid.
