@@ -63,7 +63,9 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
             RequestUnlessRecent();
         else if (state.Evidence is not SpaceEvidence.Proof && MarginRules.NeedsMarginFile(state.Space))
             KeepMarginFile();
-        return state.Space with { IsFull = state.IsFull };
+        // The rules treat a lack of inodes like a quota, whose assumed sizes would mislead the operator.
+        var space = state.Space.LacksInodes ? folder.Measure() with { LacksInodes = true } : state.Space;
+        return space with { IsFull = state.IsFull };
     }
 
     /// <summary>Waits until the disk has room for an append, or a cleanup has done what it can. One thread calls it.</summary>

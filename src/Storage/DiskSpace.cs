@@ -20,6 +20,9 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     /// <summary>The pages of the checkpoint that new znodes can take. They are no part of <see cref="Available"/>.</summary>
     public long UnusedInCheckpoint { get; init; }
 
+    /// <summary>Whether no file can be created, however many bytes are available.</summary>
+    public bool LacksInodes { get; init; }
+
     /// <inheritdoc cref="DiskMargin.IsFull"/>
     public bool IsFull { get; init; }
 

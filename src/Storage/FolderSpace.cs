@@ -32,7 +32,11 @@ internal sealed class FolderSpace(string folder, SqliteLog log, SqliteCheckpoint
             File.Delete(path);
     }
 
-    public DiskSpace Measure() => log.MeasureDisk(MeasureVolume) with { UnusedInCheckpoint = checkpoint?.UnusedBytes ?? 0 };
+    public DiskSpace Measure() => log.MeasureDisk(MeasureVolume) with
+    {
+        UnusedInCheckpoint = checkpoint?.UnusedBytes ?? 0,
+        LacksInodes = LinuxVolume.Of(folder) is { LacksInodes: true },
+    };
 
     // A value file can be deleted meanwhile.
     public long MeasureFiles() => new DirectoryInfo(folder).EnumerateFiles()

@@ -11,8 +11,9 @@ internal static partial class MarginRules
             return state;
         var space = measurement.Reported;
         var evidence = state.Evidence;
+        // A lack of inodes remains the cause of a shortage until a probe has ended that shortage.
         if (evidence == SpaceEvidence.Quota)
-            space = AssumeQuota(space, measurement.Files);
+            space = AssumeQuota(space, measurement.Files) with { LacksInodes = space.LacksInodes || state.Space.LacksInodes };
         else if (evidence is SpaceEvidence.Proof proof && proof.Capacity - measurement.Files > space.Available)
             space = space with { Available = proof.Capacity - measurement.Files };
         else

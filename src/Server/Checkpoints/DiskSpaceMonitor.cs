@@ -56,7 +56,9 @@ internal sealed partial class DiskSpaceMonitor(
 
     private void Report(in DiskSpace space)
     {
-        if (space.IsFull && !_wasFull)
+        if (space.IsFull && !_wasFull && space.LacksInodes)
+            LogNoInodes();
+        else if (space.IsFull && !_wasFull)
             LogFull(space.Available >> 20, space.Margin >> 20);
         if (!space.IsFull && _wasFull)
             LogRoom();
@@ -73,6 +75,10 @@ internal sealed partial class DiskSpaceMonitor(
     [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: {Available} MB are free, and the silo needs {Margin} MB to clean "
         + "up; rejecting creates and growing sets, unless another server leads")]
     private partial void LogFull(long available, long margin);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: the volume of the data folder has no free inodes; rejecting "
+        + "creates and growing sets, unless another server leads")]
+    private partial void LogNoInodes();
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The disk has room again; accepting creates and growing sets")]
     private partial void LogRoom();

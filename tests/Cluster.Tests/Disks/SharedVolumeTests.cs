@@ -157,6 +157,26 @@ public sealed class SharedVolumeTests
         Assert.Contains("0", await silo.ListAsync());
     }
 
+    [Fact]
+    public async Task Running_silo_names_a_lack_of_inodes_and_no_false_size()
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        var silo = disks.Silos[0];
+        string other = Directory.CreateDirectory(Path.Combine(silo.DataDirectory, "other")).FullName;
+        // The larger volume has room for the margin file, which needs an inode.
+        await SmallDisks.RunAsync("mount", "-o", "remount,size=1g,nr_inodes=32", silo.DataDirectory);
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && touch $(seq 32) 2>/dev/null; true", other);
+
+        int created = await disks.GrowAsync(0, 30);
+
+        await silo.ExpectOutputAsync("Full disk: ");
+        Assert.Matches("Full disk: .* no free inodes", silo.Output);
+        Assert.Contains("no free inodes", await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout));
+        Directory.Delete(other, recursive: true);
+        await disks.AwaitGrowthAsync(name: created);
+        Assert.DoesNotContain("MB are free", silo.Output);
+    }
+
     [SiloFact]
     public async Task Growing_WAL_needs_no_room_for_its_index()
     {
