@@ -66,6 +66,31 @@ public sealed class DiskSpaceTests : CheckpointTest
     }
 
     [Fact]
+    public async Task Early_trim_is_logged_for_each_shortage_and_each_lower_retention()
+    {
+        long available = 0;
+        var lines = new RecordingLogger<Checkpointer>();
+        var (checkpointer, disk) = Create(() => available, lines);
+        foreach (int megabytes in (int[])[40, 40, 150, 40])
+        {
+            available = megabytes * Megabyte;
+            disk.Refresh();
+            var reach = checkpointer.ShortenedReach;
+            await RunUntilAsync(checkpointer, () => Wait.UntilAsync(async () =>
+            {
+                await WriteMegabytesAsync(1);
+                await CheckpointedAsync();
+                return megabytes == 150 || checkpointer.ShortenedReach != reach;
+            }));
+        }
+        Assert.Equal(2, lines.Lines.Count(static line => line.Contains("Trimming the log to 1 MB", StringComparison.Ordinal)));
+
+        await ((ILogCleaner)checkpointer).TrimAsync(maxKept: 0, default);
+
+        Assert.Contains("Trimming the log to 0 MB", lines.Lines[^1]);
+    }
+
+    [Fact]
     public async Task Backup_is_complete_if_an_early_trim_overtakes_it()
     {
         var (checkpointer, _) = Create(static () => 40 * Megabyte, NullLogger<Checkpointer>.Instance);
