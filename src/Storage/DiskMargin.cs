@@ -23,7 +23,7 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(5);
     // An append that waits must notice room that another program has freed, even if no cleanup runs.
     private static readonly TimeSpan _measurementInterval = TimeSpan.FromMilliseconds(250);
-    // Between the cleanups for which no append waits, and after a probe that has failed.
+    // Between the cleanups for which no append waits.
     private static readonly TimeSpan _retryDelay = TimeSpan.FromSeconds(2);
     // The other side of a transfer waits three times as long.
     private static readonly TimeSpan _maxWaitOfTransfer = TimeSpan.FromSeconds(10);
@@ -232,21 +232,21 @@ internal sealed class DiskMargin(IFolderSpace folder, TimeProvider time)
     private void RequestUnlessRecent()
     {
         var last = _state.LastCleanup;
-        if (!IsRecent(last?.Ended))
+        if (!IsRecent(last?.Ended, _retryDelay))
             Change(state => MarginRules.AfterRequest(state, last));
     }
 
-    private bool IsRecent(long? timestamp) => timestamp is { } then && time.GetElapsedTime(then) < _retryDelay;
+    private bool IsRecent(long? timestamp, TimeSpan delay) => timestamp is { } then && time.GetElapsedTime(then) < delay;
 
     private void ConfirmShortage()
     {
         if (_state.HasFailedWrite)
         {
             Change(MarginRules.BeforeExaminingFailure);
-            if (MarginRules.ExplainsFailure(TryRefresh()) || !folder.CanStore(MarginRules.RoomForAppend))
+            if (!MarginRules.NeedsProbeOfFailure(_state, TryRefresh()) || !folder.CanStore(MarginRules.RoomForAppend))
                 ConfirmFailure();
         }
-        if (!IsRecent(_state.FailedProbe) && (IsFull || MarginRules.IsNearMargin(TryRefresh())))
+        if (!IsRecent(_state.FailedProbe, MarginRules.FindProbeDelay(_state)) && (IsFull || MarginRules.IsNearMargin(TryRefresh())))
             TryProveRoom();
     }
 

@@ -51,10 +51,11 @@ internal static partial class MarginRules
         FailedProbe = now,
     };
 
-    public static MarginState AfterFailedProbe(MarginState state, long now) => state with { FailedProbe = now };
+    public static MarginState AfterFailedProbe(MarginState state, long now) =>
+        state with { FailedProbe = now, FailedProbes = state.FailedProbes + 1 };
 
     public static MarginState AfterSuccessfulProbe(MarginState state, long capacity) =>
-        state with { Evidence = new SpaceEvidence.Proof(capacity), FailedProbe = null };
+        state with { Evidence = new SpaceEvidence.Proof(capacity), FailedProbe = null, FailedProbes = 0 };
 
     /// <summary>Whether the latest measurement or a failed write calls for a cleanup.</summary>
     public static bool NeedsCleanup(MarginState state) =>

@@ -30,6 +30,15 @@ internal static partial class MarginRules
     public static bool NeedsProbe(MarginState state) =>
         state.Evidence != SpaceEvidence.Reported || !state.HaveFiguresChanged || state.FailedProbe is null;
 
+    /// <summary>How long after <see cref="MarginState.FailedProbe"/> the next probe may follow.</summary>
+    /// <remarks>Only a probe shows that a quota has room again. Writes must work 15 s later, and a probe also waits for a cleanup,
+    /// so the delay stops growing at 10 s. The first cleanup of a shortage can probe twice.</remarks>
+    public static TimeSpan FindProbeDelay(MarginState state) => TimeSpan.FromSeconds(2 * Math.Clamp(state.FailedProbes - 1, 1, 5));
+
+    /// <summary>Whether a failed write needs a probe, because neither the figures nor a known quota explain it.</summary>
+    public static bool NeedsProbeOfFailure(MarginState state, in DiskSpace space) =>
+        state.Evidence != SpaceEvidence.Quota && !ExplainsFailure(space);
+
     /// <summary>Whether the figures explain a failed write, so that it needs no probe.</summary>
     public static bool ExplainsFailure(in DiskSpace space) => space is { IsKnown: true, Available: < RoomForAppend };
 

@@ -22,6 +22,9 @@ internal sealed record MarginState
     /// <summary>The timestamp of the last probe if it found no room; otherwise null.</summary>
     public long? FailedProbe { get; init; }
 
+    /// <summary>How many probes for more room have failed since the last one that has succeeded.</summary>
+    public long FailedProbes { get; init; }
+
     /// <summary>The free space that the file system has reported last; null before the first measurement.</summary>
     public long? ReportedAvailable { get; init; }
 

@@ -206,6 +206,32 @@ public sealed class DiskMarginTests : IFolderSpace, ILogCleaner
     }
 
     [Fact]
+    public async Task Lasting_quota_is_probed_rarely_and_its_end_is_noticed_in_time()
+    {
+        (_reported, _tree) = ((long.MaxValue, long.MaxValue), Volume - Megabyte);
+        _margin.ReportFailure(new LogUnavailableException("the quota is exceeded") { IsDiskFull = true });
+        await PassAsync(seconds: 300);
+        Assert.True(_margin.IsFull);
+        Assert.InRange(_probes, 1, 35);
+
+        _tree = 0;
+        await PassAsync(seconds: 13);
+
+        Assert.False(_margin.IsFull);
+
+        async Task PassAsync(int seconds)
+        {
+            for (int second = 0; second < seconds; second++)
+            {
+                _margin.Measure();
+                if (_margin.CleanupDue.IsCompleted)
+                    await _margin.CleanUpAsync(this, default);
+                _time.Advance(TimeSpan.FromSeconds(1));
+            }
+        }
+    }
+
+    [Fact]
     public async Task Lasting_or_repeated_shortage_is_probed_only_once()
     {
         for (int second = 0; second < 60; second++)

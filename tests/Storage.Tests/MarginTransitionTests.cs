@@ -108,6 +108,7 @@ public sealed class MarginTransitionTests
             Check(before.IsFull || !State.IsFull || isCleaning, "the disk is full without a cleanup");
             Check(!before.HasFailedWrite || State.HasFailedWrite || isCleaning, "a failed write is forgotten");
             CheckYielding();
+            CheckProbeDelay(before);
             int running = State.Phase >= CleanupPhase.Running ? 1 : 0;
             Check(State.BegunCleanups == (State.LastCleanup?.Number ?? 0) + running, "the phase contradicts the count");
         }
@@ -149,6 +150,17 @@ public sealed class MarginTransitionTests
             bool isConfirmed = State is { HaveFiguresChanged: true, FailedProbe: not null };
             Check(isConfirmed || MarginRules.NeedsProbe(State), "unconfirmed figures are believed");
             Check(State.Evidence != SpaceEvidence.Quota || MarginRules.NeedsProbe(State), "no probe would end a quota");
+        }
+
+        private void CheckProbeDelay(MarginState before)
+        {
+            var (earlier, delay) = (MarginRules.FindProbeDelay(before), MarginRules.FindProbeDelay(State));
+            Check(delay.TotalSeconds is >= 2 and <= 10, "probes follow at once, or writes stay rejected for too long");
+            Check(State.FailedProbe is null ? delay.TotalSeconds == 2 : delay >= earlier, "the delay ignores the last probe");
+            var lasting = Enumerable.Range(0, 6).Aggregate(State, (state, _) => MarginRules.AfterFailedProbe(state, _now));
+            Check(MarginRules.FindProbeDelay(lasting).TotalSeconds == 10, "probes do not back off");
+            bool isProbed = MarginRules.NeedsProbeOfFailure(State, State.Space);
+            Check(State.Evidence != SpaceEvidence.Quota || !isProbed, "each failed write probes a known quota");
         }
 
         private void CompleteMeasurement()
