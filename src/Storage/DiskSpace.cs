@@ -9,8 +9,8 @@ namespace Coordination.Storage;
 internal readonly record struct DiskSpace(long Size, long Available, long LogFile)
 {
     // Half of it holds the WALs of both files and the rows of one step of the checkpoint.
-    private const long MinReserve = 128L << 20;
-    private const long MaxReserve = 10L << 30;
+    private const long MinWarningThreshold = 128L << 20;
+    private const long MaxWarningThreshold = 10L << 30;
     private const long MaxTrimLimit = 1L << 30;
     private const long MaxMargin = 64L << 20;
 
@@ -30,16 +30,17 @@ internal readonly record struct DiskSpace(long Size, long Available, long LogFil
     public bool IsKnown => Size > 0;
 
     /// <summary>How much should be available: a tenth of the volume, within limits.</summary>
-    public long Reserve => Math.Clamp(Size / 10, Math.Min(MinReserve, Size / 2), MaxReserve);
+    public long WarningThreshold => Math.Clamp(Size / 10, Math.Min(MinWarningThreshold, Size / 2), MaxWarningThreshold);
 
-    /// <summary>With less available, the log is trimmed early. On a large volume, half the reserve would be too early.</summary>
-    public long TrimLimit => Math.Min(Reserve / 2, MaxTrimLimit);
+    /// <summary>With less available, the log is trimmed early. On a large volume, half the warning threshold would be too
+    /// early.</summary>
+    public long TrimLimit => Math.Min(WarningThreshold / 2, MaxTrimLimit);
 
     /// <summary>What stays free for a checkpoint and a trim. Only writes that do not grow the tree may use it.</summary>
     public long Margin => Math.Min(TrimLimit / 2, MaxMargin);
 
     /// <summary>Whether the operator should make room.</summary>
-    public bool IsLow => IsKnown && Available - FreedEarly < Reserve;
+    public bool IsLow => IsKnown && Available - FreedEarly < WarningThreshold;
 
     /// <summary>Whether the log must stop growing, at the cost of its history.</summary>
     public bool IsAlmostFull => IsKnown && Available - FreedEarly < TrimLimit;

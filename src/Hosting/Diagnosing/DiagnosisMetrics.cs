@@ -26,7 +26,7 @@ internal sealed class DiagnosisMetrics(
             ("checkpoint_stalled_seconds", checkpointer.StalledFor.TotalSeconds),
             ("disk_size_bytes", space?.Size),
             ("disk_available_bytes", space?.Available),
-            ("disk_reserve_bytes", space?.Reserve),
+            ("disk_reserve_bytes", space?.WarningThreshold),
             ("log_retention_bytes", checkpointer.Retention),
             ("backup_age_seconds", (now - backups?.Latest)?.TotalSeconds),
             ("backup_uncopied_age_seconds", changes?.UncopiedAge?.TotalSeconds),

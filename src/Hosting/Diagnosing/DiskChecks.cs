@@ -40,7 +40,8 @@ internal sealed class DiskChecks(DiskSpaceMonitor disk, Checkpointer checkpointe
             cost += $" Of the free space, the log needs {Megabytes(space.FreedEarly)} to regain its history.";
         yield return Finding.Warning(
             Causes.LowDiskSpace, $"The disk of {address} is running out of space.",
-            $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free; the limit is {Megabytes(space.Reserve)}. {cost}",
+            $"{Megabytes(space.Available)} of {Megabytes(space.Size)} are free; the warning threshold is "
+            + $"{Megabytes(space.WarningThreshold)}. {cost}",
             "Enlarge the volume of the data folder or delete other files, and write a backup to another disk. "
             + $"Below {Megabytes(space.Margin)}, creates and growing sets fail.");
     }

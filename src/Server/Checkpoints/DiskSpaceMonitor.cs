@@ -66,7 +66,7 @@ internal sealed partial class DiskSpaceMonitor(
         if (space.IsLow && !_isReported)
             LogLow(space.Available >> 20, space.Size >> 20);
         // With a margin, so that a disk at the limit is not reported at each measurement.
-        _isReported = space.IsLow || (_isReported && space.Available < 1.25 * space.Reserve);
+        _isReported = space.IsLow || (_isReported && space.Available < 1.25 * space.WarningThreshold);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Low disk space: {Available} of {Size} MB are free for the data folder")]
