@@ -178,6 +178,20 @@ public sealed class SharedVolumeTests
     }
 
     [SiloFact]
+    public async Task Start_names_a_quota_that_leaves_no_room_for_the_WAL_index()
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        disk.ExceedQuota();
+
+        silo.LaunchAgain();
+
+        Assert.Equal(1, await silo.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains($"the disk quota is exceeded. {Remedy}", silo.StandardError);
+    }
+
+    [SiloFact]
     public async Task Growing_WAL_needs_no_room_for_its_index()
     {
         using var disk = new FaultInjection();
