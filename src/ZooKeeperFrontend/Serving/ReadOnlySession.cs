@@ -19,9 +19,10 @@ internal sealed record ReadOnlySession(byte[] Password, bool IsLocal, bool IsOnF
     public ErrorCode Error => IsOnFullDisk ? ErrorCode.SystemError : ErrorCode.NotReadOnly;
 
     /// <summary>Whether an operation needs the log. ZooKeeper's read-only server rejects the same ones.</summary>
+    /// <remarks>On a full disk, restrictions can be listed. A change fails when it is written.</remarks>
     public bool Rejects(OperationCode operation) => WriteDecoder.IsWrite(operation)
-        || operation is OperationCode.EndSession or OperationCode.Restrict or OperationCode.Ticket
-        || (operation is OperationCode.Sync or OperationCode.Reconfig or OperationCode.Check or OperationCode.WatchFrom or OperationCode.Backup
-            && !IsOnFullDisk)
+        || operation is OperationCode.EndSession or OperationCode.Ticket
+        || (operation is OperationCode.Sync or OperationCode.Reconfig or OperationCode.Check or OperationCode.WatchFrom
+            or OperationCode.Backup or OperationCode.Restrict && !IsOnFullDisk)
         || (operation == OperationCode.CloseSession && !IsLocal);
 }

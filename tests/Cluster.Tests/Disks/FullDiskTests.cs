@@ -28,6 +28,22 @@ public sealed class FullDiskTests
         Assert.Equal(0, await server.TerminateAsync(s_timeout));
     }
 
+    [SiloFact]
+    public async Task Restrictions_are_listed_but_not_changed_on_a_full_disk()
+    {
+        using var faults = new FaultInjection();
+        await using var server = await SiloProcess.StartAsync(new SiloOptions { Environment = faults.Environment });
+        Assert.Equal(0, (await ToolRun.RunAsync(server.HostAndPort, "restrict", "sasl:one", "--block", "--for", "1h")).ExitCode);
+        faults.FillDisk();
+
+        var change = await ToolRun.RunAsync(server.HostAndPort, "restrict", "sasl:one", "--lift");
+        var listing = await ToolRun.RunAsync(server.HostAndPort, "restrict");
+
+        Assert.Contains("nothing has changed", change.Error);
+        Assert.True(listing.ExitCode == 0, listing.Error);
+        Assert.Contains("sasl:one", listing.Text);
+    }
+
     private static async Task ExpectResponsesInOrderAsync(RawZooKeeperClient client, string large)
     {
         var responses = new List<Task<ErrorCode>>();
