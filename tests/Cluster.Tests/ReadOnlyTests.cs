@@ -9,6 +9,22 @@ public sealed class ReadOnlyTests
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(60);
     private static readonly ConnectParameters s_readOnly = new() { ReadOnly = true };
 
+    [Fact]
+    public async Task Locks_warns_of_outdated_holders_on_a_read_only_server()
+    {
+        await using var cluster = await StartAsync(ClusterMode.Ensemble);
+        var silo = cluster.EndPoints[0];
+        Assert.DoesNotContain("read-only", (await ToolRun.RunAsync($"{silo}", "locks")).Error);
+        await cluster.KillLogAsync();
+        await Wait.UntilAsync(
+            async () => await SiloCommands.SendAsync(silo, "isro") == "ro", s_maxWait, () => "the silo is not read-only");
+
+        var run = await ToolRun.RunAsync($"{silo}", "locks");
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Contains("the server is read-only, so this list may be outdated", run.Error);
+    }
+
     [Theory]
     [ClusteredModes]
     public async Task Read_only_clients_are_served_without_the_log(ClusterMode mode)

@@ -34,6 +34,8 @@ internal static class ContendersCommand
     private static async Task<int> RunAsync(CommandScope scope, string path, RecipeKind[] kinds)
     {
         var client = await scope.ConnectAsync(isReadOnly: true);
+        if (await client.IsServerReadOnlyAsync(scope.CancellationToken))
+            Messages.Warning("the server is read-only, so this list may be outdated, and its holders may have changed");
         var connecting = ConnectionListOption.ReadAsync(scope);
         var unreadable = new UnreadableZnodes();
         var reader = new ContenderReader(client, (root, token) => ReadTreeAsync(client, root, token), unreadable.Add);
