@@ -134,6 +134,34 @@ public sealed class SharedVolumeTests
         Assert.Contains("39", await small.ListAsync());
     }
 
+    [Fact]
+    public async Task Server_waits_for_room_to_install_a_transferred_checkpoint()
+    {
+        using var disk = new FaultInjection();
+        await using var disks = await SmallDisks.StartAsync(
+            ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1, disk.Environment,
+            arguments: static _ => ["--log-retention", "1"]);
+        var small = disks.Silos[0];
+        await small.TerminateAsync(Wait.Timeout);
+        Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
+        await disks.RewriteAsync(znodes: 40, megabytes: 20, silo: 1);
+        disk.Hang(FileCalls.Rename, Path.Combine(small.DataDirectory, CheckpointFile.Name));
+        small.LaunchAgain();
+        await Wait.UntilAsync(() => disk.Hits > 0, disks.Describe);
+        // The links keep the replaced files from freeing any space.
+        string other = Directory.CreateDirectory(Path.Combine(small.DataDirectory, "other")).FullName;
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && ln ../*.db* . && cat /dev/zero >file 2>/dev/null; true", other);
+
+        disk.Heal();
+
+        await small.ExpectOutputAsync("this server stores no writes until there is room");
+        Assert.Equal(1, await disks.GrowAsync(40, 1, silo: 1));
+        disks.AssertAllRun();
+        Directory.Delete(other, recursive: true);
+        await small.WaitUntilStartedAsync();
+        await Wait.UntilAsync(async () => (await small.ListAsync()).Contains("40"), s_recovery, disks.Describe);
+    }
+
     [Theory]
     [InlineData("cat /dev/zero >file", "no free space")]
     [InlineData("touch $(seq 32)", "no free inodes")]
