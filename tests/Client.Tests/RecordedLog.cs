@@ -1,17 +1,23 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Coordination.Client.Tests;
+namespace Coordination.Testing;
 
-/// <summary>Records log messages.</summary>
+/// <summary>Records log messages. The tests of the frontend also compile this file.</summary>
 internal sealed class RecordedLog : ILoggerFactory, ILoggerProvider, ILogger
 {
-    private readonly ConcurrentQueue<(LogLevel Level, string Message)> _entries = new();
+    private readonly ConcurrentQueue<(LogLevel Level, string Message, Exception? Failure)> _entries = new();
 
     public IReadOnlyList<string> Messages => [.. _entries.Select(static entry => entry.Message)];
 
     public IReadOnlyList<string> Warnings =>
         [.. _entries.Where(static entry => entry.Level >= LogLevel.Warning).Select(static entry => entry.Message)];
+
+    /// <summary>The messages with their exceptions.</summary>
+    public IReadOnlyList<(LogLevel Level, string Text)> Lines =>
+        [.. _entries.Select(static entry => (entry.Level, $"{entry.Message} {entry.Failure}".TrimEnd()))];
+
+    public void Clear() => _entries.Clear();
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -24,7 +30,7 @@ internal sealed class RecordedLog : ILoggerFactory, ILoggerProvider, ILogger
 
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        _entries.Enqueue((logLevel, formatter(state, exception)));
+        _entries.Enqueue((logLevel, formatter(state, exception), exception));
 
     public void Dispose()
     {

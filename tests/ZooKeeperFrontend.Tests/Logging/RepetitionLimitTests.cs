@@ -9,7 +9,7 @@ namespace Coordination.ZooKeeperFrontend.Tests.Logging;
 public sealed class RepetitionLimitTests : IDisposable
 {
     private readonly ManualTimeProvider _time = new();
-    private readonly RecordedLines _log = new();
+    private readonly RecordedLog _log = new();
     private readonly RepetitionLimit _limit;
 
     public RepetitionLimitTests() => _limit = new RepetitionLimit(_log, _time);
@@ -31,7 +31,7 @@ public sealed class RepetitionLimitTests : IDisposable
         _time.Advance(RepetitionLimit.SummaryDelay);
 
         Assert.Equal((LogLevel.Warning, "Omitted 900 repetitions of the event 7, such as: message 100"), _log.Lines[^1]);
-        _log.Lines.Clear();
+        _log.Clear();
         Write(1000);
         _limit.Dispose();
         Assert.Equal(6, _log.Lines.Count);

@@ -71,7 +71,7 @@ public sealed class SiloLogFilterTests
 
     private (LogLevel Level, string Text) Write(string category, string message, Exception? failure = null)
     {
-        using var log = new RecordedLines();
+        using var log = new RecordedLog();
         using var limit = new RepetitionLimit(log, TimeProvider.System);
         using var filter = new SiloLogFilter(limit, _stops);
         filter.CreateLogger(category).Log(LogLevel.Error, default, message, failure, static (text, _) => text);
