@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Coordination.Engine.Quotas;
 using Coordination.Engine.Validation;
-using Coordination.Grains;
 using Coordination.Grains.Setup;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Modes;
