@@ -11,8 +11,9 @@ internal static partial class MarginRules
             return state;
         var space = measurement.Reported;
         var evidence = state.Evidence;
+        // A lack of inodes remains the cause of a shortage until a probe has ended that shortage.
         if (evidence == SpaceEvidence.Quota)
-            space = AssumeQuota(space, measurement.Files);
+            space = AssumeQuota(space, measurement.Files) with { LacksInodes = space.LacksInodes || state.Space.LacksInodes };
         else if (evidence is SpaceEvidence.Proof proof && proof.Capacity - measurement.Files > space.Available)
             space = space with { Available = proof.Capacity - measurement.Files };
         else
@@ -50,10 +51,11 @@ internal static partial class MarginRules
         FailedProbe = now,
     };
 
-    public static MarginState AfterFailedProbe(MarginState state, long now) => state with { FailedProbe = now };
+    public static MarginState AfterFailedProbe(MarginState state, long now) =>
+        state with { FailedProbe = now, FailedProbes = state.FailedProbes + 1 };
 
     public static MarginState AfterSuccessfulProbe(MarginState state, long capacity) =>
-        state with { Evidence = new SpaceEvidence.Proof(capacity), FailedProbe = null };
+        state with { Evidence = new SpaceEvidence.Proof(capacity), FailedProbe = null, FailedProbes = 0 };
 
     /// <summary>Whether the latest measurement or a failed write calls for a cleanup.</summary>
     public static bool NeedsCleanup(MarginState state) =>

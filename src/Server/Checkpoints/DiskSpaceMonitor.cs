@@ -56,7 +56,9 @@ internal sealed partial class DiskSpaceMonitor(
 
     private void Report(in DiskSpace space)
     {
-        if (space.IsFull && !_wasFull)
+        if (space.IsFull && !_wasFull && space.LacksInodes)
+            LogNoInodes();
+        else if (space.IsFull && !_wasFull)
             LogFull(space.Available >> 20, space.Margin >> 20);
         if (!space.IsFull && _wasFull)
             LogRoom();
@@ -64,7 +66,7 @@ internal sealed partial class DiskSpaceMonitor(
         if (space.IsLow && !_isReported)
             LogLow(space.Available >> 20, space.Size >> 20);
         // With a margin, so that a disk at the limit is not reported at each measurement.
-        _isReported = space.IsLow || (_isReported && space.Available < 1.25 * space.Reserve);
+        _isReported = space.IsLow || (_isReported && space.Available < 1.25 * space.WarningThreshold);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Low disk space: {Available} of {Size} MB are free for the data folder")]
@@ -73,6 +75,10 @@ internal sealed partial class DiskSpaceMonitor(
     [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: {Available} MB are free, and the silo needs {Margin} MB to clean "
         + "up; rejecting creates and growing sets, unless another server leads")]
     private partial void LogFull(long available, long margin);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Full disk: the volume of the data folder has no free inodes; rejecting "
+        + "creates and growing sets, unless another server leads")]
+    private partial void LogNoInodes();
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The disk has room again; accepting creates and growing sets")]
     private partial void LogRoom();

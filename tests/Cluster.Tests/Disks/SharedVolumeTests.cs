@@ -134,6 +134,34 @@ public sealed class SharedVolumeTests
         Assert.Contains("39", await small.ListAsync());
     }
 
+    [Fact]
+    public async Task Server_waits_for_room_to_install_a_transferred_checkpoint()
+    {
+        using var disk = new FaultInjection();
+        await using var disks = await SmallDisks.StartAsync(
+            ClusterMode.Ensemble, hasValueFiles: false, smallDisks: 1, disk.Environment,
+            arguments: static _ => ["--log-retention", "1"]);
+        var small = disks.Silos[0];
+        await small.TerminateAsync(Wait.Timeout);
+        Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
+        await disks.RewriteAsync(znodes: 40, megabytes: 20, silo: 1);
+        disk.Hang(FileCalls.Rename, Path.Combine(small.DataDirectory, CheckpointFile.Name));
+        small.LaunchAgain();
+        await Wait.UntilAsync(() => disk.Hits > 0, disks.Describe);
+        // The links keep the replaced files from freeing any space.
+        string other = Directory.CreateDirectory(Path.Combine(small.DataDirectory, "other")).FullName;
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && ln ../*.db* . && cat /dev/zero >file 2>/dev/null; true", other);
+
+        disk.Heal();
+
+        await small.ExpectOutputAsync("this server stores no writes until there is room");
+        Assert.Equal(1, await disks.GrowAsync(40, 1, silo: 1));
+        disks.AssertAllRun();
+        Directory.Delete(other, recursive: true);
+        await small.WaitUntilStartedAsync();
+        await Wait.UntilAsync(async () => (await small.ListAsync()).Contains("40"), s_recovery, disks.Describe);
+    }
+
     [Theory]
     [InlineData("cat /dev/zero >file", "no free space")]
     [InlineData("touch $(seq 32)", "no free inodes")]
@@ -157,6 +185,40 @@ public sealed class SharedVolumeTests
         Assert.Contains("0", await silo.ListAsync());
     }
 
+    [Fact]
+    public async Task Running_silo_names_a_lack_of_inodes_and_no_false_size()
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false);
+        var silo = disks.Silos[0];
+        string other = Directory.CreateDirectory(Path.Combine(silo.DataDirectory, "other")).FullName;
+        // The larger volume has room for the margin file, which needs an inode.
+        await SmallDisks.RunAsync("mount", "-o", "remount,size=1g,nr_inodes=32", silo.DataDirectory);
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && touch $(seq 32) 2>/dev/null; true", other);
+
+        int created = await disks.GrowAsync(0, 30);
+
+        await silo.ExpectOutputAsync("Full disk: ");
+        Assert.Matches("Full disk: .* no free inodes", silo.Output);
+        Assert.Contains("no free inodes", await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout));
+        Directory.Delete(other, recursive: true);
+        await disks.AwaitGrowthAsync(name: created);
+        Assert.DoesNotContain("MB are free", silo.Output);
+    }
+
+    [SiloFact]
+    public async Task Start_names_a_quota_that_leaves_no_room_for_the_WAL_index()
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        disk.ExceedQuota();
+
+        silo.LaunchAgain();
+
+        Assert.Equal(1, await silo.WaitForExitAsync(Wait.Timeout));
+        Assert.Contains($"the disk quota is exceeded. {Remedy}", silo.StandardError);
+    }
+
     [SiloFact]
     public async Task Growing_WAL_needs_no_room_for_its_index()
     {
@@ -169,6 +231,34 @@ public sealed class SharedVolumeTests
         disk.FillDiskOf("*-shm");
         for (int i = 0; i < 40; i++)
             Assert.True((await client.CreateAsync($"/{i}", new byte[1_000_000])).IsOk);
+    }
+
+    [SiloTheory]
+    [InlineData(LogFile.Name)]
+    [InlineData(CheckpointFile.Name)]
+    public async Task WAL_that_outgrows_its_index_on_a_full_disk_ends_no_silo(string file)
+    {
+        using var disk = new FaultInjection();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = disk.Environment });
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        int created = 0;
+        using (var reader = SqliteDatabase.Open(Path.Combine(silo.DataDirectory, file), SqliteAccess.Read, 64))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM state");
+            disk.FillDiskOf("*-shm");
+            while (created < 150 && (await client.CreateAsync($"/{created}", new byte[1_000_000])).IsOk)
+                created++;
+            await silo.ExpectOutputAsync("no room for the index of its WAL");
+            disk.Heal();
+            await Wait.UntilAsync(async () => (await client.CreateAsync("/last", [1])).IsOk, s_recovery, () => silo.Output);
+            if (file == CheckpointFile.Name)
+                await silo.ExpectOutputAsync("Checkpoint updates work again");
+        }
+
+        await silo.KillAsync();
+        await silo.StartAgainAsync();
+        Assert.Equal(created, (await silo.ListAsync()).Count(static name => char.IsDigit(name[0])));
     }
 
     private static long LengthOf(string file) => new FileInfo(file).Length;
