@@ -20,7 +20,8 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
         Clock.Set("01:00");
         await WaitsAsync(client, $"tick 2026-01-01 01:00:00Z of {Sibling("other")}");
         Clock.Set("01:50");
-        await Wait.AssertPendingAsync(running.Task);
+        await WaitUntilAtRestAsync([Clock]);
+        Assert.False(running.Task.IsCompleted);
         Assert.Empty(Started);
         end.SetResult();
         await ExpectAsync(client, "01:00 Succeeded");
@@ -171,12 +172,5 @@ public sealed class JobGateTests(Servers servers) : JobTest(servers)
             await WaitUntilAtRestAsync(clocks.Where((_, number) => Started.All(tick => tick.JobPath != Sibling($"{number}"))));
             Assert.Equal(count, Started.Count);
         }
-    }
-
-    // Each instance has its own clock, and sets a timer only when it has acted on all events that it has received.
-    private static Task WaitUntilAtRestAsync(IEnumerable<ShiftedClock> clocks)
-    {
-        var before = clocks.ToDictionary(static clock => clock, static clock => clock.Sleeps);
-        return Wait.UntilAsync(() => before.All(static sleeps => sleeps.Key.Sleeps >= sleeps.Value + 20), "all instances sleep");
     }
 }

@@ -20,13 +20,14 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
         var job = new DistributedJobController(client, JobPath);
         await job.PauseAsync();
         Clock.Set("03:30");
-        await Wait.AssertPendingAsync(running.Task);
-        Assert.Empty(Started);
+        // The requested run shows that the instance has planned with the new time.
+        var now = await job.RunNowAsync();
+        Assert.Equal((now, 1), ((await AttemptAsync(1)).Time, Started.First().Run));
+        await ExpectAsync(client, FormattableString.Invariant($"{now:HH:mm} Succeeded"));
+        Assert.Single(Started);
         var status = await job.GetStatusAsync();
         Assert.Equal((true, false, At("01:00")), (status.IsPaused, status.IsOverdue, status.Next));
 
-        var now = await job.RunNowAsync();
-        Assert.Equal((now, 1), ((await AttemptAsync(1)).Time, Started.First().Run));
         await job.ResumeAsync();
         await ExpectAsync(client, "01:00-02:00 Skipped", "03:00 Succeeded", FormattableString.Invariant($"{now:HH:mm} Succeeded"));
     }
@@ -179,7 +180,8 @@ public sealed class JobOperationTests(Servers servers) : JobTest(servers)
             await using var running = await StartAsync(client, options, FailAsync);
             await Wait.UntilAsync(async () => (await job.GetStatusAsync()).Running is [{ RetryAt: { } at, Message: "down" }]
                 && at >= At(retryAt) && at < At(retryAt).AddMinutes(4));
-            await Wait.AssertPendingAsync(running.Task);
+            await WaitUntilAtRestAsync([Clock]);
+            Assert.False(running.Task.IsCompleted);
             Assert.Equal(attempts, Started.Count);
         }
         // Released versions keep only these properties when they write the znode, except the dates, which they may change.

@@ -80,6 +80,13 @@ public abstract class JobTest(Servers servers) : ClientTest(servers)
         return running;
     }
 
+    // An instance sets a timer only when it has acted on all events that it has received. So give each instance its own clock.
+    private protected static Task WaitUntilAtRestAsync(IEnumerable<ShiftedClock> clocks)
+    {
+        var before = clocks.ToDictionary(static clock => clock, static clock => clock.Sleeps);
+        return Wait.UntilAsync(() => before.All(static sleeps => sleeps.Key.Sleeps >= sleeps.Value + 20), "all instances sleep");
+    }
+
     private static string Describe(JobResult result) => string.Create(
         CultureInfo.InvariantCulture,
         $"{(result.FirstTick == result.Tick ? "" : $"{result.FirstTick:HH:mm}-")}{result.Tick:HH:mm} {result.Outcome}");

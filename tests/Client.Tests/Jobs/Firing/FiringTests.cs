@@ -193,10 +193,11 @@ public sealed class FiringTests(FiringTests.Server server) : IClassFixture<Firin
             await owner.Client.DisposeAsync();
         foreach (var later in (await StartAsync(2, recovery: QuartzRecovery.IfRequested))[1..])
             await later.Scheduler.ScheduleJob(job, Trigger("a", _past.AddHours(1), hourly));
-        await Task.Delay(Wait.Short);
+        var controller = new DistributedJobController(_instances[1].Client, Runs[0].GetJobTick().JobPath);
+        // A later instance stores its schedule only after it has read the job with its running tick.
+        await Wait.UntilAsync(async () => (await controller.GetStatusAsync()).Next == _past.AddHours(1));
         Assert.True(isLostBefore || Runs.Count == 1);
         await owner.Client.DisposeAsync();
-        var controller = new DistributedJobController(_instances[1].Client, Runs[0].GetJobTick().JobPath);
         await Wait.UntilAsync(async () => await controller.GetResultsAsync() is [{ Outcome: JobOutcome.Succeeded, Attempts: 2 }]);
         Assert.Equal(_past.AddHours(1), (await controller.GetStatusAsync()).Next);
         await DisposeAsync();
