@@ -233,7 +233,9 @@ public sealed partial class SessionBackstopTests : IAsyncLifetime
         _folder.Path,
         new SiloSettings
         {
-            Time = _time, AdoptsSessions = adopts, Grains = new GrainOptions { SessionReminderPeriod = _period },
+            Time = _time,
+            AdoptsSessions = adopts,
+            Grains = new GrainOptions { SessionReminderPeriod = _period },
             WrapLog = log => _log = new FaultyLog(log),
         });
 
