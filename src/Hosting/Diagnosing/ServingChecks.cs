@@ -68,5 +68,5 @@ internal sealed class ServingChecks(
 
     private string DescribeMemory(long limit) =>
         $"{Megabytes(memory.Use)} are in use; the limit is {Megabytes(limit)}. "
-        + $"It applies until the use is below {Megabytes(MemoryMonitor.ThresholdAfter(limit))}.";
+        + $"It applies until the use is below {Megabytes(limits.ThresholdAfter(limit))}.";
 }

@@ -66,5 +66,11 @@ internal sealed record MemoryLimits(long Heap)
         ? MinClients
         : MinClients + (Math.Max(0, Math.Min(Hard, PercentOfHeap(75)) - treeUse) / 2);
 
+    /// <summary>Returns the use below which a limit that was exceeded no longer applies.</summary>
+    /// <remarks>It is well below the limit, so that a varying load does not alternate between accepted and rejected writes. A
+    /// background collection also counts what became garbage while it ran, a tenth of the heap with large writes. But it is above
+    /// <see cref="Base"/>, because deletions could otherwise never end the rejections under a small limit.</remarks>
+    public long ThresholdAfter(long limit) => limit - Math.Clamp((limit - Base) / 2, 0, limit / 8);
+
     private long PercentOfHeap(int percent) => Heap / Megabyte * percent / 100 * Megabyte;
 }

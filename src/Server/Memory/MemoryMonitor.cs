@@ -76,15 +76,10 @@ internal sealed partial class MemoryMonitor(
         memory.RequestCollection();
     }
 
-    // A limit that was exceeded remains in force until memory use is well below it, so that a varying load does not alternate
-    // between accepted and rejected writes. A background collection also counts what became garbage while it ran, a tenth of the
-    // heap with large writes.
-    public static long ThresholdAfter(long limit) => limit - limit / 8;
-
     private void CheckLimits(long live)
     {
         Use = live;
-        bool hasRoom = live < (pipeline.HasRoomToGrow ? limits.Hard : ThresholdAfter(limits.Hard));
+        bool hasRoom = live < (pipeline.HasRoomToGrow ? limits.Hard : limits.ThresholdAfter(limits.Hard));
         if (hasRoom != pipeline.HasRoomToGrow)
         {
             if (hasRoom)
@@ -94,7 +89,7 @@ internal sealed partial class MemoryMonitor(
             pipeline.HasRoomToGrow = hasRoom;
             _backoff.Restart();
         }
-        bool warns = live >= (_hasWarned ? ThresholdAfter(limits.Soft) : limits.Soft);
+        bool warns = live >= (_hasWarned ? limits.ThresholdAfter(limits.Soft) : limits.Soft);
         if (warns && !_hasWarned)
             LogSoftLimit(live >> 20, limits.Soft >> 20);
         _hasWarned = warns;
@@ -106,7 +101,7 @@ internal sealed partial class MemoryMonitor(
     {
         if (pipeline.HasRoomToGrow)
             return usage.Used >= limits.Hard || (!_hasWarned && usage.Used >= limits.Soft);
-        return usage.Live >= ThresholdAfter(limits.Hard)
+        return usage.Live >= limits.ThresholdAfter(limits.Hard)
             && (size.IsLessThan(_largest) || time.GetElapsedTime(_collectedAt) >= _maxAgeAboveLimit);
     }
 

@@ -161,6 +161,25 @@ public sealed class MemoryMonitorTests : IDisposable
         Assert.All(_log.Lines, line => Assert.StartsWith($"Warning: The hard limit on memory of {megabytes} MB admits no", line));
     }
 
+    [Theory]
+    [InlineData(65)]
+    [InlineData(73)]
+    [InlineData(300)]
+    public void Emptied_tree_may_grow_again_under_any_limit(int megabytes)
+    {
+        var limits = s_limits with { Hard = megabytes * Megabyte, Soft = megabytes * Megabyte };
+        var replica = new Replica(Guid.NewGuid(), CoordinationState.Genesis(), default);
+        var monitor = new MemoryMonitor(
+            limits, _memory, new MemoryBudget(limits, replica), replica, _pipeline, _time, _log, new BackgroundTasks(_time));
+        monitor.Check(new StateSize(limits.Hard - limits.Base, 1000, 0));
+        Assert.False(_pipeline.HasRoomToGrow);
+
+        monitor.Check(new StateSize(10_000, 5, 0));
+
+        Assert.True(_pipeline.HasRoomToGrow);
+        Assert.False(monitor.IsAboveSoftLimit);
+    }
+
     [Fact]
     public void Insufficient_deletes_request_fewer_collections()
     {
