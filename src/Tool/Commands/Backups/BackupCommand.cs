@@ -8,7 +8,7 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary><c>backup</c>: writes the whole service to a file.</summary>
 internal sealed class BackupCommand
 {
-    private readonly Argument<string> _file = FileArgument.Create("a new file; - for standard output");
+    private readonly Argument<string> _file = FileArgument.Create("the file to write or replace; - for standard output");
     private readonly SourceOptions _store = new("read this data folder instead, also while its silo runs");
 
     public static Command Create()

@@ -9,7 +9,8 @@ internal static class ExportCommand
     public static Command Create()
     {
         var path = PathArgument.Create();
-        var file = FileArgument.Create("a new file: JSON if its name ends with .json, otherwise YAML; - for standard output");
+        var file = FileArgument.Create(
+            "the file to write or replace: JSON if its name ends with .json, otherwise YAML; - for standard output");
         var command = new Command("export", "Write a znode and everything below it to a file that people can edit.") { path, file };
         CommandScope.SetAction(command, scope => RunAsync(scope, scope.Arguments.GetValue(path)!, scope.Arguments.GetValue(file)!));
         return command;
