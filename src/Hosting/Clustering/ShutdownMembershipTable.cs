@@ -26,6 +26,7 @@ internal sealed partial class ShutdownMembershipTable : IMembershipTable
     private readonly StartRetry _retry;
     private readonly OrleansIncarnation _orleans;
     private readonly PlannedStops _stops;
+    private readonly FirstLoadExchange _loadExchange;
     private readonly ILogger _logger;
     private readonly TimeSpan _maxSilence;
     private readonly CancellationToken _stopping;
@@ -34,7 +35,7 @@ internal sealed partial class ShutdownMembershipTable : IMembershipTable
     public ShutdownMembershipTable(
         IMembershipTable table, IHostApplicationLifetime lifetime, ILocalSiloDetails self,
         IOptions<ClusterMembershipOptions> membership, StartRetry retry, OrleansIncarnation orleans, PlannedStops stops,
-        ILogger<OrleansSupervisor> logger)
+        FirstLoadExchange loadExchange, ILogger<OrleansSupervisor> logger)
     {
         _table = table;
         _self = self;
@@ -42,6 +43,7 @@ internal sealed partial class ShutdownMembershipTable : IMembershipTable
         _retry = retry;
         _orleans = orleans;
         _stops = stops;
+        _loadExchange = loadExchange;
         _logger = logger;
         _maxSilence = _membership.IAmAliveTablePublishTimeout * _membership.NumMissedTableIAmAliveLimit;
         _stopping = lifetime.ApplicationStopping;
@@ -52,7 +54,7 @@ internal sealed partial class ShutdownMembershipTable : IMembershipTable
     public static void Install<TTable>(IServiceCollection services)
         where TTable : class, IMembershipTable
     {
-        services.AddSingleton<TTable>();
+        services.AddSingleton<TTable>().AddSingleton<FirstLoadExchange>();
         services.AddSingleton<IMembershipTable>(static provider =>
             ActivatorUtilities.CreateInstance<ShutdownMembershipTable>(provider, provider.GetRequiredService<TTable>()));
     }
@@ -71,6 +73,7 @@ internal sealed partial class ShutdownMembershipTable : IMembershipTable
 
     public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => WithTimeout(async () =>
     {
+        await _loadExchange.WaitAsync(_stopping);
         var table = LoopbackSilo.Reachable(await _table.ReadAllAsync(cancellationToken), _self);
         _stops.Note(table);
         return table;
