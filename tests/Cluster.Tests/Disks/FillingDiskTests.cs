@@ -97,7 +97,8 @@ public sealed class FillingDiskTests
                     Assert.True((await writer.CreateAsync($"/{i}", value)).IsOk);
             }
             await References.ExpectAsync(silo);
-            await silo.KillAsync();
+            // A clean stop writes the checkpoint, which would otherwise take the free space down to the margin after the start.
+            Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
             string ballast = volume.Combine("ballast");
             await File.WriteAllBytesAsync(ballast, new byte[new DriveInfo(volume.Path).AvailableFreeSpace - (30 << 20)]);
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Storage.Sqlite;
+using Coordination.Testing.Following;
 
 namespace Coordination.Cluster.Tests.Disks;
 
@@ -144,7 +145,11 @@ public sealed class SharedVolumeTests
         var small = disks.Silos[0];
         await small.TerminateAsync(Wait.Timeout);
         Assert.Equal(40, await disks.GrowAsync(0, 40, silo: 1));
-        await disks.RewriteAsync(znodes: 40, megabytes: 20, silo: 1);
+        // A leader sends its checkpoint only if its log lacks the rows that the server has missed.
+        await using var client = await disks.ConnectAsync(silo: 1);
+        long missed = (await client.ExistsAsync("/")).Zxid;
+        foreach (var running in disks.Silos.Skip(1))
+            await TrimmedLog.UntilItBeginsAfterAsync(running.ClientEndPoint, missed);
         disk.Hang(FileCalls.Rename, Path.Combine(small.DataDirectory, CheckpointFile.Name));
         small.LaunchAgain();
         await Wait.UntilAsync(() => disk.Hits > 0, disks.Describe);

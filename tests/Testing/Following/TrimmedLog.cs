@@ -23,7 +23,8 @@ public static class TrimmedLog
             await UntilItBeginsAfterAsync(silo, zxid);
     }
 
-    private static async Task UntilItBeginsAfterAsync(IPEndPoint silo, long zxid)
+    /// <summary>Writes until one silo has trimmed its log beyond a zxid.</summary>
+    public static async Task UntilItBeginsAfterAsync(IPEndPoint silo, long zxid)
     {
         await using var writer = await RawZooKeeperClient.ConnectAsync(silo);
         writer.KeepAlive(TimeSpan.FromSeconds(1));
