@@ -12,6 +12,10 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
 {
     private const int SectorLength = 512;
 
+    // A running server does not read some pages again, so their damage shows only at a later start. If the file `member` is damaged
+    // too by then, the server cannot repair itself, as docs/reference/ensemble.md says.
+    private readonly HashSet<int> _mayHaveHiddenDamage = [];
+
     public LogArchive Archive { get; } = new(ensemble);
 
     /// <summary>Damages a random place in a random file, and waits until all servers are healthy again.</summary>
@@ -22,12 +26,17 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
         long? before = state == "running" ? await ReadMetricAsync(victim, "repairs_total") : 0;
         if (state != "running")
             await (state == "killed" ? silo.KillAsync() : silo.TerminateAsync(Wait.Timeout));
-        string damage = $"({Damage(silo.DataDirectory, random)} of server {victim + 1})";
+        string[] spared = _mayHaveHiddenDamage.Contains(victim) ? ["lock", "member"] : ["lock"];
+        string damage = $"({Damage(silo.DataDirectory, spared, random)} of server {victim + 1})";
         faultLog.Fault($"damage of a {state} server", damage);
         if (state != "running")
             silo.LaunchAgain();
         await WaitUntilVerifiedAsync(victim, damage);
         await ensemble.HealthyRolesAsync(0);
+        if (state == "running")
+            _mayHaveHiddenDamage.Add(victim);
+        else
+            _mayHaveHiddenDamage.Remove(victim);
         if (await ReadMetricAsync(victim, "repairs_total") > before)
             faultLog.Fault("damage that needed a repair", damage);
     }
@@ -60,11 +69,11 @@ internal sealed class FolderFaults(EnsembleCluster ensemble, Func<int, IPEndPoin
         silo.LaunchAgain();
     }
 
-    private static string Damage(string folder, Random random)
+    private static string Damage(string folder, string[] spared, Random random)
     {
         while (true)
         {
-            string[] files = [.. Directory.GetFiles(folder).Where(static file => Path.GetFileName(file) != "lock").Order()];
+            string[] files = [.. Directory.GetFiles(folder).Where(file => !spared.Contains(Path.GetFileName(file))).Order()];
             // Most of a WAL and of its index is never read again, so the databases are chosen more often.
             if (random.Next(2) == 0)
                 files = Array.FindAll(files, static file => Path.GetExtension(file) == ".db");
