@@ -65,24 +65,23 @@ public sealed class NeighbourTests
 
         // Silos stop forwarding if only one of them has writes.
         int writer = await LogGrainTerms.FindWriterAsync(cluster.Silos);
+        await using var local = await cluster.ConnectAsync(index);
         await using var other = await cluster.ConnectAsync((index + 1) % cluster.Silos.Count);
         var serving = ServeBesideEachNoiseAsync(cluster, index, ExpectTermAsync);
-        await Task.WhenAll(serving, Task.Run(WriteAsync));
-        await ExpectTermAsync();
-        Assert.DoesNotContain("only one silo has writes", cluster.Output);
+        await Task.WhenAll(serving, Task.Run(() => WriteAsync(local)), Task.Run(() => WriteAsync(other)));
 
-        // It waits, because one slow decision ends a term.
+        // It waits, because one slow decision ends a term, and so does a pause of 200 ms in the writes of one silo.
         Task ExpectTermAsync() => Wait.UntilAsync(
             () => LogGrainTerms.WriterOf(cluster.Silos) == writer, () => $"silo {writer} writes no term{cluster.Output}");
 
-        async Task WriteAsync()
+        async Task WriteAsync(RawZooKeeperClient client)
         {
             while (!serving.IsCompleted)
-                Assert.True((await Wait.ForAsync(other.SetDataAsync("/", null))).IsOk);
+                Assert.True((await Wait.ForAsync(client.SetDataAsync("/", null))).IsOk);
         }
     }
 
-    private static async Task ServeBesideEachNoiseAsync(ITestCluster cluster, int index, Func<Task> beforeNoise)
+    private static async Task ServeBesideEachNoiseAsync(ITestCluster cluster, int index, Func<Task> expectTerm)
     {
         var silo = cluster.Silos[index];
         await using var quiet = await cluster.ConnectAsync(index);
@@ -130,7 +129,7 @@ public sealed class NeighbourTests
 
         async Task BesideAsync(Func<Flood, Task> start, params string[] findings)
         {
-            await beforeNoise();
+            await expectTerm();
             await using var flood = new Flood(silo.ClientEndPoint);
             await start(flood);
             string diagnosis = "";
@@ -143,6 +142,7 @@ public sealed class NeighbourTests
                 () => $"no finding '{string.Join("' or '", findings)}' in:\n{diagnosis}{cluster.Output}");
             for (int i = 0; i < 10; i++)
             {
+                await expectTerm();
                 Assert.True((await Wait.ForAsync(quiet.SetDataAsync("/quiet", [1]))).IsOk);
                 Assert.Equal("/quiet", (await quiet.NextNotificationAsync(Wait.Timeout)).Path);
             }
