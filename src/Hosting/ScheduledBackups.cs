@@ -86,8 +86,9 @@ internal sealed partial class ScheduledBackups(
                 await Task.Delay(pause, time, cancellationToken);
             }
         }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
         {
+            // The silo stops. An attempt that fails meanwhile must not make it exit with 1.
         }
     }
 

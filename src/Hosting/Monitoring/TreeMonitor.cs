@@ -74,8 +74,10 @@ internal sealed class TreeMonitor(
             }
             await ForEachAsync(static check => check.FinishAsync());
         }
-        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception failure)
         {
+            // Any other exception would make a silo that stops exit with 1.
+            cancellationToken.ThrowIfCancellationRequested();
             running.ForEach(check => check.Fail(failure));
         }
 
