@@ -131,7 +131,8 @@ def format_idle(record: list[Line]) -> str:
 
 def format_run(run: Line) -> str:
     return textwrap.fill(
-        f"All figures are from one run of version {run['version']}, on {run['cores']} cores of this processor: {run['processor']}. "
+        f"Unless a section says otherwise, the figures are from one run of version {run['version']}, on {run['cores']} cores of "
+        f"this processor: {run['processor']}. "
         f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
         f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, the sides alternate for {ROUNDS} "
         "rounds. A cell has the median of the rounds, and in brackets the median, the lowest and the highest of their ratios. "
