@@ -116,12 +116,6 @@ public sealed class CauseTests(ITestOutputHelper output)
     {
         var cluster = diagnosed.Cluster;
         var (stopped, killed) = (cluster.Silos[1], cluster.Silos[2]);
-        await stopped.TerminateAsync(Wait.Timeout);
-        await Wait.UntilAsync(async () =>
-            JsonNode.Parse(await diagnosed.GetAsync(0, "/api/v1/cluster"))!["servers"]!.AsArray().Count == 2);
-        Assert.DoesNotContain("vanished-silo", (await diagnosed.ReadFindingsAsync()).Select(CauseOf));
-        await stopped.StartAgainAsync();
-
         await killed.KillAsync();
         var found = await diagnosed.ExpectAsync(Stopwatch.StartNew(), "vanished-silo");
 
@@ -140,6 +134,12 @@ public sealed class CauseTests(ITestOutputHelper output)
             await killed.StartAgainAsync();
         }
         await diagnosed.ExpectEndAsync("vanished-silo");
+
+        // This comes last, because a silo that returns within a heartbeat of a kill counts as the killed silo's replacement.
+        await stopped.TerminateAsync(Wait.Timeout);
+        await Wait.UntilAsync(async () =>
+            JsonNode.Parse(await diagnosed.GetAsync(0, "/api/v1/cluster"))!["servers"]!.AsArray().Count == 2);
+        Assert.DoesNotContain("vanished-silo", (await diagnosed.ReadFindingsAsync()).Select(CauseOf));
     }
 
     private static async Task<List<double?>> ReadFiguresAsync(DiagnosedCluster diagnosed, string name) =>
