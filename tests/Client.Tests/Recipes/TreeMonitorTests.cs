@@ -130,6 +130,25 @@ public sealed class TreeMonitorTests : IAsyncLifetime
         Assert.Contains("\njobs_overdue 1\n", Metrics, StringComparison.Ordinal);
     }
 
+    // Any other exception would make the silo exit with 1.
+    [Fact]
+    public async Task Check_that_fails_while_the_silo_stops_ends_the_walk_as_cancelled()
+    {
+        using var stopping = new CancellationTokenSource();
+        var probe = new Probe
+        {
+            AfterFirstStep = async () =>
+            {
+                await stopping.CancelAsync();
+                throw new IOException();
+            },
+        };
+
+        await Assert.ThrowsAsync<OperationCanceledException>(() => TreeMonitor.WalkAsync(_replica, [probe], stopping.Token));
+
+        Assert.Null(probe.Failure);
+    }
+
     [Fact]
     public async Task Each_problem_is_logged_once_up_to_a_limit()
     {
