@@ -32,16 +32,6 @@ TABLES = {
     "backup": ("command", f"One run, directly after the creation of {ZNODES:,} znodes:"),
     "migration": ("step of `migrate`", f"One run with {ZNODES:,} znodes:"),
 }
-# What readers of a block must know about the method of the run of one version.
-CAVEATS = {"0.6.0": {
-    "zones, per second": "On PostgreSQL, a single writer is faster than this run shows. The measurements of `set 1x1` ended before "
-                         "the silo stopped forwarding its writes to the log grain.",
-    "zones, disk B/B": "The ratios for three servers are too low, because this run counted the bytes that ZooKeeper's leader sends "
-                       "to the followers.",
-    "independent": "The run of version 0.6.0 does not include these loads.",
-    "idle": "This run measured shortly after the loads, so its figures can include the compilers' work.",
-    "orleans": "This run warmed the client for only 2 s, which lowers the ratios.",
-}}
 
 Runs = list[dict[str, float]]
 # By the load, the mode and the servers.
@@ -166,8 +156,7 @@ def format_content(record: list[Line], name: str) -> str:
 
 
 def format_block(record: list[Line], name: str) -> str:
-    caveat = CAVEATS.get(record[0]["version"], {}).get(name, "")
-    text = "\n\n".join(filter(None, [format_content(record, name), textwrap.fill(caveat, LINE_LENGTH)]))
+    text = format_content(record, name)
     if not text:
         sys.exit(f"{RECORD.name} has no figures for '{name}'")
     return text
