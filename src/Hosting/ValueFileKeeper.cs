@@ -79,8 +79,8 @@ internal sealed partial class ValueFileKeeper
     [LoggerMessage(Level = LogLevel.Warning, Message = "Ignoring --value-files: with --database, the log is not in a data folder")]
     private static partial void LogValueFilesIgnored(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "This silo's large writes would be faster with --value-files true. "
-        + "Programs that read or copy log.db then need its value files, too")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "This silo's large writes would need less disk bandwidth with "
+        + "--value-files true. Programs that read or copy log.db then need its value files, too")]
     private static partial void LogValueFilesWouldPay(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Moving the bodies of value files back into log.db of {Folder}, "

@@ -3,7 +3,7 @@ namespace Coordination.ZooKeeperFrontend.Tests.Options;
 [Trait("Length", "long")]
 public sealed class ValueFilesOptionTests
 {
-    private const string Hint = "would be faster with --value-files true";
+    private const string Hint = "would need less disk bandwidth with --value-files true";
     private const string Report = "needs no value files";
 
     [SiloFact(Timeout = 180_000)]
