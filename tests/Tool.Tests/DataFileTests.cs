@@ -65,7 +65,7 @@ public sealed class DataFileTests(Servers servers) : IClassFixture<Servers>, IDi
     [Theory]
     [InlineData("utf-8", "\n")]
     [InlineData("utf-16", "\r\n")]
-    [InlineData("utf-16BE", "\n")]
+    [InlineData("utf-16BE", "\r")]
     public async Task Import_accepts_files_as_editors_save_them(string encoding, string lineEnd)
     {
         string root = $"/saved-{encoding}";
@@ -117,6 +117,44 @@ public sealed class DataFileTests(Servers servers) : IClassFixture<Servers>, IDi
         Expect(2, run);
         Assert.StartsWith($"coordination: {file}, line {line}: ", run.Error);
         Assert.Empty(await ReadAsync(servers[ServerKind.Silo], "/invalid"));
+    }
+
+    [Theory]
+    [InlineData("utf-8", "", "E9")]
+    [InlineData("utf-8", "EFBBBF", "C3")]
+    [InlineData("utf-16", "FFFE", "00D8")]
+    [InlineData("utf-16BE", "FEFF", "DC00")]
+    public async Task Import_names_a_file_with_invalid_bytes_and_changes_nothing(string encodingName, string mark, string invalid)
+    {
+        var encoding = Encoding.GetEncoding(encodingName);
+        string padding = new('x', 100_000);
+        (string Name, string Start, string End)[] files =
+        [
+            ("middle.yaml", $"/undecodable: {padding}\n/undecodable/b: a", "b\n"),
+            ("end.yaml", "/undecodable: a", ""),
+            ("middle.json", $"{{\"/undecodable\": \"{padding}", "\"}"),
+            ("unknown", "{\"/undecodable\": \"", "\"}"),
+        ];
+        foreach (var (name, start, end) in files)
+        {
+            string file = _files.Combine(name);
+            byte[] valid = [.. Convert.FromHexString(mark), .. encoding.GetBytes(start)];
+            await File.WriteAllBytesAsync(file, [.. valid, .. Convert.FromHexString(invalid), .. encoding.GetBytes(end)]);
+            var run = await ToolRun.RunAsync(servers[ServerKind.Silo], "import", file);
+            Expect(2, run);
+            Assert.StartsWith($"coordination: {file} is not valid {encodingName.ToUpperInvariant()}", run.Error);
+        }
+        Assert.Empty(await ReadAsync(servers[ServerKind.Silo], "/undecodable"));
+    }
+
+    [Fact]
+    public async Task Import_keeps_characters_that_span_two_reads()
+    {
+        string text = string.Concat(Enumerable.Repeat("a\U0001F600", 50_000));
+        string file = _files.Combine("long.json");
+        await File.WriteAllTextAsync(file, $"{{\"/spanning\": \"{text}\"}}", Encoding.Unicode);
+        Expect(0, await ToolRun.RunAsync(servers[ServerKind.Silo], "import", file));
+        Assert.Equal($"/spanning {text}\n", await ReadAsync(servers[ServerKind.Silo], "/spanning"));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal sealed partial class PemText(string path, string text)
     public X509Certificate2Collection ReadCertificates()
     {
         var all = new X509Certificate2Collection();
-        foreach (Match block in Certificate().Matches(text))
+        foreach (Match block in Block().Matches(text).Where(static block => block.Groups["label"].Value == "CERTIFICATE"))
         {
             try
             {
@@ -36,8 +36,7 @@ internal sealed partial class PemText(string path, string text)
     /// <exception cref="CryptographicException">The key cannot be read, or is that of another certificate.</exception>
     public X509Certificate2 AddKeyTo(X509Certificate2 first, string? password)
     {
-        // Files that were joined can lack a line end, or have a byte order mark in the middle.
-        string key = text.Replace('\uFEFF', '\n').Replace("----------", "-----\n-----", StringComparison.Ordinal);
+        string key = string.Join('\n', Block().Matches(text));
         try
         {
             return password is null
@@ -50,9 +49,9 @@ internal sealed partial class PemText(string path, string text)
         }
     }
 
-    // A block after a # is commented out.
-    [GeneratedRegex(@"(?<=^|[\s\uFEFF]|-----)(?<!# )-----BEGIN CERTIFICATE-----[^-]*(-----END CERTIFICATE-----)?")]
-    private static partial Regex Certificate();
+    // .NET skips a block without white space around it, but ZooKeeper reads such joined files. A block after a # is commented out.
+    [GeneratedRegex(@"(?<=^|[^!-~]|-----)(?<!# )-----BEGIN (?<label>[A-Z ]+)-----[^-]*(-----END \k<label>-----)?")]
+    private static partial Regex Block();
 
     private bool Has(string part) => text.Contains(part, StringComparison.Ordinal);
 

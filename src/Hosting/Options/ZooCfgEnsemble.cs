@@ -75,9 +75,11 @@ internal static class ZooCfgEnsemble
         if (KnownOptions.Ensemble.Text(values) is not null && KnownOptions.ServerId.Text(values) is null)
         {
             string servers = file.ServerCount == 1 ? "a server" : $"{file.ServerCount} servers";
-            values[KnownOptions.ServerId.Name] = file.MyId is { Length: > 0 } id
-                ? id
-                : throw new OptionException($"{file.Path} lists {servers}, but its dataDir has no myid. Set --server-id");
+            if (file.MyId is not { Length: > 0 } id)
+                throw new OptionException($"{file.Path} lists {servers}, but its dataDir has no myid. Set --server-id");
+            if (!long.TryParse(id, out _))
+                throw new OptionException($"{Path.Join(file.DataDir, "myid")} must begin with the number of this server");
+            values[KnownOptions.ServerId.Name] = id;
         }
         options = SiloOptionsReader.Read(values) with { DataDir = options.DataDir };
         SiloOptionsReader.CheckClusterOptions(options);

@@ -93,6 +93,6 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     private static string Normalize(string id) => long.TryParse(id, out long number) ? $"{number}" : id;
 
     private string? ReadMyId() => System.IO.Path.Join(DataDir, "myid") is var path && File.Exists(path)
-        ? File.ReadAllText(path).Trim().Split('\r', '\n')[0].Trim()
+        ? File.ReadLines(path).FirstOrDefault(static line => !string.IsNullOrWhiteSpace(line), "").Trim()
         : null;
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using Coordination.WebConsole.Changing;
 using Coordination.WebConsole.Pages;
@@ -150,8 +149,7 @@ internal static class ZnodeResource
             return (body, null);
         try
         {
-            var json = body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? body.AsSpan(Encoding.UTF8.Preamble.Length) : body;
-            var write = JsonSerializer.Deserialize(json, ApiJson.Default.WriteBody) ?? throw new JsonException();
+            var write = JsonSerializer.Deserialize(new MemoryStream(body), ApiJson.Default.WriteBody) ?? throw new JsonException();
             return (write.Decode(), write);
         }
         catch (JsonException e)

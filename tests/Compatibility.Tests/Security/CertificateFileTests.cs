@@ -25,6 +25,22 @@ public sealed class CertificateFileTests : IDisposable
     public void Joined_files_keep_each_certificate_that_is_not_commented_out(string between, int count) =>
         Assert.Equal(count, Read(_own.KeyStore, Root.Pem.TrimEnd() + between + Issuer.Pem).Trust.Entries.Count);
 
+    // ZooKeeper reads all these files.
+    [Theory]
+    [InlineData("")]
+    [InlineData("\uFEFF")]
+    [InlineData("\r\n\uFEFF")]
+    public void Key_can_be_joined_with_its_certificate(string between)
+    {
+        string key = _own.KeyStore[.._own.KeyStore.IndexOf("-----BEGIN CERTIFICATE", StringComparison.Ordinal)].TrimEnd();
+        string certificate = _own.Pem.TrimEnd();
+        foreach (string joined in (string[])[key + between + certificate, certificate + between + key])
+        {
+            File.WriteAllText(_folder.Combine("own"), joined);
+            Assert.True(KeyStores.AllFormats.ReadOwn(_folder.Combine("own"), password: null).Item1.HasPrivateKey);
+        }
+    }
+
     [Fact]
     public void File_that_ends_within_a_certificate_is_rejected()
     {

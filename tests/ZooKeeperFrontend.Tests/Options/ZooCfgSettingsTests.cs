@@ -181,11 +181,19 @@ public sealed class ZooCfgSettingsTests : IDisposable
     [Theory]
     [InlineData("02\n# the second", "2")]
     [InlineData("2", "002")]
+    [InlineData("2\r# the second", "2")]
     public void Server_id_can_have_leading_zeros(string myId, string lineId)
     {
         File.WriteAllText(_folder.Combine("myid"), myId);
         var sources = Read($"dataDir={_folder.Path.Replace('\\', '/')}\nserver.1=a:1:2;2181\nserver.{lineId}=b:1:2;02182");
         Assert.Equal("2182", sources.Configuration["client-port"]);
+    }
+
+    [Fact]
+    public void Check_names_a_myid_with_invalid_bytes()
+    {
+        File.WriteAllBytes(_folder.Combine("myid"), [(byte)'1', 0xa0]);
+        Assert.Contains("myid must begin with", Assert.Single(Check(Servers + "dataDir=FOLDER"), IsFatal).Problem);
     }
 
     [Theory]

@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace Coordination.Tool.Commands.Data.Files;
 
-/// <summary>Reads JSON in UTF-8. Comments and trailing commas are allowed.</summary>
-internal sealed class JsonTokens(Stream file) : IFileTokens
+/// <summary>Reads JSON. Comments and trailing commas are allowed.</summary>
+internal sealed class JsonTokens(TextReader file) : IFileTokens
 {
-    private readonly FileWindow _window = new(file);
+    private readonly Utf8Window _window = new(file);
     private JsonReaderState _state = new(new JsonReaderOptions { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip });
     private bool _isAtEnd;
     private int _skippedLines;
@@ -74,6 +74,37 @@ internal sealed class JsonTokens(Stream file) : IFileTokens
         catch (InvalidOperationException)
         {
             throw new FileSyntaxException(Line, "the text is not valid Unicode");
+        }
+    }
+
+    /// <summary>The part of a text that was read but not processed yet, in the encoding that the JSON reader needs.</summary>
+    private sealed class Utf8Window(TextReader text)
+    {
+        private readonly Encoder _encoder = Encoding.UTF8.GetEncoder();
+        private char[] _characters = new char[16 * 1024];
+        private byte[] _bytes = [];
+        private int _start;
+        private int _end;
+
+        public ReadOnlySpan<byte> Unread => _bytes.AsSpan(_start.._end);
+
+        public void Skip(int count) => _start += count;
+
+        /// <summary>Reads more of the text; false at its end.</summary>
+        public bool Fill()
+        {
+            var unread = Unread;
+            // The reader scans an incomplete token again after each call, so a long token must take few calls.
+            if (_characters.Length < unread.Length)
+                _characters = new char[unread.Length];
+            int read = text.ReadBlock(_characters);
+            int length = unread.Length + Encoding.UTF8.GetMaxByteCount(read);
+            if (_bytes.Length < length)
+                _bytes = new byte[length];
+            unread.CopyTo(_bytes);
+            _start = 0;
+            _end = unread.Length + _encoder.GetBytes(_characters.AsSpan(0, read), _bytes.AsSpan(unread.Length), flush: false);
+            return read > 0;
         }
     }
 }

@@ -1,14 +1,12 @@
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Coordination.Tool.Commands.Data.Files;
 
-/// <summary>Decodes the lines of a YAML file and replaces tabs in its indentation, which YAML forbids, by spaces.</summary>
-internal sealed partial class YamlLines(Stream file) : TextReader
+/// <summary>Replaces tabs in the indentation of a YAML file, which YAML forbids, by spaces.</summary>
+internal sealed partial class YamlLines(TextReader file) : TextReader
 {
     private const string Indentation = "  ";
 
-    private readonly FileWindow _window = new(file);
     private string _line = "";
     private int _position;
     private int _number;
@@ -23,35 +21,15 @@ internal sealed partial class YamlLines(Stream file) : TextReader
 
     private bool ReadNext()
     {
-        int searched = 0;
-        int length;
-        while ((length = _window.Unread[searched..].IndexOf((byte)'\n')) < 0)
-        {
-            searched = _window.Unread.Length;
-            if (_window.Fill())
-                continue;
-            if (searched == 0)
-                return false;
-            length = 0;
-            break;
-        }
-        length += searched;
+        if (file.ReadLine() is not { } line)
+            return false;
         _number++;
-        string line = Decode(_window.Unread[..length]);
-        _window.Skip(Math.Min(length + 1, _window.Unread.Length));
+        // The parser would take it for the end of the file.
+        if (line.Contains('\0'))
+            throw new FileSyntaxException(_number, "the file contains a null character. If it is UTF-16, save it as UTF-8");
         _line = ReplaceTabs(line) + "\n";
         _position = 0;
         return true;
-    }
-
-    private string Decode(ReadOnlySpan<byte> bytes)
-    {
-        if (!System.Text.Unicode.Utf8.IsValid(bytes))
-            throw new FileSyntaxException(_number, "the text is not valid UTF-8");
-        // The parser would take it for the end of the file.
-        if (bytes.Contains((byte)0))
-            throw new FileSyntaxException(_number, "the file contains a null character");
-        return Encoding.UTF8.GetString(bytes);
     }
 
     private string ReplaceTabs(string line)

@@ -3,9 +3,9 @@ using YamlDotNet.Core.Events;
 
 namespace Coordination.Tool.Commands.Data.Files;
 
-/// <summary>Reads YAML in UTF-8.</summary>
+/// <summary>Reads YAML.</summary>
 /// <remarks>A plain scalar is the text that the file has, not a number or a boolean.</remarks>
-internal sealed class YamlTokens(Stream file) : IFileTokens
+internal sealed class YamlTokens(TextReader file) : IFileTokens
 {
     private static readonly TagName s_textTag = new("tag:yaml.org,2002:str");
 

@@ -14,6 +14,7 @@ internal sealed class ZnodeFile : IDisposable
 
     private readonly string _name;
     private readonly Stream _file;
+    private readonly Encoding _encoding;
     private readonly int _maxRequestLength;
     private readonly ServerCheck _serverCheck = new();
     private readonly PathSet _paths = new();
@@ -26,6 +27,7 @@ internal sealed class ZnodeFile : IDisposable
     {
         _name = name == StandardInput ? "standard input" : name;
         _file = file;
+        _encoding = FindEncoding(file);
         _maxRequestLength = maxRequestLength;
     }
 
@@ -131,19 +133,20 @@ internal sealed class ZnodeFile : IDisposable
 
     private IEnumerable<(ZnodeContent Znode, int Line)> Read()
     {
-        var text = OpenUtf8(out bool isObject);
-        bool isJson = IsJson(_name) || (isObject && Path.GetExtension(_name).ToUpperInvariant() is not (".YAML" or ".YML"));
+        bool isJson = IsJson(_name) || (Path.GetExtension(_name).ToUpperInvariant() is not (".YAML" or ".YML") && Check(IsObject));
+        using var text = OpenText();
         var parser = new ZnodeParser(isJson ? new JsonTokens(text) : new YamlTokens(text), _maxRequestLength);
         using var znodes = parser.Read().GetEnumerator();
-        while (MoveNext(znodes))
+        while (Check(znodes.MoveNext))
             yield return znodes.Current;
     }
 
-    private bool MoveNext(IEnumerator<(ZnodeContent Znode, int Line)> znodes)
+    // Runs a step that reads the file, and adds the file's name to its errors.
+    private bool Check(Func<bool> read)
     {
         try
         {
-            return znodes.MoveNext();
+            return read();
         }
         catch (FileSyntaxException exception)
         {
@@ -151,35 +154,33 @@ internal sealed class ZnodeFile : IDisposable
         }
         catch (DecoderFallbackException)
         {
-            throw new ToolException(ExitCode.Usage, $"{_name} is not valid UTF-16");
+            throw new ToolException(ExitCode.Usage, $"{_name} is not valid {_encoding.WebName.ToUpperInvariant()}");
         }
     }
 
     private ToolException Invalid(int line, string cause) => new(ExitCode.Usage, $"{_name}, line {line}: {cause}");
 
-    // Editors and shells on Windows write UTF-16, and a byte order mark before UTF-8.
-    private Stream OpenUtf8(out bool isObject)
+    private bool IsObject()
+    {
+        using var text = OpenText();
+        while (text.Peek() is ' ' or '\t' or '\r' or '\n')
+            text.Read();
+        return text.Peek() == '{';
+    }
+
+    private StreamReader OpenText()
     {
         _file.Position = 0;
-        Span<byte> start = stackalloc byte[3];
-        start = start[.._file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
-        var (length, encoding) = start switch
-        {
-            [0xef, 0xbb, 0xbf] => (3, null),
-            [0xff, 0xfe, ..] => (2, new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
-            [0xfe, 0xff, ..] => (2, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
-            [not 0, 0, ..] => (0, new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
-            [0, not 0, ..] => (0, new UnicodeEncoding(bigEndian: true, byteOrderMark: false, throwOnInvalidBytes: true)),
-            _ => (0, (UnicodeEncoding?)null),
-        };
-        _file.Position = length;
-        var text = encoding is null ? _file : Encoding.CreateTranscodingStream(_file, encoding, Encoding.UTF8, leaveOpen: true);
-        int first;
-        do
-            first = text.ReadByte();
-        while (first is ' ' or '\t' or '\r' or '\n');
-        isObject = first == '{';
-        _file.Position = length;
-        return encoding is null ? _file : Encoding.CreateTranscodingStream(_file, encoding, Encoding.UTF8, leaveOpen: true);
+        return new StreamReader(_file, _encoding, detectEncodingFromByteOrderMarks: false, leaveOpen: true);
+    }
+
+    // The encoding that a StreamReader chooses for a byte order mark would replace invalid bytes silently.
+    private static Encoding FindEncoding(Stream file)
+    {
+        file.Position = 0;
+        using var reader = new StreamReader(file, leaveOpen: true);
+        reader.Peek();
+        return Encoding.GetEncoding(
+            reader.CurrentEncoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
     }
 }
