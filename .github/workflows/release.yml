@@ -111,5 +111,9 @@ jobs:
         run: |
           page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/operate/upgrading.md
           echo "Before you upgrade, read [what to check]($page)." >>"$RUNNER_TEMP/notes.md"
+          case $GITHUB_REF_NAME in
+            *-*) is_prerelease=true ;;
+            *) is_prerelease=false ;;
+          esac
           gh release create "$GITHUB_REF_NAME" --verify-tag --title "Coordination ${GITHUB_REF_NAME#v}" \
-            --notes-file "$RUNNER_TEMP/notes.md" "$RUNNER_TEMP"/release/*
+            --prerelease="$is_prerelease" --notes-file "$RUNNER_TEMP/notes.md" "$RUNNER_TEMP"/release/*
