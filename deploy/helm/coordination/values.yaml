@@ -160,9 +160,9 @@ tolerations: []
 priorityClassName: ""
 serviceAccountName: ""
 
-# The Jobs that resize an ensemble, and that of `helm test`.
+# The Jobs that resize an ensemble, and the pod of `helm test`.
 hooks:
-  # These override podLabels and podAnnotations. A Job never completes beside a sidecar that is an ordinary container.
+  # These override podLabels and podAnnotations. A hook never completes beside a sidecar that is an ordinary container.
   podLabels: {}
   podAnnotations: {}
   # Replaces keys of the default: requests of 100m and 128Mi, a memory limit of 256Mi, and the silos' CPU limit if they have one.

@@ -94,9 +94,11 @@ public sealed class ChartTests
         var objects = await RenderAsync("--set", $"{OnlyTlsClients},mode={mode}");
         var peers = Find(objects, "NetworkPolicy")["ingress"]!.AsArray()
             .Where(static rule => rule!["ports"]?.AsArray().Any(static port => $"{port!["port"]}" == "client") ?? true)
-            .Select(static rule => $"{rule!["from"]!.AsArray().Single()!["podSelector"]!["matchLabels"]}");
-        var pods = objects.Select(static item => item["spec"]?["template"]?["metadata"]!["labels"]).OfType<JsonNode>();
-        Assert.Equal(pods.Select(static labels => $"{labels}").Distinct().Order(), peers.Order());
+            .Select(static rule => Sorted(rule!["from"]!.AsArray().Single()!["podSelector"]!["matchLabels"]!));
+        var pods = objects.Select(static item => PodOf(item)?["metadata"]!["labels"]).OfType<JsonNode>();
+        Assert.Equal(pods.Select(Sorted).Distinct().Order(), peers.Order());
+
+        static string Sorted(JsonNode labels) => string.Join(',', labels.AsObject().Select(static label => $"{label}").Order());
     }
 
     [Theory]
@@ -128,6 +130,15 @@ public sealed class ChartTests
         var rule = Assert.Single(Find(objects, "NetworkPolicy")["ingress"]!.AsArray(), each => $"{each}".Contains(target))!;
         Assert.Single(rule["ports"]!.AsArray());
         Assert.Equal(peer, (string?)rule["from"]?.AsArray().Single()!["podSelector"]!["matchLabels"]!["app"]);
+    }
+
+    [Fact]
+    public async Task Test_is_a_pod_that_stays_for_its_logs()
+    {
+        var metadata = Assert.Single(await RenderAsync(), static item => $"{item["kind"]}" == "Pod")["metadata"]!;
+        Assert.Equal("zk-test", $"{metadata["name"]}");
+        Assert.Equal("test", $"{metadata["annotations"]!["helm.sh/hook"]}");
+        Assert.Equal("before-hook-creation", $"{metadata["annotations"]!["helm.sh/hook-delete-policy"]}");
     }
 
     [Fact]
@@ -205,7 +216,7 @@ public sealed class ChartTests
         {
             var (labels, notes) = (pod["metadata"]!["labels"]!, pod["metadata"]!["annotations"]!);
             Assert.Equal(
-                $"{pod.Root["kind"]}" == "Job" ? "coordination-hook,off,kept,,kept" : "coordination,on,kept,on,kept",
+                $"{pod.Root["kind"]}" == "StatefulSet" ? "coordination,on,kept,on,kept" : "coordination-hook,off,kept,,kept",
                 $"{labels["app.kubernetes.io/name"]},{labels["a"]},{labels["b"]},{notes["c"]},{notes["d"]}");
         });
     }
@@ -220,7 +231,7 @@ public sealed class ChartTests
         Assert.All(PodsOf(await RenderAsync("--set", setting)), pod =>
         {
             var limits = pod["spec"]!["containers"]![0]!["resources"]!["limits"]!.AsObject();
-            if ($"{pod.Root["kind"]}" == "Job")
+            if ($"{pod.Root["kind"]}" != "StatefulSet")
                 Assert.Equal(hookLimits, string.Join(' ', limits.Select(static limit => $"{limit.Key}={limit.Value}")));
             else
                 Assert.Equal(siloCpu, $"{limits["cpu"]}");
@@ -292,10 +303,12 @@ public sealed class ChartTests
     // Those of the StatefulSet and of three hooks.
     private static List<JsonNode> PodsOf(List<JsonNode> objects)
     {
-        List<JsonNode> pods = [.. objects.Select(static item => item["spec"]?["template"]).OfType<JsonNode>()];
+        List<JsonNode> pods = [.. objects.Select(PodOf).OfType<JsonNode>()];
         Assert.Equal(4, pods.Count);
         return pods;
     }
+
+    private static JsonNode? PodOf(JsonNode item) => $"{item["kind"]}" == "Pod" ? item : item["spec"]?["template"];
 
     private static IEnumerable<string> Texts(JsonNode? list) => list!.AsArray().Select(static item => $"{item}");
 

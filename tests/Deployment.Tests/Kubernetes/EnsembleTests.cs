@@ -18,7 +18,7 @@ public sealed class EnsembleTests(TestCluster cluster)
     public async Task Ensemble_serves_through_an_update_a_resize_and_a_drain()
     {
         await using var place = await TestNamespace.CreateAsync(cluster);
-        await place.RunAsync(await Manual.ReadInstallationAsync());
+        Assert.Contains("+ coordination stat /zookeeper", await place.RunAsync(await Manual.ReadInstallationAsync()));
         await ExpectVotersAsync(place, 3);
         await using var client = await RecordingClient.StartAsync(place);
 
@@ -56,14 +56,15 @@ public sealed class EnsembleTests(TestCluster cluster)
     {
         await cluster.LoadReleaseAsync();
         await using var place = await TestNamespace.CreateAsync(cluster);
-        await place.RunAsync($"cd \"$STATE/released\"\n{await Manual.ReadInstallationAsync()}");
+        // The chart of 0.7.0 has no logs for `helm test`.
+        await place.RunAsync($"cd \"$STATE/released\"\n{Replace(await Manual.ReadInstallationAsync(), " --logs", "")}");
         await using var client = await RecordingClient.StartAsync(place);
         await place.WaitForOutputAsync("coordination-0", "-coordination-0.6.0, built");
 
         string upgrade = await Manual.ReadAsync("image.tag=");
         Assert.Equal(2, await place.History.CountFewestUpAsync(() => place.RunAsync(upgrade)));
         await place.WaitForOutputAsync("coordination-0", $"-coordination-{upgrade.Split("image.tag=")[1].Split(' ')[0]}, built");
-        await place.RunAsync("helm test coordination");
+        Assert.Contains("+ coordination ensemble status", await place.RunAsync("helm test coordination --logs"));
         await client.ExpectNothingLostAsync(3);
 
         await RecoveryTests.LoseNodesAsync(place, "coordination-1");
@@ -81,8 +82,7 @@ public sealed class EnsembleTests(TestCluster cluster)
         await place.RepeatAsync("kubectl exec coordination-2 -- coordination ensemble status | grep '^ *2 .* leader '");
         string repair = await RecoveryTests.BreakFirstPodAsync(place);
 
-        await place.RunAsync("helm test coordination", exitCode: 1);
-        Assert.Contains("server 0 does not respond", await place.RunAsync("kubectl logs job/coordination-test"));
+        Assert.Contains("server 0 does not respond", await place.RunAsync("helm test coordination --logs", exitCode: 1));
         await place.RunAsync($"{Manual.Upgrade} --set ensemble.waitSeconds=20,options.max-session-timeout=60000", exitCode: 1);
         Assert.Contains(
             "gave up after 20 s: server 0 does not respond", await place.RunAsync("kubectl logs job/coordination-pre-upgrade"));

@@ -16,6 +16,18 @@ A rollback may be the repair of a server, so it does not need healthy ones.
 {{- $args := list "ensemble" "resize" (include "coordination.servers" $) $servers $wait }}
 {{- if $isHealthNeeded }}{{ $args = append $args "--healthy" }}{{ end }}
 ---
-{{ include "coordination.hook" (list $ $hook "resize" (dict "args" $args)) }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "coordination.metadata" (list $ (print "-" $hook)) | nindent 2 }}
+  annotations:
+    helm.sh/hook: {{ $hook }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 0
+  # A pod that starts late must not change the servers after Helm has given up.
+  activeDeadlineSeconds: {{ add $.Values.ensemble.waitSeconds 50 }}
+  template:
+    {{- include "coordination.hookPod" (list $ "resize" (dict "args" $args)) | nindent 4 }}
 {{- end }}
 {{- end }}
