@@ -1,6 +1,5 @@
 using Coordination.Cluster.Tests.Ensembles;
 using Coordination.Cluster.Tests.Load;
-using Coordination.Cluster.Tests.Upgrading;
 using static Coordination.Cluster.Tests.UpgradeTests;
 
 namespace Coordination.Cluster.Tests;
@@ -77,26 +76,6 @@ public sealed class DifferingOptionTests(ITestOutputHelper output)
         Assert.Equal(0, await ensemble.FindLeaderAsync());
         Assert.True((await client.CreateAsync("/served", null)).IsOk);
         AssertNoSiloWasDeclaredDead(ensemble);
-    }
-
-    // A released leader drops the options of the silos that join, so they have to publish them again.
-    [Fact]
-    public async Task Lease_can_be_lowered_after_the_upgrade_of_an_ensemble()
-    {
-        var released = (await ReleasedVersion.LatestAsync()).Silo;
-        await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
-        await using var load = await WriteLoad.StartAsync(ensemble, s_load);
-        var leader = ensemble.Silos[await ensemble.FindLeaderAsync()];
-        var followers = ensemble.Silos.Where(silo => silo != leader).ToList();
-        foreach (var silo in followers.Append(leader))
-            await ReplaceAsync(silo, SiloVersion.Current, load);
-
-        await ReplaceAsync(leader, SiloVersion.Current.With("--silo-lease", "10s"), load);
-
-        await Wait.UntilAsync(
-            () => leader.Output.Split("--silo-lease is 20000 there and 10000 here").Length - 1 == followers.Count,
-            () => leader.Output);
-        output.WriteLine(await load.VerifyAsync());
     }
 
     private static void AssertNoSiloWasDeclaredDead(ITestCluster cluster)

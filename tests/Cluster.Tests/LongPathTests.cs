@@ -14,20 +14,9 @@ public sealed class LongPathTests
 
     [Fact]
     [Trait("Length", "long")]
-    public async Task Checkpoint_continues_after_a_long_path_once_the_format_level_is_raised() => await UpgradeAsync(
-        (await ReleasedVersion.LatestAsync()).SiloThatTakesTurns.With("--format-level", "3"),
-        "the log has format level 5, which is above --format-level 3");
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Checkpoint_continues_after_a_long_path_once_all_silos_are_upgraded() => await UpgradeAsync(
-        (await ReleasedVersion.FirstAsync()).Silo, "the log has the format level 5, this program reads up to 3");
-
-    /// <param name="released">A silo that supports the format levels up to 3.</param>
-    /// <param name="rejection">Its error for a log of a higher level.</param>
-    private static async Task UpgradeAsync(SiloVersion released, string rejection)
+    public async Task Checkpoint_continues_after_a_long_path_once_the_format_level_is_raised()
     {
+        var released = (await ReleasedVersion.LatestAsync()).SiloThatTakesTurns.With("--format-level", "3");
         int httpPort = FreePort.Take();
         await using var cluster = await PostgresCluster.StartAsync(new ClusterOptions
         {
@@ -64,7 +53,7 @@ public sealed class LongPathTests
         silo.Version = released;
         silo.LaunchAgain();
         Assert.Equal(1, await silo.WaitForExitAsync(s_maxWait));
-        Assert.Contains(rejection, silo.StandardError, StringComparison.Ordinal);
+        Assert.Contains("the log has format level 5, which is above --format-level 3", silo.StandardError, StringComparison.Ordinal);
 
         silo.Version = SiloVersion.Current;
         await silo.StartAgainAsync();

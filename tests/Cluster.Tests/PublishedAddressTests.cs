@@ -1,6 +1,5 @@
 using System.Text;
 using Coordination.Cluster.Tests.Ensembles;
-using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests;
 
@@ -18,39 +17,6 @@ public sealed class PublishedAddressTests
         });
         await ExpectAsync(cluster, cluster.Silos.Select(static silo => silo.HostAndPort));
         await RestartAsync(cluster.Silos[1], SiloVersion.Current);
-        await ExpectAsync(cluster, []);
-    }
-
-    [Theory]
-    [InlineData(ClusterMode.Postgres)]
-    [InlineData(ClusterMode.Ensemble)]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Upgrade_withdraws_the_addresses_of_the_second_release(ClusterMode mode)
-    {
-        var released = (await ReleasedVersion.SecondAsync()).Silo;
-        await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with { Version = released });
-        await ExpectAsync(cluster, cluster.Silos.Select(static silo => silo.HostAndPort));
-        if (cluster is EnsembleCluster ensemble)
-        {
-            // The first silos register with a leader that drops what it does not know.
-            await ensemble.OperateAsync(0, 0, "transfer", "3");
-            await RestartAsync(cluster.Silos[0], SiloVersion.Current);
-            await RestartAsync(cluster.Silos[1], SiloVersion.Current);
-            await ensemble.OperateAsync(0, 0, "transfer", "1");
-            await ExpectAsync(cluster, []);
-            // An earlier version publishes what the state says, so it does not bring the addresses back.
-            await ensemble.OperateAsync(0, 0, "transfer", "3");
-            await ensemble.OperateAsync(2, 0, "add", "9=127.0.0.1:1:observer");
-            await ExpectAsync(cluster, []);
-        }
-        else
-        {
-            // The leader still has the released version.
-            await RestartAsync(cluster.Silos[1], SiloVersion.Current);
-            await ExpectAsync(cluster, []);
-        }
-        await RestartAsync(cluster.Silos[2], SiloVersion.Current);
         await ExpectAsync(cluster, []);
     }
 

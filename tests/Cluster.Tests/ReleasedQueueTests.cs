@@ -16,16 +16,9 @@ public sealed class ReleasedQueueTests
     private const int Elements = 100;
 
     [Fact]
-    public async Task Both_versions_continue_the_elements_of_each_other() => await ShareAsync(await ReleasedVersion.LatestAsync());
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Fourth_release_shares_a_queue() => await ShareAsync(await ReleasedVersion.FourthAsync());
-
-    private static async Task ShareAsync(ReleasedVersion version)
+    public async Task Both_versions_continue_the_elements_of_each_other()
     {
-        var context = new FolderContext(Path.GetDirectoryName(version.SiloAssembly)!);
+        var context = new FolderContext(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
         var released = context.LoadFromAssemblyName(new AssemblyName("Coordination.Client"));
         Assert.NotEqual(typeof(DistributedQueue).Assembly, released);
         await using var silo = await SiloProcess.StartAsync();

@@ -59,18 +59,6 @@ public sealed class RestartTests(ITestOutputHelper output)
     public async Task Session_survives_when_all_silos_of_the_latest_release_are_killed() =>
         await StartFewestAgainAsync(ClusterMode.LogGrain, (await ReleasedVersion.LatestAsync()).Cluster);
 
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Session_survives_when_all_silos_of_the_first_release_are_killed() =>
-        await StartFewestAgainAsync(ClusterMode.Postgres, (await ReleasedVersion.FirstAsync()).Cluster);
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Session_survives_when_all_silos_of_the_fourth_release_are_killed() =>
-        await StartFewestAgainAsync(ClusterMode.LogGrain, (await ReleasedVersion.FourthAsync()).Cluster);
-
     // Without pauses, a standalone silo is always writing when it ends. Several silos need the CPU time.
     private static LoadOptions LoadOf(ClusterMode mode) => mode == ClusterMode.Standalone
         ? new LoadOptions { ClientsPerSilo = 4, IsPaced = false }

@@ -51,9 +51,7 @@ public sealed class PostgresCluster : ITestCluster
     {
         string host = Options.Networks?.DatabaseAddressOf(Silos.Count) ?? "127.0.0.1";
         string direct = Database.ConnectionString.Replace("Host=127.0.0.1", $"Host={host}", StringComparison.Ordinal);
-        // A cluster that this version creates forwards by default.
-        string[] forwarding = Options.ForwardsWrites && Options.Version.Assembly is not null ? ["--forward-writes", "true"] : [];
-        return _launcher.Launch(["--database", Options.ConnectionString(Silos.Count, direct), .. forwarding]);
+        return _launcher.Launch(["--database", Options.ConnectionString(Silos.Count, direct)]);
     }
 
     public async ValueTask DisposeAsync()

@@ -10,9 +10,6 @@ public sealed record SiloVersion(string? Assembly, IReadOnlyList<string> Argumen
     /// <summary>The silo that was built with the tests.</summary>
     public static SiloVersion Current { get; } = new(null, []);
 
-    /// <summary>The same, with the option that keeps the way back to 0.3.0 and 0.2.0.</summary>
-    public static SiloVersion Reversible { get; } = new(null, ["--format-level", "6"]);
-
     /// <summary>The same, limited to the first format level.</summary>
     public static SiloVersion AtFirstLevel { get; } = new(null, ["--format-level", "1"]);
 

@@ -126,4 +126,7 @@ public abstract class ReleasedApplicationTests(string release, string siloName, 
 
     public sealed class SeventhRelease()
         : ReleasedApplicationTests("5578a7aa", "Silo_48839", new(2027, 1, 4, 13, 3, 50, TimeSpan.Zero), tickCount: 5);
+
+    public sealed class EighthRelease()
+        : ReleasedApplicationTests("e62092d6", "Silo_1938f", new(2027, 1, 5, 10, 9, 33, TimeSpan.Zero), tickCount: 6);
 }

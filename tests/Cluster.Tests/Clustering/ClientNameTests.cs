@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Coordination.Client;
-using Coordination.Cluster.Tests.Upgrading;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -80,31 +79,6 @@ public sealed class ClientNameTests : IDisposable
             Assert.Equal($"{ClientNames.Default} [] ", await ReadLastAuthorAsync(0, "/piped"));
             Assert.Equal($"{ClientNames.Default} [] ", await ReadLastAuthorAsync(0, "/grains"));
         }
-    }
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Released_silo_serves_named_clients_and_shows_no_name_as_an_identity()
-    {
-        var released = (await ReleasedVersion.SecondAsync()).Silo;
-        await using var cluster = await TestCluster.StartAsync(ClusterMode.Standalone, Options);
-        await using var orleans = await OrleansClient.ConnectAsync(cluster, OrleansClient.UseShortTimeouts);
-        var silo = cluster.Silos[0];
-        await using var client = await ConnectAsync(new() { ConnectionString = silo.HostAndPort, ClientName = "sasl:admin" });
-        var grains = await GrainSession.OpenAsync(orleans.Grains, 7, new SessionOpening(40_000) { ClientName = "10.0.0.1" });
-        await client.CreateAsync("/socket");
-        await grains.Znode("/grains").CreateAsync(new ZnodeCreation(null, Protocol.CreateMode.Persistent));
-        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
-        silo.Version = released;
-        await silo.StartAgainAsync();
-
-        Assert.Equal(" [] 127.0.0.1", await ReadLastAuthorAsync(0, "/socket"));
-        Assert.Equal(" [] name=10.0.0.1", await ReadLastAuthorAsync(0, "/grains"));
-        await Wait.UntilAsync(() => OrleansClient.TryAsync(async () => Assert.True(await grains.AttachAsync())));
-        Assert.True(await grains.KeepAliveAsync());
-        Assert.Equal(1, (await grains.Znode("/grains").SetAsync([1])).Version);
-        Assert.Equal(1, (await client.SetDataAsync("/socket", "changed")).Version);
     }
 
     private static Task<CoordinationClient> ConnectAsync(CoordinationClientOptions options) => Wait.ForAsync(

@@ -8,22 +8,14 @@ namespace Coordination.Cluster.Tests.Ensembles;
 public sealed class ListVersionTests
 {
     [Fact]
-    public async Task Version_is_valid_on_all_servers_during_and_after_a_rolling_upgrade() =>
-        await UpgradeAsync((await ReleasedVersion.LatestAsync()).Silo, SiloVersion.Current, hasListVersion: true);
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Version_is_the_internal_one_beside_the_fourth_release() =>
-        await UpgradeAsync((await ReleasedVersion.FourthAsync()).Silo, SiloVersion.Reversible, hasListVersion: false);
-
-    private static async Task UpgradeAsync(SiloVersion released, SiloVersion upgraded, bool hasListVersion)
+    public async Task Version_is_valid_on_all_servers_during_and_after_a_rolling_upgrade()
     {
+        var released = (await ReleasedVersion.LatestAsync()).Silo;
         await using var ensemble = await EnsembleCluster.StartAsync(
             ClusterOptions.LongTimeouts with { Silos = 1, Version = released, Arguments = static _ => ["--skip-acl", "true"] });
         long version = 0;
         await AddObserverAsync();
-        await RestartAsync(0, upgraded);
+        await RestartAsync(0, SiloVersion.Current);
 
         // The admission of its folder changes only the internal version.
         long before = version;
@@ -31,16 +23,15 @@ public sealed class ListVersionTests
         Assert.Equal(added, version);
         Assert.Equal(ErrorCode.BadVersion, (await ReconfigureAsync(ensemble, 0, ensemble.LineOf(0), before)).Error);
 
-        // A server before 0.4.0 knows only the internal version.
         await RestartAsync(1, released);
-        Assert.Equal(hasListVersion, version == added);
+        Assert.Equal(added, version);
 
         async Task<long> AddObserverAsync()
         {
             int silo = ensemble.Silos.Count;
             await ensemble.Launch(":observer").KillAsync();
             long listed = (await ReconfigureAsync(ensemble, 0, $"{ensemble.LineOf(silo)}:observer", -1)).Value;
-            await RestartAsync(silo, upgraded);
+            await RestartAsync(silo, SiloVersion.Current);
             return listed;
         }
 

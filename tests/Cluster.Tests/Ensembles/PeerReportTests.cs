@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Coordination.Cluster.Tests.Upgrading;
 
 namespace Coordination.Cluster.Tests.Ensembles;
 
@@ -54,24 +53,6 @@ public sealed class PeerReportTests
         async Task ExpectMissingAsync() => Assert.Matches(
             $"Only 2 of 3 silos are included. No response from ({ensemble.Silos[2].HostAndPort}|server 3)\\.",
             (await ToolRun.RunAsync(ensemble.Silos[0].HostAndPort, "top", "-o", "json")).Text);
-    }
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Servers_of_two_versions_report_each_silo_once()
-    {
-        var released = (await ReleasedVersion.SecondAsync()).Silo;
-        await using var ensemble = await EnsembleCluster.StartAsync(
-            ClusterOptions.LongTimeouts with { Version = released, Arguments = HttpArguments });
-        foreach (var silo in ensemble.Silos.Take(2))
-        {
-            Assert.Equal(0, await silo.TerminateAsync(s_maxWait));
-            silo.Version = SiloVersion.Current;
-            await silo.StartAgainAsync();
-        }
-        await ExpectAllAsync(ensemble, 0);
-        await ExpectAllAsync(ensemble, 2);
     }
 
     private string[] HttpArguments(int silo) => ["--http-port", $"{_httpPorts[silo]}"];

@@ -7,26 +7,11 @@ public sealed class PriorityTests
 {
     [Fact]
     [Trait("Length", "long")]
-    public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_latest_release() =>
-        await TakeOverAsync(await ReleasedVersion.LatestAsync());
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_second_release() =>
-        await TakeOverAsync(await ReleasedVersion.SecondAsync());
-
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_fourth_release() =>
-        await TakeOverAsync(await ReleasedVersion.FourthAsync());
-
-    private static async Task TakeOverAsync(ReleasedVersion released)
+    public async Task Server_with_a_priority_takes_over_from_a_leader_of_the_latest_release()
     {
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with
         {
-            Version = released.Silo,
+            Version = (await ReleasedVersion.LatestAsync()).Silo,
             ElectionTimeout = TimeSpan.FromMilliseconds(600),
         });
         int preferred = (await ensemble.FindLeaderAsync() + 1) % 3;

@@ -15,7 +15,7 @@ internal static class ReleasedBuild
     internal const string SiloProject = "src/Silo";
     internal const string ClientProject = "tests/Cluster.OrleansClient";
 
-    // ReadyToRun compiles only the release's own assemblies: see UseCompiledLibraries. The first release has no such target.
+    // ReadyToRun compiles only the release's own assemblies: see UseCompiledLibraries.
     private const string Targets = """
         <Project>
           <Target Name="LeaveOutPackages" AfterTargets="FindReadyToRunInputs">

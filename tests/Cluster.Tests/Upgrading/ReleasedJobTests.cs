@@ -18,19 +18,57 @@ namespace Coordination.Cluster.Tests.Upgrading;
 public sealed class ReleasedJobTests
 {
     [Fact]
-    public async Task Upgrade_and_downgrade_run_each_tick_once_and_keep_its_state() =>
-        await ShareAsync(await ReleasedVersion.LatestAsync(), writesRecord: true);
+    public async Task Upgrade_and_downgrade_run_each_tick_once_and_keep_its_state()
+    {
+        var released = Load(Path.GetDirectoryName((await ReleasedVersion.LatestAsync()).SiloAssembly)!);
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions());
+        await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
+        var job = new DistributedJobController(client, JobInstance.Path);
+        var runs = new ConcurrentQueue<(DateTimeOffset Tick, long Run, Instance Owner)>();
+        Instance current = JobInstance.RunAsync;
 
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Fourth_release_shares_a_job_without_writing_its_record() =>
-        await ShareAsync(await ReleasedVersion.FourthAsync(), writesRecord: false);
+        await RunAsync(released);
+        Assert.Contains(
+            AssemblyLoadContext.GetLoadContext(released.Method.Module.Assembly)!.Assemblies,
+            static assembly => assembly.GetName().Name == "Coordination.Client");
+        foreach (var instances in (Instance[][])[[released, current], [current], [released]])
+        {
+            await job.RunAgainAsync(runs.Last(static run => run.Run == 0 && Fails(run.Tick)).Tick);
+            await RunAsync(instances);
+        }
 
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Fifth_release_shares_a_job() => await ShareAsync(await ReleasedVersion.FifthAsync(), writesRecord: true);
+        var scheduled = runs.Where(static run => run.Run == 0).Select(static run => run.Tick).ToList();
+        Assert.Equal(scheduled.Select((_, index) => scheduled[0].AddMilliseconds(JobInstance.Interval * index)), scheduled);
+        var repeated = runs.Where(static run => run.Run > 0).Select(static run => run.Tick).ToList();
+        Assert.Equal(3, repeated.Count);
+        var periods = (await job.GetStatusAsync()).Periods;
+        Assert.Equal(
+            scheduled.Select(tick => Fails(tick) && !repeated.Contains(tick) ? TickState.Failed : TickState.Succeeded),
+            scheduled.Select(tick => periods.Single(period => period.From <= tick && tick < period.Until).State));
+
+        async Task RunAsync(params Instance[] instances)
+        {
+            int before = runs.Count;
+            using var stop = new CancellationTokenSource();
+            Task[] running =
+                [.. instances.Select(one => one(silo.HostAndPort, (tick, run) => WorkAsync(tick, run, one), stop.Token))];
+            await Wait.UntilAsync(() => running.Any(static task => task.IsCompleted)
+                || instances.All(one => runs.Skip(before).Count(run => run.Owner == one) >= 8));
+            Assert.NotNull(await client.ExistsAsync($"{JobInstance.Path}/tick-record"));
+            // Work that fails during a stop would start again.
+            await job.PauseAsync();
+            await Wait.UntilAsync(async () => await job.GetStatusAsync() is { Running: [], Requested: [] });
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
+            await job.ResumeAsync();
+        }
+
+        Task WorkAsync(DateTimeOffset tick, long run, Instance owner)
+        {
+            runs.Enqueue((tick, run, owner));
+            return run == 0 && Fails(tick) ? throw new IOException() : Task.CompletedTask;
+        }
+    }
 
     [Fact]
     public async Task Versions_depend_on_each_other_below_roots_and_rerun_together()
@@ -109,58 +147,6 @@ public sealed class ReleasedJobTests
         {
             runs.Enqueue((tick, true));
             return Task.CompletedTask;
-        }
-    }
-
-    private static async Task ShareAsync(ReleasedVersion version, bool writesRecord)
-    {
-        var released = Load(Path.GetDirectoryName(version.SiloAssembly)!);
-        await using var silo = await SiloProcess.StartAsync(new SiloOptions());
-        await using var client = await CoordinationClient.ConnectAsync(silo.HostAndPort);
-        var job = new DistributedJobController(client, JobInstance.Path);
-        var runs = new ConcurrentQueue<(DateTimeOffset Tick, long Run, Instance Owner)>();
-        Instance current = JobInstance.RunAsync;
-
-        await RunAsync(released);
-        Assert.Contains(
-            AssemblyLoadContext.GetLoadContext(released.Method.Module.Assembly)!.Assemblies,
-            static assembly => assembly.GetName().Name == "Coordination.Client");
-        foreach (var instances in (Instance[][])[[released, current], [current], [released]])
-        {
-            await job.RunAgainAsync(runs.Last(static run => run.Run == 0 && Fails(run.Tick)).Tick);
-            await RunAsync(instances);
-        }
-
-        var scheduled = runs.Where(static run => run.Run == 0).Select(static run => run.Tick).ToList();
-        Assert.Equal(scheduled.Select((_, index) => scheduled[0].AddMilliseconds(JobInstance.Interval * index)), scheduled);
-        var repeated = runs.Where(static run => run.Run > 0).Select(static run => run.Tick).ToList();
-        Assert.Equal(3, repeated.Count);
-        var periods = (await job.GetStatusAsync()).Periods;
-        Assert.Equal(
-            scheduled.Select(tick => Fails(tick) && !repeated.Contains(tick) ? TickState.Failed : TickState.Succeeded),
-            scheduled.Select(tick => periods.Single(period => period.From <= tick && tick < period.Until).State));
-
-        async Task RunAsync(params Instance[] instances)
-        {
-            int before = runs.Count;
-            using var stop = new CancellationTokenSource();
-            Task[] running =
-                [.. instances.Select(one => one(silo.HostAndPort, (tick, run) => WorkAsync(tick, run, one), stop.Token))];
-            await Wait.UntilAsync(() => running.Any(static task => task.IsCompleted)
-                || instances.All(one => runs.Skip(before).Count(run => run.Owner == one) >= 8));
-            Assert.Equal(before == 0 && !writesRecord, await client.ExistsAsync($"{JobInstance.Path}/tick-record") is null);
-            // Work that fails during a stop would start again.
-            await job.PauseAsync();
-            await Wait.UntilAsync(async () => await job.GetStatusAsync() is { Running: [], Requested: [] });
-            await stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(running));
-            await job.ResumeAsync();
-        }
-
-        Task WorkAsync(DateTimeOffset tick, long run, Instance owner)
-        {
-            runs.Enqueue((tick, run, owner));
-            return run == 0 && Fails(tick) ? throw new IOException() : Task.CompletedTask;
         }
     }
 

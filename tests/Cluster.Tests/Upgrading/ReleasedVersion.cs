@@ -9,14 +9,8 @@ namespace Coordination.Cluster.Tests.Upgrading;
 /// level <c>release</c>.</remarks>
 internal sealed class ReleasedVersion
 {
-    private const string FirstCommit = "a621908b58e1fee9bb1c55563b838a6e8db406fc";
-    private const string SecondCommit = "d91c693bffebe813f030023f66e717216a14f874";
-    private const string ThirdCommit = "bb7997ad8a32d2c5c975bc44a62d7af7d7626577";
-    private const string FourthCommit = "ad3b60aba651535e19b10daf0c814fd4995530a6";
-    private const string FifthCommit = "d4f0b3ed806f512358c4bed265549cbd7e0d0039";
-    private const string SixthCommit = "fda70cc3f6f53a72b98b8143f640c5d4af97a43e";
-    private const string LatestCommit = "5578a7aa0382badbbc89ee7204b9d03408729906";
-    private const string ToolProject = "src/Tool";
+    private const string LatestCommit = "e62092d6e531501a34c9f60475eb32c51480dc3b";
+    private const string UnsupportedCommit = "5578a7aa0382badbbc89ee7204b9d03408729906";
     private const string ClientAssembly = "Coordination.Cluster.OrleansClient";
 
     // A build that has failed is not repeated for each test.
@@ -32,7 +26,7 @@ internal sealed class ReleasedVersion
     internal SiloVersion Silo =>
         new(Environment.GetEnvironmentVariable("COORDINATION_OLDER_SILO") is { Length: > 0 } other ? other : SiloAssembly, []);
 
-    /// <summary>The silo for <see cref="ClusterMode.Postgres"/>, from 0.3.0 on. A new cluster of 0.4.0 would forward.</summary>
+    /// <summary>The silo for <see cref="ClusterMode.Postgres"/>.</summary>
     internal SiloVersion SiloThatTakesTurns => Silo.With("--forward-writes", "false");
 
     /// <summary>A cluster of its silos, with the default lease. They send no heartbeats for seconds while they start, so on a busy
@@ -45,30 +39,11 @@ internal sealed class ReleasedVersion
     /// <summary>The same program, compiled against the released libraries.</summary>
     internal ProcessStartInfo Client => BuiltProgram.StartInfo(Path.Combine(_folder, ClientProject, $"{ClientAssembly}.dll"));
 
-    /// <summary>0.1.0 at a621908. It has no ensembles.</summary>
-    internal static Task<ReleasedVersion> FirstAsync() => OfAsync(FirstCommit, SiloProject, ClientProject);
-
-    /// <summary>The silo of 0.1.0 at d91c693. It has no <c>top</c> and no format level 6.</summary>
-    internal static Task<ReleasedVersion> SecondAsync() => OfAsync(SecondCommit, SiloProject);
-
-    /// <summary>0.2.0. It has no <c>--forward-writes</c>.</summary>
-    internal static Task<ReleasedVersion> ThirdAsync() => OfAsync(ThirdCommit, SiloProject, ClientProject);
-
-    /// <summary>0.3.0. It has no format level 7 and no record of ticks.</summary>
-    internal static Task<ReleasedVersion> FourthAsync() => OfAsync(FourthCommit, SiloProject, ClientProject);
-
-    /// <summary>0.4.0. It has no value files.</summary>
-    internal static Task<ReleasedVersion> FifthAsync() => OfAsync(FifthCommit, SiloProject, ClientProject);
-
-    /// <summary>0.5.0.</summary>
-    internal static Task<ReleasedVersion> SixthAsync() => OfAsync(SixthCommit, SiloProject, ClientProject);
-
-    /// <summary>0.6.0. It publishes no lease.</summary>
+    /// <summary>0.7.0, which runs beside today's version.</summary>
     internal static Task<ReleasedVersion> LatestAsync() => OfAsync(LatestCommit, SiloProject, ClientProject);
 
-    /// <summary>The assembly of the tool of 0.4.0, which is a build of its own.</summary>
-    internal static async Task<string> FifthToolAsync() =>
-        Path.Combine(await GetAsync(FifthCommit, ToolProject), ToolProject, "coordination.dll");
+    /// <summary>The silo of 0.6.0, which must be stopped before today's version serves.</summary>
+    internal static Task<ReleasedVersion> UnsupportedAsync() => OfAsync(UnsupportedCommit, SiloProject);
 
     private static async Task<ReleasedVersion> OfAsync(string commit, params string[] projects) =>
         new(await s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => Task.Run(() => GetAsync(commit, projects)))).Value);

@@ -47,4 +47,6 @@ public abstract class DatabaseTests(string name) : ReleasedDataTests($"{name}.js
     public sealed class SixthRelease() : DatabaseTests("fda70cc3/database");
 
     public sealed class SeventhRelease() : DatabaseTests("5578a7aa/database");
+
+    public sealed class EighthRelease() : DatabaseTests("e62092d6/database");
 }

@@ -66,6 +66,8 @@ public abstract class EnsembleFolderTests(string release) : ReleasedDataTests($"
 
     public sealed class SeventhRelease() : WithMemberFile("5578a7aa", level: 7);
 
+    public sealed class EighthRelease() : WithMemberFile("e62092d6", level: 7);
+
     /// <summary>These folders have format level 6 or higher, and the file <c>member</c>.</summary>
     public abstract class WithMemberFile(string release, int level) : EnsembleFolderTests(release)
     {

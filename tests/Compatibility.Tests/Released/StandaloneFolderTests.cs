@@ -41,4 +41,11 @@ public abstract class StandaloneFolderTests(string release, string name = "folde
     {
         protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
     }
+
+    public sealed class EighthRelease() : StandaloneFolderTests("e62092d6");
+
+    public sealed class EighthReleaseWithValueFiles() : StandaloneFolderTests("e62092d6", "values-folder")
+    {
+        protected override SiloOptions Options => base.Options with { Arguments = ["--value-files", "true"] };
+    }
 }

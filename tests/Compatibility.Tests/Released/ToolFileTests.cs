@@ -50,6 +50,8 @@ public abstract class ToolFileTests(string release)
 
     public sealed class SeventhRelease() : WithChangeFiles("5578a7aa");
 
+    public sealed class EighthRelease() : WithChangeFiles("e62092d6");
+
     public abstract class WithChangeFiles(string release) : ToolFileTests(release)
     {
         [Fact]

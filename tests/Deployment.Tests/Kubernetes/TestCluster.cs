@@ -9,7 +9,7 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
 {
     public const string Collection = "kubernetes";
 
-    private const string ReleasedCommit = "5578a7aa0382badbbc89ee7204b9d03408729906";
+    private const string ReleasedCommit = "e62092d6e531501a34c9f60475eb32c51480dc3b";
     private const string Ready = "ready ";
 
     private static readonly string s_scripts = Path.Combine(RepositoryRoot.Path, "tests/Deployment.Tests/Kubernetes/Cluster");
@@ -46,7 +46,7 @@ public sealed class TestCluster : IAsyncLifetime, ICollectionFixture<TestCluster
         return loading;
     }
 
-    /// <summary>Loads the image of 0.6.0, and puts its files into <c>$STATE/released</c>.</summary>
+    /// <summary>Loads the image of the latest release, and puts its files into <c>$STATE/released</c>.</summary>
     public async Task LoadReleaseAsync()
     {
         string build = await ReleasedBuild.GetAsync(ReleasedCommit, "src/Tool");

@@ -8,8 +8,8 @@ namespace Coordination.Deployment.Tests.Packages;
 [Collection(PackagesCollection.Name)]
 public sealed class ReadmeTests(PackedLibraries packages)
 {
-    private const string ReleasedCommit = "5578a7aa";
-    private const string ReleasedVersion = "0.6.0";
+    private const string ReleasedCommit = "e62092d6";
+    private const string ReleasedVersion = "0.7.0";
 
     private static readonly string[] s_libraries =
     [
