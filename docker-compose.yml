@@ -30,7 +30,6 @@ x-silo: &silo
 
 x-environment: &environment
   COORDINATION_DATABASE: Host=database;Username=coordination;Database=coordination
-  COORDINATION_FORWARD_WRITES: "true"
   # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.
   SILO_INNER_NETWORK: ${COMPOSE_PROJECT_NAME}_inner
   SILO_SUPERUSER_FILE: /secrets/superuser

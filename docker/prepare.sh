@@ -42,7 +42,7 @@ prepare_database() {
   store database "$password"
 }
 
-# Value files change the data folder for earlier versions and for scripts, so an ensemble with data must ask for them.
+# Value files change the data folder for scripts, so an ensemble with data must ask for them.
 prepare_ensemble() {
   if are_empty /data/*; then store value-files true; fi
 }

@@ -98,8 +98,6 @@ spec:
           image: coordination:0.8.0
           imagePullPolicy: Never
           env:
-            - name: COORDINATION_FORWARD_WRITES
-              value: "true"
             - name: COORDINATION_DATABASE
               valueFrom:
                 secretKeyRef:

@@ -22,7 +22,6 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
 
     private static readonly TimeSpan s_firstCheckTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly Func<CoordinationClientOptions, CoordinationClientOptions> _configure;
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly LinkWatchdog _watchdog;
@@ -34,10 +33,8 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
     private long _ticksSinceList;
     private string? _problem;
 
-    public GatewayDiscovery(
-        EndPoint[] seeds, Func<CoordinationClientOptions, CoordinationClientOptions> configure, IServiceProvider services)
+    public GatewayDiscovery(EndPoint[] seeds, IServiceProvider services)
     {
-        _configure = configure;
         _services = services;
         _logger = services.GetRequiredService<ILogger<GatewayDiscovery>>();
         Routes = new GatewayRoutes(
@@ -71,7 +68,7 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
         // Orleans has called a gateway before this stage.
         if (!Routes.HasReadPreamble)
             throw OrleansHook.Failure(nameof(GatewayLink), "the client has connected, but no preamble of a gateway was read");
-        _running = RunAsync(new GatewayListReader(_services.GetRequiredService<IClusterClient>(), _configure));
+        _running = RunAsync(new GatewayListReader(_services.GetRequiredService<IClusterClient>()));
         return _firstRead.Task.WaitAsync(cancellationToken);
     }
 
@@ -83,7 +80,6 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
 
     private async Task RunAsync(GatewayListReader reader)
     {
-        await using var disposing = reader.ConfigureAwait(false);
         while (!_stopping.IsCancellationRequested)
         {
             var tick = Task.Delay(Tick, _stopping.Token);
@@ -92,7 +88,7 @@ internal sealed partial class GatewayDiscovery : IGatewayListProvider, ILifecycl
             {
                 if (_ticksSinceList > TicksPerRead && (_reads.Count > 0 || _problem is not null))
                     reader.ChangeGateway();
-                _reads.Add(Hedging.Observe(reader.ReadAsync(_stopping.Token)));
+                _reads.Add(Hedging.Observe(reader.ReadAsync()));
                 await Task.WhenAny(_reads[^1], tick).ConfigureAwait(false);
             }
             TakeResults();

@@ -17,20 +17,16 @@ public static class GatewayDiscoveryExtensions
     /// <param name="builder">The Orleans client.</param>
     /// <param name="gateways">The <c>--gateway-port</c> of at least one silo, as <see cref="IPEndPoint"/> or
     /// <see cref="DnsEndPoint"/>. One of them must respond when the client starts.</param>
-    /// <param name="configure">Changes the options of the session that reads the list from silos before 0.4.0, such as its
-    /// credentials. Later silos need no session for that.</param>
     /// <exception cref="ArgumentException">There is no gateway, or one has another type.</exception>
     /// <remarks>The given gateways can be proxies. They stay in use if the client cannot reach what the silos advertise.</remarks>
-    public static IClientBuilder UseGatewayDiscovery(
-        this IClientBuilder builder, IEnumerable<EndPoint> gateways,
-        Func<CoordinationClientOptions, CoordinationClientOptions>? configure = null)
+    public static IClientBuilder UseGatewayDiscovery(this IClientBuilder builder, IEnumerable<EndPoint> gateways)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(gateways);
         EndPoint[] seeds = [.. gateways];
         if (seeds.Length == 0 || !seeds.All(static seed => seed is IPEndPoint or DnsEndPoint))
             throw new ArgumentException("At least one gateway is needed, each an IPEndPoint or a DnsEndPoint.", nameof(gateways));
-        return builder.UseDiscovery(provider => new GatewayDiscovery(seeds, configure ?? (static same => same), provider));
+        return builder.UseDiscovery(provider => new GatewayDiscovery(seeds, provider));
     }
 
     internal static IClientBuilder UseDiscovery(this IClientBuilder builder, Func<IServiceProvider, GatewayDiscovery> create)

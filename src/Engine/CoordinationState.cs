@@ -24,7 +24,7 @@ using Coordination.Engine.Quotas;
 using Coordination.Engine.Requests;
 using Coordination.Engine.Sessions;
 using Coordination.Engine.Tree;
-using Coordination.Engine.Following;
+using Coordination.Engine.Updates;
 using Coordination.Engine.Watches;
 using Coordination.Protocol;
 

@@ -57,8 +57,8 @@ internal sealed class CounterCalls(TimeProvider time)
         throw new ZnodeException(ErrorCode.ConnectionLoss, counter, 0, timeout);
     }
 
-    /// <summary>Makes one attempt. It sends a ticket only once a silo has asked for one, because silos before 0.4.0 do not have
-    /// that method.</summary>
+    /// <summary>Makes one attempt. It sends a ticket only once a silo has asked for one, because a counter does not depend on the
+    /// session, and must work after the session has ended.</summary>
     public async Task<NumberBlock> TakeAsync(ISequencerGrain sequencer, string counter, int count, Func<Task<SessionTicket>> ticket)
     {
         try
@@ -70,16 +70,7 @@ internal sealed class CounterCalls(TimeProvider time)
         {
             _needsTicket = true;
         }
-        try
-        {
-            return await sequencer.TakeAsync(counter, count, await ticket().ConfigureAwait(false)).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is not ZnodeException)
-        {
-            // The grain may have moved to an older silo.
-            _needsTicket = false;
-            throw;
-        }
+        return await sequencer.TakeAsync(counter, count, await ticket().ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     // A silo that stops or dies causes exceptions of many types, which Orleans does not list.

@@ -108,7 +108,7 @@ public sealed class GrainSession
         HeartbeatName.Send(_opening.ClientName!);
         var usual = Hedging.Observe(KeepAliveAsUsualAsync());
         await ((Task)usual).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return usual.IsCompletedSuccessfully || !HasRoutes()
+        return usual.IsCompletedSuccessfully
             || usual.Exception?.InnerException is ZnodeException { Code: ErrorCode.AuthFailed or ErrorCode.NoAuth }
             ? await usual.ConfigureAwait(false)
             : await KeepAliveElsewhereAsync(usual).ConfigureAwait(false);
@@ -248,9 +248,6 @@ public sealed class GrainSession
             return true;
         }
     }
-
-    // Silos before 0.3.0 have none.
-    private bool HasRoutes() => ForeignCluster.IsKnown<ISessionRouteGrain>(_grains);
 
     private static SessionOpening WithName(SessionOpening opening)
     {

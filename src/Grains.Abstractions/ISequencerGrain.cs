@@ -17,23 +17,9 @@ public interface ISequencerGrain : IGrainWithIntegerKey
     [AlwaysInterleave]
     Task<NumberBlock> TakeAsync(string counter, int count);
 
-    /// <summary>Like <see cref="TakeAsync(string, int)"/>, with the login that a ticket proves. Needs silos of 0.4.0.</summary>
+    /// <summary>Like <see cref="TakeAsync(string, int)"/>, with the login that a ticket proves.</summary>
     [AlwaysInterleave]
     Task<NumberBlock> TakeAsync(string counter, int count, SessionTicket? ticket);
-
-    /// <summary>Takes one number from a named counter, formatted with ten digits.</summary>
-    /// <remarks>Do not build a lock, an election or a queue on it. Unlike the suffix of a sequential znode, the number is not taken
-    /// together with the creation of a znode. A caller with a lower number can create its znode after one with a higher number has
-    /// found itself first, so both would hold the lock. Create a sequential znode, or use the client's recipes.</remarks>
-    /// <exception cref="ArgumentException">The name is out of bounds.</exception>
-    /// <exception cref="ZnodeException">The write failed, or the number has more than ten digits.</exception>
-    [AlwaysInterleave]
-    Task<string> TakeSuffixAsync(string counter);
-
-    /// <summary>Like <see cref="TakeSuffixAsync(string)"/>, with the login that a ticket proves. Needs silos of 0.4.0.</summary>
-    /// <remarks>Do not build a lock on it: two callers could hold that lock.</remarks>
-    [AlwaysInterleave]
-    Task<string> TakeSuffixAsync(string counter, SessionTicket? ticket);
 
     /// <summary>Reads the zxid of the last entry of the log; the high 32 bits are the epoch. It never decreases. A client that
     /// sets <see cref="SessionTicket.Seen"/> to it sees everything that was written before this call.</summary>

@@ -55,7 +55,7 @@ public interface IZnodeGrain : IGrainWithStringKey
     /// <summary>Deletes the znode, which must have no children; needs DELETE on its parent.</summary>
     /// <param name="expectedVersion">The version that the znode must have; -1 for any.</param>
     /// <param name="ticket">The ticket of the session.</param>
-    /// <returns>The zxid of the deletion; 0 from silos of old versions.</returns>
+    /// <returns>The zxid of the deletion.</returns>
     [AlwaysInterleave]
     Task<long> DeleteAsync(int expectedVersion = -1, SessionTicket? ticket = null);
 

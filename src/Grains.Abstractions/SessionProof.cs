@@ -4,8 +4,7 @@ namespace Coordination.Grains;
 
 /// <summary>Sends the password of a session with calls to its grain, whose parameters do not prove that the caller may use the
 /// session.</summary>
-/// <remarks>It is in Orleans' request context, because the signatures of released methods cannot change. Old versions ignore
-/// it.</remarks>
+/// <remarks>It is in Orleans' request context, because the signatures of released methods cannot change.</remarks>
 internal static class SessionProof
 {
     private const string Key = "coordination.session";

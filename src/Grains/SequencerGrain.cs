@@ -21,7 +21,6 @@ internal sealed class SequencerGrain(
 {
     private const int MaxNumbers = 1_000_000;
     private const int MaxNameLength = 256;
-    private const long MaxSuffix = 9_999_999_999;
 
     private static readonly TimeSpan _moveInterval = TimeSpan.FromSeconds(2);
 
@@ -54,16 +53,6 @@ internal sealed class SequencerGrain(
         if (reply.Error != ErrorCode.Ok)
             throw new ZnodeException(reply.Error, counter, reply.Zxid);
         return new NumberBlock(reply.FirstNumber, count, reply.Zxid);
-    }
-
-    public Task<string> TakeSuffixAsync(string counter) => TakeSuffixAsync(counter, null);
-
-    public async Task<string> TakeSuffixAsync(string counter, SessionTicket? ticket)
-    {
-        long number = (await TakeAsync(counter, 1, ticket)).First;
-        if (number > MaxSuffix)
-            throw new ZnodeException(ErrorCode.BadArguments, counter);
-        return number.ToString("D10");
     }
 
     public async Task<long> GetLastZxidAsync()

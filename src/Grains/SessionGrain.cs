@@ -23,9 +23,8 @@ internal sealed partial class SessionGrain(
     SessionCallRoom room, ActivationMemory activations, LostSessions lost, TimeProvider time, ILogger<SessionGrain> logger)
     : Grain, ISessionGrain, IRemindable, IIncomingGrainCallFilter
 {
-    // The requests of SessionKeeper. They are sent as the names of reminders, because the grain can be on a silo of an earlier
-    // version. That silo would reject a new method and log an error, but it treats any name as a harmless tick. Its own grains
-    // register their reminders by their timers. Clients may not call IRemindable.
+    // The requests of SessionKeeper. They are sent as the names of reminders, because silos of 0.7.0 send and expect them in that
+    // form. Clients may not call IRemindable.
     public const string ActivateRequest = "activate";
     public const string RegisterRequest = "register";
 
@@ -35,8 +34,8 @@ internal sealed partial class SessionGrain(
     private static readonly AsyncLocal<GrainId?> _caller = new();
 
     private readonly SessionCallQueue _queue = new(time);
-    // The client that received the last ticket. Released clients prove a session only by its attachment, which others can guess.
-    // The id of an Orleans client is random, and known to silos only.
+    // The client that received the last ticket. A direct caller of this grain proves a session only by its attachment, which others
+    // can guess. The id of an Orleans client is random, and known to silos only.
     private (GrainId? Client, long AttachZxid) _owner;
     private IGrainTimer? _backstopTimer;
     // False from the moment at which this activation knows the session to be new, until its first attempt to register the reminder.
@@ -166,8 +165,7 @@ internal sealed partial class SessionGrain(
     }
 
     private async ValueTask<bool> IsProvedAsync(long attachZxid) =>
-        !verifier.RequiresProof
-        || (_caller.Value is { } caller && _owner == (caller, attachZxid))
+        (_caller.Value is { } caller && _owner == (caller, attachZxid))
         || await verifier.IsProvedAsync(Id, attachZxid, SessionProof.Received);
 
     private async ValueTask CheckProofAsync(long attachZxid)

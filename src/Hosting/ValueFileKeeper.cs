@@ -88,9 +88,9 @@ internal sealed partial class ValueFileKeeper
     private static partial void LogMovingBack(ILogger logger, string folder);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot move the bodies of value files back into log.db; serving and "
-        + "retrying. Version 0.4.0 cannot open the folder yet: {Cause}")]
+        + "retrying: {Cause}")]
     private static partial void LogCannotMoveBack(ILogger logger, string cause);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The log in {Folder} needs no value files: version 0.4.0 can open it")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "The log in {Folder} needs no value files")]
     private static partial void LogMovedBack(ILogger logger, string folder);
 }

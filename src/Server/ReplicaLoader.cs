@@ -30,7 +30,7 @@ internal static class ReplicaLoader
             replayed += row.Body.Length;
         }
         state.Tree.EndLoad();
-        return new Replica(identity, state, tail) { CheckpointedLevel = loaded.FormatLevel, ReplayedBytes = replayed };
+        return new Replica(identity, state, tail) { ReplayedBytes = replayed };
     }
 
     private static async ValueTask<CheckpointState> LoadAsync(

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Coordination.Engine;
-using Coordination.Engine.Following;
+using Coordination.Engine.Updates;
 using Coordination.Engine.Log;
 using Coordination.Server.History;
 using Coordination.Server.Memory;

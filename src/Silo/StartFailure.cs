@@ -17,8 +17,9 @@ internal static class StartFailure
         LogCorruptException => $"{failure.Message}; the data was not changed: restore it from a backup. "
             + "'coordination backup FILE --data-dir DIR --accept-loss' saves what is intact in a folder",
         OptionException or DataFolderException or DatabaseException or LogUnavailableException or LogHistoryChangedException
-            or SiloIsolatedException or IOException or UnauthorizedAccessException or InvalidDataException
-            or OrleansException or OrleansConfigurationException or PlatformNotSupportedException => FullVolume.Explain(failure),
+            or SiloIsolatedException or UnsupportedSiloException or IOException or UnauthorizedAccessException
+            or InvalidDataException or OrleansException or OrleansConfigurationException or PlatformNotSupportedException =>
+            FullVolume.Explain(failure),
         // For an unexpected failure, the type can be the only hint at the cause.
         _ => $"unexpected error: {failure.Message} ({failure.GetType().Name})",
     };

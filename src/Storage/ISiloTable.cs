@@ -32,24 +32,23 @@ internal interface ISiloTable
 /// <param name="FormatLevel">The highest format level of the log that the silo supports.</param>
 internal sealed record SiloEntry(Guid Identity, string ClientAddress, SiloRole Role, int FormatLevel)
 {
-    /// <summary>Whether the silo signs and verifies session tickets. Silos of earlier versions do not.</summary>
-    public bool SignsTickets { get; init; } = true;
+    /// <summary>Always true. Without it, a silo of 0.7.0 accepts session tickets that have no signature.</summary>
+    public bool SignsTickets => true;
 
-    /// <summary>Whether <see cref="ClientAddress"/> must stay out of <c>/zookeeper/config</c>. Silos of earlier versions publish
-    /// theirs.</summary>
+    /// <summary>Whether <see cref="ClientAddress"/> must stay out of <c>/zookeeper/config</c>.</summary>
     public bool IsUnpublished { get; init; }
 
     /// <summary><c>HOST:PORT</c> of the secure client port, followed by <c>/NAME</c> if its certificate is valid for that name but
-    /// not for the host. Null if there is no such port, or if an earlier version has written the entry.</summary>
+    /// not for the host. Null if there is no such port.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecureAddress { get; init; }
 
-    /// <summary>Null if an earlier version has written the entry.</summary>
+    /// <summary>Null in the entry of an unsupported silo. Such an entry remains if its silo was killed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SiloTimes? Times { get; init; }
 
-    /// <summary>The options that should be equal on all silos, as <c>NAME=VALUE</c> with spaces between them. Null if an earlier
-    /// version has written the entry.</summary>
+    /// <summary>The options that should be equal on all silos, as <c>NAME=VALUE</c> with spaces between them. Null like
+    /// <see cref="Times"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Options { get; init; }
 }

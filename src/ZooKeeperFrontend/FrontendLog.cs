@@ -7,7 +7,7 @@ namespace Coordination.ZooKeeperFrontend;
 /// <summary>The log messages of the frontend.</summary>
 internal sealed partial class FrontendLog(ILoggerFactory loggers)
 {
-    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Gateway.GatewayLog");
+    private readonly ILogger _logger = loggers.CreateLogger<FrontendLog>();
 
     // Reasons can quote what a client has sent.
     public void Closing(EndPoint? remote, string reason) => LogClosing(remote, LogText.Of(reason));

@@ -1,18 +1,20 @@
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Orleans;
 
 namespace Coordination.Cluster.OrleansClient;
 
-/// <summary>A session of the .NET client, whose connections are grains.</summary>
-internal sealed class ClientWriterSession(CoordinationClient client, ClientSession session) : IWriterSession
+/// <summary>A session of the .NET client, whose connections are grains. It holds a lock.</summary>
+internal sealed class ClientWriterSession(CoordinationClient client, ClientSession session, LockHandle held) : IWriterSession
 {
     public long Id => session.Id;
 
-    internal static async Task<IWriterSession> OpenAsync(IClusterClient grains, TimeSpan timeout)
+    internal static async Task<IWriterSession> OpenAsync(IClusterClient grains, TimeSpan timeout, string lockPath)
     {
         var options = new CoordinationClientOptions { ConnectionString = "/", SessionTimeout = timeout }.UseOrleans(grains);
         var client = await CoordinationClient.ConnectAsync(options);
-        return new ClientWriterSession(client, await client.ConnectedAsync());
+        var session = await client.ConnectedAsync();
+        return new ClientWriterSession(client, session, await new DistributedLock(client, lockPath).AcquireAsync());
     }
 
     // The client repeats what the end of a connection leaves unanswered.
@@ -32,7 +34,8 @@ internal sealed class ClientWriterSession(CoordinationClient client, ClientSessi
 
     public async Task<long?> FindOwnerAsync(string path) => (await client.ExistsAsync(path))?.EphemeralOwner;
 
-    public Task<bool> KeepAliveAsync() => Task.FromResult(ReferenceEquals(client.Session, session));
+    public Task<bool> KeepAliveAsync() =>
+        Task.FromResult(ReferenceEquals(client.Session, session) && !held.LostToken.IsCancellationRequested);
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using Coordination.Client;
 using Coordination.Cluster.OrleansClient;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -7,9 +9,9 @@ using Orleans;
 using Orleans.Configuration;
 using Orleans.Hosting;
 
-// A client of Orleans that writes until its standard input says "stop". It is compiled against this version and against released
-// ones, so it uses only what all of them have. Arguments: the database, the cluster, the session timeout in milliseconds, and a name.
-var (database, cluster, timeout, name) =
+// A client of Orleans that writes until its standard input says "stop". It is compiled against this version and against the latest
+// release. Arguments: the database or the gateways, the cluster, the session timeout in milliseconds, and a name.
+var (silos, cluster, timeout, name) =
     (args[0], args[1], TimeSpan.FromMilliseconds(int.Parse(args[2], CultureInfo.InvariantCulture)), args[3]);
 
 var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -19,11 +21,18 @@ builder.UseOrleansClient(client =>
     client.Configure<ClusterOptions>(options => options.ClusterId = options.ServiceId = cluster);
     client.Configure<ClientMessagingOptions>(options => options.ResponseTimeout = timeout / 3);
     client.Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(1));
-    client.UseAdoNetClustering(options =>
+    if (silos.Contains('='))
     {
-        options.Invariant = "Npgsql";
-        options.ConnectionString = $"{database};Search Path={cluster}";
-    });
+        client.UseAdoNetClustering(options =>
+        {
+            options.Invariant = "Npgsql";
+            options.ConnectionString = $"{silos};Search Path={cluster}";
+        });
+    }
+    else
+    {
+        client.UseGatewayDiscovery(silos.Split(',').Select(IPEndPoint.Parse));
+    }
 });
 using var host = builder.Build();
 await host.StartAsync();
@@ -38,7 +47,7 @@ _ = Task.Run(() =>
     stopping.Cancel();
 });
 await using (var grainSession = await GrainWriterSession.OpenAsync(grains, Random.Shared.NextInt64(1, long.MaxValue), timeout))
-await using (var clientSession = await ClientWriterSession.OpenAsync(grains, timeout))
+await using (var clientSession = await ClientWriterSession.OpenAsync(grains, timeout, $"/{name}-lock"))
 {
     Task[] writers =
     [

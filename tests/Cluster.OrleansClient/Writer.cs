@@ -45,7 +45,7 @@ internal sealed class Writer(string name, IWriterSession session)
     {
         while (!over.IsCancellationRequested)
         {
-            ThrowUnless(await session.KeepAliveAsync(), "the session has ended");
+            ThrowUnless(await session.KeepAliveAsync(), "the session has ended, or its lock is lost");
             await Task.Delay(s_keepAliveInterval, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

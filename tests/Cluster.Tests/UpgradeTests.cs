@@ -1,4 +1,5 @@
 using Coordination.Client;
+using Coordination.Client.Recipes;
 using Coordination.Cluster.Tests.Clustering;
 using Coordination.Cluster.Tests.Load;
 using Coordination.Cluster.Tests.Upgrading;
@@ -11,13 +12,50 @@ namespace Coordination.Cluster.Tests;
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_maxStop = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_sessionTimeout = TimeSpan.FromSeconds(20);
 
-    [Fact]
-    [Trait("Length", "release")]
-    [Trait("Part", "upgrades")]
-    public async Task Rolling_upgrade_and_downgrade_with_the_log_grain_keep_sessions_and_writes() =>
-        output.WriteLine(await RollWithOrleansClientsAsync(await ReleasedVersion.LatestAsync(), ClusterMode.LogGrain));
+    [Theory]
+    [InlineData(ClusterMode.Ensemble)]
+    [InlineData(ClusterMode.LogGrain)]
+    public async Task Rolling_upgrade_and_rollback_keep_the_lock_and_writes_of_a_released_Orleans_client(ClusterMode mode)
+    {
+        var released = await ReleasedVersion.LatestAsync();
+        await using var cluster = await TestCluster.StartAsync(mode, released.Cluster with { TickTime = TimeSpan.FromSeconds(2) });
+        await using var load = await WriteLoad.StartAsync(
+            cluster, new LoadOptions { ClientsPerSilo = 1, SessionTimeout = s_sessionTimeout });
+        await using var holder = OrleansWriter.Start(released.Client, cluster, s_sessionTimeout, "released");
+        await holder.WaitUntilAllWriteAsync();
+        await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
+        {
+            ConnectionString = string.Join(',', cluster.EndPoints),
+            SessionTimeout = s_sessionTimeout,
+        });
+        var contender = new DistributedLock(client, holder.LockPath).AcquireAsync();
+
+        await ReplaceAllAsync(SiloVersion.Current);
+        await using (var upgraded = OrleansWriter.Start(ReleasedVersion.CurrentClient, cluster, s_sessionTimeout, "current"))
+        {
+            await upgraded.WaitUntilAllWriteAsync();
+            await upgraded.StopAsync();
+        }
+        await ReplaceAllAsync(released.Silo);
+
+        Assert.False(contender.IsCompleted, "the lock has a second holder");
+        await holder.StopAsync();
+        await using var next = await Wait.ForAsync(contender);
+        output.WriteLine(await load.VerifyAsync());
+
+        async Task ReplaceAllAsync(SiloVersion version)
+        {
+            foreach (var silo in cluster.Silos)
+            {
+                await ReplaceAsync(silo, version, load);
+                await holder.WaitUntilAllWriteAsync();
+                if (mode == ClusterMode.LogGrain)
+                    await LogGrainTerms.FindWriterAsync(cluster.Silos);
+            }
+        }
+    }
 
     /// <remarks>Silo 0 is the only participant, so it has the log grain. Silo 1 is new, and silo 2 is released.</remarks>
     [Theory]
@@ -71,24 +109,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [Theory]
     [InlineData(ClusterMode.Postgres)]
     [InlineData(ClusterMode.Ensemble)]
-    public async Task Upgrade_and_back_keeps_sessions_writes_subscribers_and_reports(ClusterMode mode) =>
-        output.WriteLine(await UpgradeAndBackAsync(mode, await ReleasedVersion.LatestAsync(), SiloVersion.Current));
-
-    internal static async Task<string> UpgradeStandaloneAndBackAsync(SiloVersion released, SiloVersion current)
+    public async Task Upgrade_and_back_keeps_sessions_writes_subscribers_and_reports(ClusterMode mode)
     {
-        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
-        await ReplaceAsync(cluster.Silos[0], current, load);
-        await LargeRows.WriteAsync(cluster.EndPoints[0]);
-        await ReplaceAsync(cluster.Silos[0], released, load);
-        return await load.VerifyAsync();
-    }
-
-    internal static async Task<string> UpgradeAndBackAsync(ClusterMode mode, ReleasedVersion release, SiloVersion upgraded)
-    {
+        var release = await ReleasedVersion.LatestAsync();
         // On PostgreSQL, the silos take turns until the upgrade has enabled the log grain on all of them.
         var released = mode.HasDatabase ? release.SiloThatTakesTurns : release.Silo;
-        var current = mode.HasDatabase ? upgraded.With("--forward-writes", "true") : upgraded;
+        var current = mode.HasDatabase ? SiloVersion.Current.With("--forward-writes", "true") : SiloVersion.Current;
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
         {
@@ -112,56 +138,17 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         if (mode.HasDatabase)
             await LogGrainTerms.FindWriterAsync(cluster.Silos);
         await ReplaceAsync(cluster.Silos[0], released, load);
-        return await load.VerifyAsync();
+        output.WriteLine(await load.VerifyAsync());
     }
 
-    /// <summary>Upgrades silos on PostgreSQL under the load of both versions' Orleans clients, and returns its summary.</summary>
-    internal static async Task<string> RollWithOrleansClientsAsync(ReleasedVersion released, ClusterMode mode)
+    private static async Task<string> UpgradeStandaloneAndBackAsync(SiloVersion released, SiloVersion current)
     {
-        await using var cluster = (PostgresCluster)await TestCluster.StartAsync(mode, released.Cluster);
-        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { ClientsPerSilo = 1 });
-        await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
-        {
-            ConnectionString = string.Join(',', cluster.EndPoints),
-            SessionTimeout = s_sessionTimeout,
-        });
-        var session = await client.ConnectedAsync();
-        await client.CreateAsync("/session", "", CreateOptions.Ephemeral);
-        await using var releasedWriter = OrleansWriter.Start(released.Client, cluster, s_sessionTimeout, "released");
-        await using var currentWriter = OrleansWriter.Start(ReleasedVersion.CurrentClient, cluster, s_sessionTimeout, "current");
-
-        // A later format level cannot come into force while silo 2 is of the released version, so all can go back to it.
-        (int Silo, SiloVersion Version)[] steps =
-        [
-            (0, SiloVersion.Current), (1, SiloVersion.Current),
-            (1, released.Silo), (0, released.Silo),
-            (0, SiloVersion.Current), (1, SiloVersion.Current), (2, SiloVersion.Current),
-        ];
-        foreach (var (number, next) in steps)
-        {
-            await WaitUntilAllWriteAsync();
-            var silo = cluster.Silos[number];
-            Assert.Equal(0, await silo.TerminateAsync(s_maxStop));
-            silo.Version = next;
-            await silo.StartAgainAsync();
-            if (mode == ClusterMode.LogGrain)
-                await LogGrainTerms.FindWriterAsync(cluster.Silos);
-        }
-
-        await WaitUntilAllWriteAsync();
-        await releasedWriter.StopAsync();
-        await currentWriter.StopAsync();
+        await using var cluster = await StandaloneCluster.StartAsync(ClusterOptions.LongTimeouts with { Version = released });
+        await using var load = await WriteLoad.StartAsync(cluster, new LoadOptions { SessionTimeout = TimeSpan.FromSeconds(40) });
+        await ReplaceAsync(cluster.Silos[0], current, load);
+        await LargeRows.WriteAsync(cluster.EndPoints[0]);
+        await ReplaceAsync(cluster.Silos[0], released, load);
         return await load.VerifyAsync();
-
-        Task WaitUntilAllWriteAsync() => Task.WhenAll(
-            load.WaitUntilAllWriteAsync(), releasedWriter.WaitUntilAllWriteAsync(), currentWriter.WaitUntilAllWriteAsync(),
-            CheckEphemeralAsync());
-
-        async Task CheckEphemeralAsync()
-        {
-            long? owner = (await client.ExistsAsync("/session"))?.EphemeralOwner;
-            Assert.True(owner == session.Id, "the ephemeral of a client that kept its session is gone");
-        }
     }
 
     internal static async Task ReplaceAsync(SiloProcess silo, SiloVersion version, WriteLoad load)

@@ -1,4 +1,3 @@
-using Coordination.Engine.Requests;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
@@ -87,29 +86,9 @@ public sealed class SequencerGrainTests : IAsyncLifetime
     {
         string longest = new('ü', 256);
         await Assert.ThrowsAnyAsync<ArgumentException>(() => Sequencer.TakeAsync(longest + "x", 1));
-        await Assert.ThrowsAnyAsync<ArgumentException>(() => Sequencer.TakeSuffixAsync(longest + "x"));
         Assert.Equal(0, (await Sequencer.TakeAsync(longest, 3)).First);
         await RestartAsync();
         Assert.Equal(3, (await Sequencer.TakeAsync(longest, 1)).First);
-    }
-
-    [Fact]
-    public async Task Suffix_has_ten_digits()
-    {
-        Assert.Equal("0000000000", await Sequencer.TakeSuffixAsync("s"));
-        Assert.Equal("0000000001", await Sequencer.TakeSuffixAsync("s"));
-        Assert.Equal(2, (await Sequencer.TakeAsync("s", 10)).First);
-        Assert.Equal("0000000012", await Sequencer.TakeSuffixAsync("s"));
-
-        const long Last = 9_999_999_999;
-        for (long next = 13; next < Last;)
-        {
-            int count = (int)Math.Min(int.MaxValue, Last - next);
-            await _silo.Writer.WriteAsync(Caller.Service, Writes.Take("s", count));
-            next += count;
-        }
-        Assert.Equal("9999999999", await Sequencer.TakeSuffixAsync("s"));
-        await ZnodeAssert.FailsAsync(ErrorCode.BadArguments, () => Sequencer.TakeSuffixAsync("s"));
     }
 
     // It would be stored as "\ufffd", whose numbers would be issued twice.

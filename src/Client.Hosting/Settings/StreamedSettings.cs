@@ -11,7 +11,6 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
     private const long MaxBufferedBytes = 8 << 20;
 
     private static readonly TimeSpan s_catchUpPeriod = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan s_maxCatchUp = TimeSpan.FromSeconds(1);
 
     // The last complete read shows all changes up to From, and none after Until. Null before the first.
     private (long From, long Until)? _read;
@@ -19,24 +18,11 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
     private ClientSession? _readSession;
     // The stream has reported all changes up to this zxid.
     private long _through = ICoordinationClient.FromNow;
-    // When the last read has ended; null if the present stream has started after it.
-    private long? _readAt;
 
     private bool IsBehind => _through < _read?.Until;
 
-    // A silo of 0.4.0 counts a change that an ACL hides as reported, and so sends no progress until the next write. A new stream
-    // always reports how far it has come, so one restart for each read suffices.
-    private bool IsStalled => IsBehind && _readAt is { } time && client.TimeProvider.GetElapsedTime(time) > s_maxCatchUp;
-
     internal async Task FollowAsync(CancellationToken cancellationToken)
     {
-        while (true)
-            await FollowUntilStalledAsync(cancellationToken).ConfigureAwait(false);
-    }
-
-    private async Task FollowUntilStalledAsync(CancellationToken cancellationToken)
-    {
-        _readAt = null;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var batches = client.Changes.ReadBatchesAsync(tree.Root, _through, ChangeScope.Tree, MaxBufferedBytes, stop.Token)
             .GetAsyncEnumerator(stop.Token);
@@ -45,7 +31,7 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
         Task next = batches.MoveNextAsync().AsTask();
         try
         {
-            while (next.IsCompleted || !IsStalled)
+            while (true)
             {
                 await next.WaitAsync(IsBehind ? s_catchUpPeriod : SettingsTree.CheckPeriod, client.TimeProvider, cancellationToken)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -114,7 +100,6 @@ internal sealed class StreamedSettings(CoordinationClient client, SettingsTree t
         long until = client.LastZxidSeen;
         // Until the first response in a new session, the client has the zxid of the old one, which can be higher.
         _read = (from <= until ? from : 0, until);
-        _readAt = client.TimeProvider.GetTimestamp();
     }
 
     private async Task ApplyAsync(List<ZnodeChange> changes, CancellationToken cancellationToken)

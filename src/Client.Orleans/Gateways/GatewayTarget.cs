@@ -26,10 +26,7 @@ internal sealed class GatewayTarget(string text, GatewayConnectionString parsed,
         // Orleans would use the application's clock. A test that advances it would time out the calls that carry the session.
         services.TryAddKeyedSingleton<TimeProvider>(TimeProviderNames.Messaging, TimeProvider.System);
         services.AddOrleansClient(static orleans => orleans.UseDiscovery(static provider =>
-        {
-            var target = provider.GetRequiredService<GatewayTarget>();
-            return new GatewayDiscovery(target.Parsed.Gateways, _ => target.Options, provider);
-        }));
+            new GatewayDiscovery(provider.GetRequiredService<GatewayTarget>().Parsed.Gateways, provider)));
         services.AddOptions<ClusterOptions>().Configure<GatewayTarget>(
             static (cluster, target) => cluster.ClusterId = cluster.ServiceId = target.Parsed.Cluster);
         services.AddOptions<ClientConnectionOptions>().Configure<GatewayTarget>(static (connections, target) =>

@@ -83,10 +83,6 @@ internal sealed partial class SchedulingLog(ILogger? logger)
     [LoggerMessage(17, LogLevel.Error, "Queue {Path}: moved an element to {DeadLetter}: {Reason}")]
     internal partial void ElementIsDead(string path, string deadLetter, string reason);
 
-    [LoggerMessage(
-        18, LogLevel.Warning, "Queue {Path}: the silo cannot claim elements, so each take lists them. Upgrade all silos")]
-    internal partial void QueueIsListed(string path);
-
     [LoggerMessage(19, LogLevel.Warning, "Queue {Path}: cannot delay an element or make it a dead letter; releasing it. {Reason}")]
     internal partial void ElementNotMoved(string path, string reason);
 

@@ -2,7 +2,7 @@ using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Protocol;
 
-namespace Coordination.Engine.Following;
+namespace Coordination.Engine.Updates;
 
 /// <summary>Reads the updates of a znode, or of a znode and its descendants, from a part of the log.</summary>
 /// <remarks>

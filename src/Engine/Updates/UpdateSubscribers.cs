@@ -2,7 +2,7 @@ using Coordination.Engine.Log;
 using Coordination.Engine.Tree;
 using Coordination.Engine.Watches;
 
-namespace Coordination.Engine.Following;
+namespace Coordination.Engine.Updates;
 
 /// <summary>Receives all updates of a znode, or of a znode and its descendants.</summary>
 /// <remarks>Its methods are called after an entry is applied, in the order of entries, while the state is locked. So they must not

@@ -6,8 +6,9 @@ namespace Coordination.Engine.Validation;
 
 /// <summary>The ephemeral znode of an application with an embedded server that is stopping. Other embedded servers wait for it, so
 /// no other client may create one.</summary>
-/// <remarks>The proof is the loopback address, because that is all that distinguishes such a client in a request of an earlier
-/// version. The frontend removes that address from the request of a client that connects through a socket.</remarks>
+/// <remarks>The proof is the loopback address, because that is all that distinguishes such a client in a request that a
+/// silo of 0.7.0 forwards. The frontend removes that address from the request of a client that connects through a
+/// socket.</remarks>
 internal static class StoppingMarker
 {
     private static readonly Identity s_proof = new(AuthenticationScheme.Ip, "127.0.0.1");

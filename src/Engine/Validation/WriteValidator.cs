@@ -15,8 +15,8 @@ internal sealed class WriteValidator
     private readonly QuotaSettings? _quotas;
     // Takes the place of a missing xid, so that each row identifies its writer. A silo recognizes its committed row by the
     // checksum. If two silos built equal rows in one millisecond, both would acknowledge a write that is applied once. A session
-    // and an xid already differ between silos, because only one connection of a session can write. Silos of earlier versions write
-    // 0 and do not read the field, so the mark needs no format level.
+    // and an xid already differ between silos, because only one connection of a session can write. No silo reads the field,
+    // so the mark needs no format level.
     private readonly int _writerMark;
     private readonly ValidationContext _context;
     private readonly CreateValidator _creates;

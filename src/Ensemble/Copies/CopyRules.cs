@@ -5,7 +5,7 @@ namespace Coordination.Ensemble.Copies;
 internal class CopyRules
 {
     /// <summary>A folder that starts at another address has moved or is a copy, and cannot know which. The stored addresses of a
-    /// copy lead to the original, whose servers may have a version that accepts it. So it dials only those of its
+    /// copy lead to the original, whose servers would reject it and report it to their operator. So it dials only those of its
     /// options.</summary>
     public virtual bool DialsStoredAddresses(bool hasMoved) => !hasMoved;
 

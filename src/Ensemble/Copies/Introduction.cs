@@ -55,7 +55,7 @@ internal sealed record Introduction(string Host, int Port)
 }
 
 /// <summary>The other side of a new connection.</summary>
-/// <param name="Introduction">Null for a server of an earlier version.</param>
+/// <param name="Introduction">Null while the server waits to replace ZooKeeper.</param>
 /// <param name="Dialled">The server whose address this side has dialled; null if the other side has opened the connection.</param>
 internal sealed record NewPeer(MemberId Id, Introduction? Introduction, int? Dialled)
 {

@@ -3,16 +3,12 @@ using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Transport;
 
 namespace Coordination.Ensemble.Copies;
 
 /// <summary>Keeps copies, predecessors and successors away from a member. <see cref="CopyRules"/> has the reasons.</summary>
 internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, HistoryGuard guard, RepairOptions options) : IPeerScreen
 {
-    // A server of an earlier version shows its history only in a report. Its original has the same id, and must be able to return.
-    private const int ElectionsUntilNextReport = 25;
-
     private bool _hasServed = options.IgnoresSuccessor;
 
     public Strangers Strangers { get; } = new(raft);
@@ -33,7 +29,7 @@ internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, History
     public Objection Examine(NewPeer peer)
     {
         if (peer.Introduction is not { } other)
-            return Strangers.Find(peer, ElectionsUntilNextReport)?.Objection ?? Objection.None;
+            return Objection.None;
         addresses.LearnAlias(peer);
         if (!addresses.Accepts(peer))
             return Objection.UnnamedAddress;
@@ -49,8 +45,6 @@ internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, History
             addresses.RecordAccepted(peer);
             return null;
         }
-        if (peer.Introduction is null && own != Objection.Predecessor)
-            return "its last report has shown another history";
         var stranger = Strangers.Add(peer, own == Objection.None ? Mirror(received) : own, addresses.Self);
         if (peer.Introduction is { } other)
             StopIfDue(stranger, addresses.IsAtListedAddress(peer), other.HasLeader);
@@ -72,15 +66,7 @@ internal sealed class PeerScreen(RaftDriver raft, AddressBook addresses, History
         var report = response.Report;
         bool isFork = report.Ensemble == raft.Log.CommittedState?.Id && report.Committed is { } row
             && Contradicts(row, report.CommittedChecksum);
-        var objection = isFork ? Objection.OtherHistory : FindRelation(report.Ensemble, report.Predecessors ?? []);
-        if (objection == Objection.None)
-            return true;
-        if (raft.VersionOf(response.From) < Hello.IntroductionVersion)
-        {
-            var stranger = Strangers.Add(new NewPeer(response.From, Introduction: null, Dialled: null), objection, addresses.Self);
-            StopIfDue(stranger, isListed: raft.Log.LatestState!.Contains(response.From), report.HasLeader);
-        }
-        return false;
+        return !isFork && FindRelation(report.Ensemble, report.Predecessors ?? []) == Objection.None;
     }
 
     /// <summary>Whether a committed row of another server proves that the two logs have forked.</summary>

@@ -13,7 +13,8 @@ internal sealed class Strangers(RaftDriver raft)
 
     private readonly List<Stranger> _all = [];
 
-    public IEnumerable<Stranger> Recent => _all.Where(stranger => IsWithin(stranger, ElectionsUntilExpiry))
+    public IEnumerable<Stranger> Recent => _all
+        .Where(stranger => raft.Now - stranger.Time <= ElectionsUntilExpiry * raft.Options.ElectionTimeout)
         .OrderBy(static stranger => stranger.Description, StringComparer.Ordinal);
 
     /// <param name="own">None if only the other side objects.</param>
@@ -30,10 +31,6 @@ internal sealed class Strangers(RaftDriver raft)
     }
 
     public void Remove(NewPeer peer) => _all.RemoveAll(stranger => stranger.Is(peer));
-
-    public Stranger? Find(NewPeer peer, int elections) => _all.Find(stranger => stranger.Is(peer) && IsWithin(stranger, elections));
-
-    private bool IsWithin(Stranger stranger, int elections) => raft.Now - stranger.Time <= elections * raft.Options.ElectionTimeout;
 }
 
 /// <param name="Address">Null if it has announced none.</param>

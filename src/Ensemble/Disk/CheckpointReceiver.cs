@@ -40,7 +40,7 @@ internal sealed class CheckpointReceiver(MemberFolder folder, MemberGate gate, M
             else
             {
                 var checkpoint = TransferredFiles.ReceiveLog(connection, header, temporary, Admit);
-                // It replaces files that may be the last good ones. A sender of an earlier version has not verified it.
+                // It replaces files that may be the last good ones.
                 CheckpointScan.VerifyCopy(file, stopping);
                 if (gate.Call(member => member.Receive(new Header(sender, member.Id, header.Term), checkpoint)))
                     temporary = null;

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Engine.Checkpoint;
-using Coordination.Engine.Log;
 using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Transport;
@@ -131,9 +130,6 @@ internal sealed class CheckpointSender(
         using var connection = new TransferConnection(frames, stopping);
         if (peer.From != header.To)
             throw new IOException("it has another data folder now");
-        // It would report a wrong checksum, because it verifies a row before it reads the row's level.
-        if (copied.FormatLevel >= LogFormat.DigestLevel && peer.Version < Hello.DigestVersion)
-            throw new IOException($"its version does not support the log's format level {copied.FormatLevel}: upgrade it");
         using var file = File.OpenRead(copy);
         log.CheckpointSending(file.Length, server);
         connection.Write(

@@ -1,9 +1,7 @@
 using Coordination.Consensus;
 using Coordination.Consensus.Messages;
-using Coordination.Engine.Log;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Rows;
-using Coordination.Ensemble.Servers;
 
 namespace Coordination.Ensemble.Health;
 
@@ -40,9 +38,6 @@ internal sealed class MemberHealth(RaftDriver raft, IMemberDisk disk)
     public long LagTicks => _lag.Ticks;
 
     private long Commit => Math.Max(_leaderCommit, raft.Node.Committed.Index);
-
-    /// <summary>Whether the silence of a server may mean that its version is too early to be asked.</summary>
-    public static bool MayBeEarlier(EnsembleServer server) => server.FormatLevel < LogFormat.ForwardingLevel;
 
     public void Tick() => _lag.Tick(Commit, raft.Node.DurableCommitIndex);
 

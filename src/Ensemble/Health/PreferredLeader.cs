@@ -46,12 +46,11 @@ internal sealed class PreferredLeader(RaftDriver raft)
 
     private bool OutranksLeader(long asked)
     {
-        var leader = raft.Health.Find(raft.Leader, asked);
-        if (leader is null && !(raft.Log.LatestState!.Find(raft.Leader.Server) is { } listed && MemberHealth.MayBeEarlier(listed)))
+        if (raft.Health.Find(raft.Leader, asked) is not { } leader)
             return false;
         // A leader with a fast disk gives up the transfer before a slow disk has flushed the vote.
-        return raft.Options.Priority > (leader?.Priority ?? 0)
-            && (raft.Flushes.State == DiskState.Normal || leader is { Disk: not DiskState.Normal });
+        return raft.Options.Priority > leader.Priority
+            && (raft.Flushes.State == DiskState.Normal || leader.Disk != DiskState.Normal);
     }
 
     // Two requests at the same time could split the votes. But the better voter may never ask, so this member yields only once.

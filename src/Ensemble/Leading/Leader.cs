@@ -116,7 +116,7 @@ internal sealed class Leader
         {
             CommandKind.Read => Outcome.Ok,
             CommandKind.Register when command.Entry is { } entry => _silos.Register(request.From, entry),
-            CommandKind.Heartbeat => _silos.Heartbeat(request.From, command.Order, command.Entry),
+            CommandKind.Heartbeat => _silos.Heartbeat(request.From, command.Order),
             CommandKind.Leave => _silos.Remove(command.Order, heartbeat: null),
             CommandKind.DeclareDead => _silos.Remove(command.Order, command.Heartbeat),
             CommandKind.Add when command.Server is { } server => _servers.Add(server, command.Version),

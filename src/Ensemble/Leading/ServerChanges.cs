@@ -120,7 +120,7 @@ internal sealed class ServerChanges(RaftDriver raft, StateWriter state, Contacts
     }
 
     /// <summary>Makes the folder of a listed server a learner, unless it has other data or a damaged log. For a member, records
-    /// the advertised address that a leader of an earlier version has dropped.</summary>
+    /// the advertised address if the stored list lacks it.</summary>
     public void Admit(ProbeResponse response)
     {
         var report = response.Report;

@@ -31,15 +31,13 @@ internal sealed class SiloRegistry(StateWriter state, long term)
         });
     }
 
-    public Outcome Heartbeat(MemberId member, int order, SiloEntry? entry)
+    public Outcome Heartbeat(MemberId member, int order)
     {
         if (!state.Latest.Contains(member) || !Contains(order))
             return _notFound;
         _counts[order] = _counts.GetValueOrDefault(order) + 1;
         foreach (int gone in _counts.Keys.Where(each => !Contains(each)).ToList())
             _counts.Remove(gone);
-        if (entry is not null)
-            Complete(order, entry);
         return Outcome.Ok;
     }
 
@@ -56,18 +54,6 @@ internal sealed class SiloRegistry(StateWriter state, long term)
 
     public Dictionary<int, long> HeartbeatsOf(EnsembleState ensemble) =>
         ensemble.Silos.ToDictionary(static silo => silo.Order, silo => HeartbeatOf(silo.Order));
-
-    // A leader of an earlier version drops the times of all silos. They would be missing until each silo's next start, and a silo
-    // that comes with a shorter lease would not wait for them. If the row cannot be written now, the next heartbeat repeats this.
-    private void Complete(int order, SiloEntry entry)
-    {
-        var latest = state.Latest;
-        var stored = latest.Silos.First(silo => silo.Order == order);
-        if (stored.Entry.Identity != entry.Identity || stored.Entry == entry)
-            return;
-        var completed = stored with { Entry = entry };
-        state.Write(latest with { Silos = [.. latest.Silos.Select(silo => silo == stored ? completed : silo)] });
-    }
 
     private bool Contains(int order) => state.Latest.Silos.Any(silo => silo.Order == order);
 

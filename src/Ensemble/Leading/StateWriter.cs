@@ -3,7 +3,6 @@ using Coordination.Protocol;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Rows;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Transport;
 
 namespace Coordination.Ensemble.Leading;
 
@@ -20,9 +19,6 @@ internal sealed class StateWriter(RaftDriver raft)
         next = ClientAddresses.Publish(next, raft.Options.Servers);
         var tail = raft.Log.Tail;
         next = next.After(Latest, tail.LastZxid + 1);
-        // Such a server publishes and compares the internal version. If it connects later, its silo's registration comes here.
-        if (next.Servers.Any(server => raft.VersionOf(server.Member) < Hello.ListVersion))
-            next = next with { ListVersion = null };
         var entry = RowEntry.ChangeState(tail, next, !next.Membership.Equals(Latest.Membership), raft.Options.Time.GetUtcNow());
         return raft.Propose(raft.Log.Last, entry) == ProposalResult.Accepted ? Outcome.Ok : Outcome.Busy;
     }

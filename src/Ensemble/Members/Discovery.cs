@@ -73,7 +73,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     public void Receive(ProbeResponse response)
     {
         var (caller, report) = (response.From.Server, response.Report);
-        // A server of an earlier version reports no term. A founder leads the one after that of its first list.
+        // A suspended server reports no term. A founder leads the one after that of its first list.
         long term = report.Term > 0 ? report.Term : Zxid.EpochOf(report.Version) + 1;
         if (State is not null && report is { Kind: FolderKind.Member, ListedFolder: not null } && report.Ensemble != State.Id
             && State.Find(caller) is null && repair.Rules.Yields(report.HasLeader, term, raft.Node.Term))
@@ -200,8 +200,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             { } folder when folder == 0 || folder == raft.Id.Folder => NoMajority,
             EnsembleServer.UnreplacedFolder => "the leader admits it in place of ZooKeeper when a majority of the silos is healthy",
             { } folder when repair.AutoReplace || repair.FormerFolders.Contains(folder) =>
-                $"server {id} had another data folder. The leader replaces it when a majority is healthy without it. A "
-                + $"leader of an earlier version needs 'coordination ensemble replace {id}'",
+                $"server {id} had another data folder. The leader replaces it when a majority is healthy without it",
             _ => $"server {id} had another data folder. If that one is lost, run 'coordination ensemble replace {id}'",
         };
     }

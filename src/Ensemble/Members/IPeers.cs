@@ -11,8 +11,8 @@ internal interface IPeers
     /// end to the member. For a <see cref="RepairResponse"/>, it starts the transfer of only the checkpoint file.</summary>
     void Send(Message message);
 
-    /// <summary>The version of the protocol that a member has announced; null if it is not known.</summary>
-    int? VersionOf(MemberId peer) => null;
+    /// <summary>Whether a connection to the member exists, which <see cref="Disconnect"/> would close.</summary>
+    bool IsConnected(MemberId peer) => false;
 
     /// <summary>Begins to close the connections to a member, if there are any. Either side can open another.</summary>
     void Disconnect(MemberId peer)

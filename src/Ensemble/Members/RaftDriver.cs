@@ -121,8 +121,8 @@ internal sealed class RaftDriver
     /// <summary>Returns a number for a request. The member has never used it, not even before a restart.</summary>
     public long NextNumber() => _number++;
 
-    /// <inheritdoc cref="IPeers.VersionOf"/>
-    public int? VersionOf(MemberId peer) => _peers.VersionOf(peer);
+    /// <inheritdoc cref="IPeers.IsConnected"/>
+    public bool IsConnected(MemberId peer) => _peers.IsConnected(peer);
 
     public void ReportConnectionChange(MemberId peer) =>
         _connectionChanges[peer.Server] = _connectionChanges.GetValueOrDefault(peer.Server) + 1;
@@ -225,8 +225,7 @@ internal sealed class RaftDriver
         Drain();
     }
 
-    // The leader's heartbeats can wait behind its rows, in a router or in an earlier version. It would resign without responses.
-    // This one confirms no read.
+    // The leader's heartbeats can wait behind its rows, in a router. It would resign without responses. This one confirms no read.
     private void RespondToTransit()
     {
         _lastLeaderContact = Now;

@@ -14,7 +14,7 @@ internal sealed record CommandResponse(Header Header, long Number, CommandResult
 /// <summary>The kind determines which properties are set. Executing a command twice has the effect of executing it once.</summary>
 internal sealed record Command(CommandKind Kind)
 {
-    /// <summary>Register: the silo. Heartbeat: the silo, if the table lacks its times.</summary>
+    /// <summary>Register: the silo.</summary>
     public SiloEntry? Entry { get; init; }
 
     /// <summary>Heartbeat, Leave, DeclareDead: the number of the silo's registration.</summary>
@@ -62,7 +62,7 @@ internal sealed record CommandResult(
     ErrorCode Error, string Reason, int Leader, long Zxid, EnsembleState State, IReadOnlyDictionary<int, long> Heartbeats,
     IReadOnlyDictionary<int, long> Lags)
 {
-    /// <summary>For the operator's status: the servers of <see cref="Lags"/>. Null from a silo of an earlier version.</summary>
+    /// <summary>For the operator's status: the servers of <see cref="Lags"/>. Null for other callers.</summary>
     public IReadOnlyDictionary<int, CheckedServer>? Checks { get; init; }
 
     /// <summary>For the operator's status, by server id: why it is rejected, or that it has moved, with the remedy. Null like
@@ -71,5 +71,5 @@ internal sealed record CommandResult(
 }
 
 /// <param name="Confirms">Whether the server has flushed the rows that were committed before the check.</param>
-/// <param name="Health">Null if it has not answered, as a server of an earlier version cannot.</param>
+/// <param name="Health">Null if it has not answered.</param>
 internal sealed record CheckedServer(bool Confirms, ServerHealth? Health);

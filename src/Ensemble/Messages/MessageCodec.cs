@@ -47,11 +47,6 @@ internal static class MessageCodec
         HealthResponse = 31,
     }
 
-    /// <summary>The first version of the protocol that has a message. A server of an earlier one would close the
-    /// connection.</summary>
-    public static int VersionOf(Message? message) =>
-        message is ForwardRequest or FlushReport or RepairRequest or HealthRequest or HealthResponse ? 2 : 1;
-
     public static void Write(JuteBuffer buffer, Message message)
     {
         switch (message)

@@ -8,7 +8,7 @@ namespace Coordination.Ensemble.Messages;
 /// <summary>Asks a server what its data folder contains. The recipient's folder is not known yet, and is 0 in the header.</summary>
 internal sealed record Probe(Header Header, long Number) : Message(Header)
 {
-    /// <summary>The sender's last committed row; null if it has an earlier version, or cannot read its folder.</summary>
+    /// <summary>The sender's last committed row; null if it cannot read its folder.</summary>
     public EntryId? Committed { get; init; }
 }
 
@@ -65,7 +65,7 @@ internal sealed record FolderReport(
     public SwitchOrigin? Origin { get; init; }
 
     /// <summary>Whether a silo has ever registered in its ensemble, which it does just before it serves. Null without an
-    /// <see cref="Origin"/>, and from version 0.6.0.</summary>
+    /// <see cref="Origin"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? HasServed { get; init; }
 }

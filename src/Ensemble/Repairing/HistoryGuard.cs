@@ -2,7 +2,6 @@ using Coordination.Consensus;
 using Coordination.Consensus.Messages;
 using Coordination.Ensemble.Members;
 using Coordination.Ensemble.Messages;
-using Coordination.Ensemble.Transport;
 using Coordination.Storage;
 
 namespace Coordination.Ensemble.Repairing;
@@ -55,10 +54,10 @@ internal sealed class HistoryGuard(RaftDriver raft, PeerReports reports, RepairR
             // Raft denies a candidate that lacks rows of this member, and learns from it that this member is needed.
             case VoteRequest request when !MarkOf(request.Last).IsBefore(MarkOf(node.Last)):
                 return rules.CanWin(MarkOf(request.Last), reports.Committed);
-            // A leader of an earlier version reports no mark, but commits only what this member has confirmed.
+            // A heartbeat commits only what this member has confirmed, so this folder has lost those rows.
             case HeartbeatRequest request when rules.IsOutdated(new(0, node.Last.Index), new(0, request.Commit)):
                 // A heartbeat cannot show whether the leader has another history. Its next report does.
-                if (raft.VersionOf(message.From) >= Hello.IntroductionVersion)
+                if (raft.IsConnected(message.From))
                     return false;
                 throw Outdated(message.From, new LogMark(message.Term, request.Commit));
             case AppendRequest request when Contradicts(request):

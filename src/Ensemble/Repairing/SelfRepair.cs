@@ -59,7 +59,7 @@ internal sealed class SelfRepair(RaftDriver raft, PeerReports reports, RepairRul
 
     private void RequestCheckpoint()
     {
-        // A server of an earlier version reports no term, and does not know the request.
+        // A suspended server reports no term, and cannot send its checkpoint.
         var sources = MembersWithout(Damage.Checkpoint).Where(static response => response.Report.Term > 0).ToList();
         if (sources.Count == 0)
             return;

@@ -10,9 +10,9 @@ namespace Coordination.Ensemble.Reports;
 /// <summary>Asks the silos of other servers for reports. It opens connections of its own, so that votes never wait for a
 /// report.</summary>
 /// <remarks>A request and its response are one frame of text each. A connection has one request at a time.</remarks>
-/// <param name="versionOf">The version of the protocol that a member has announced; null if it is not connected.</param>
+/// <param name="isConnected">Whether Raft has a connection to a member. A caller need not wait for the others.</param>
 internal sealed class ReportClient(
-    Handshakes handshakes, Func<int, IEnumerable<EnsembleServer>> addressesOf, Func<MemberId, int?> versionOf)
+    Handshakes handshakes, Func<int, IEnumerable<EnsembleServer>> addressesOf, Func<MemberId, bool> isConnected)
 {
     public const int MaxConnectionsPerServer = 4;
 
@@ -22,14 +22,11 @@ internal sealed class ReportClient(
     private readonly ConcurrentDictionary<int, Pool> _pools = [];
     private volatile bool _isClosed;
 
-    /// <summary>Whether a member is connected, but has a version without reports on this port.</summary>
-    public bool HasEarlierVersion(MemberId member) => versionOf(member) < Hello.ReportVersion;
-
-    /// <returns>Null if the member cannot be reached, runs no silo or has an earlier version.</returns>
+    /// <returns>Null if the member cannot be reached, or runs no silo.</returns>
     /// <exception cref="OperationCanceledException">The token is cancelled, which is the only limit of the time.</exception>
     public async Task<string?> AskAsync(MemberId member, string request, CancellationToken cancellationToken)
     {
-        if (versionOf(member) is not >= Hello.ReportVersion)
+        if (!isConnected(member))
             return null;
         var pool = _pools.GetOrAdd(member.Server, static _ => new Pool());
         await pool.Slots.WaitAsync(cancellationToken);
@@ -44,7 +41,7 @@ internal sealed class ReportClient(
                     return repeated;
             }
             var (frames, peer) = await handshakes.ConnectAsync(addressesOf(member.Server), Purpose.Reports, cancellationToken);
-            if (peer.From == member && peer.Version >= Hello.ReportVersion)
+            if (peer.From == member)
                 return (await TryAskAsync(pool, frames, member, request, cancellationToken)).Response;
             frames.Dispose();
             return null;

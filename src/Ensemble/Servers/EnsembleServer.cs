@@ -29,8 +29,8 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
     /// <summary>The highest format level that its last silo has supported.</summary>
     public int FormatLevel { get; init; } = LogFormat.EnsembleLevel;
 
-    /// <summary>The client address in the line with which it was founded or added; empty if that has none. Null if it is not
-    /// recorded: a leader of an earlier version drops it.</summary>
+    /// <summary>The client address in the line with which it was founded or added; empty if that has none. Null in a list
+    /// that an earlier version has stored.</summary>
     public string? ListedAddress { get; init; }
 
     /// <summary>The address that its silo advertises; empty if there is none. Null like <see cref="ListedAddress"/>.</summary>
@@ -41,7 +41,7 @@ internal sealed record EnsembleServer(int Id, string Host, int Port, int Electio
     public string? SecureAddress { get; init; }
 
     /// <summary>Whether <see cref="Host"/> is only what the server assumes in place of 0.0.0.0. Clients and tools get it, but other
-    /// servers treat it like 0.0.0.0. A leader of an earlier version drops this mark.</summary>
+    /// servers treat it like 0.0.0.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHostAssumed { get; init; }
 

@@ -16,13 +16,11 @@ internal sealed record EnsembleState(
 {
     public const int MaxPredecessors = 8;
 
-    /// <summary>The ensembles from which this one was recovered, the latest last; null for none. A leader of an earlier version
-    /// drops them.</summary>
+    /// <summary>The ensembles from which this one was recovered, the latest last; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Guid>? Predecessors { get; init; }
 
-    /// <summary>The import with which the ensemble has replaced ZooKeeper in place; null if it has begun in another way. A leader
-    /// of an earlier version drops it.</summary>
+    /// <summary>The import with which the ensemble has replaced ZooKeeper in place; null if it has begun in another way.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SwitchOrigin? Origin { get; init; }
 
@@ -30,8 +28,7 @@ internal sealed record EnsembleState(
     [JsonIgnore]
     public IReadOnlyList<Guid> Lineage => [.. (Predecessors ?? []).Append(Id).TakeLast(MaxPredecessors)];
 
-    /// <summary>The zxid of the last change of the servers' lines, if that is before <see cref="Version"/>. A leader of an earlier
-    /// version drops it.</summary>
+    /// <summary>The zxid of the last change of the servers' lines, if that is before <see cref="Version"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ListVersion { get; init; }
 

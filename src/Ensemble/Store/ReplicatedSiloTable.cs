@@ -10,9 +10,6 @@ internal sealed class ReplicatedSiloTable(MemberGate gate) : ISiloTable
     // A silo that was declared dead can register again with the same identity. Heartbeats use this number, so that those of the old
     // registration fail.
     private int _registration;
-    private SiloEntry? _entry;
-    // Whether the last reading has shown an entry of this silo from which a leader of an earlier version has dropped the times.
-    private volatile bool _isIncomplete;
 
     public async Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken)
     {
@@ -20,20 +17,18 @@ internal sealed class ReplicatedSiloTable(MemberGate gate) : ISiloTable
         var silo = result.State.Silos.FirstOrDefault(silo => silo.Entry.Identity == entry.Identity)
             ?? throw new LogUnavailableException($"the silo cannot be registered: {result.Reason}");
         _registration = silo.Order;
-        _entry = entry;
         return silo.Server;
     }
 
     public async Task<bool> SendHeartbeatAsync(Guid identity, CancellationToken cancellationToken)
     {
-        var command = new Command(CommandKind.Heartbeat) { Order = _registration, Entry = _isIncomplete ? _entry : null };
+        var command = new Command(CommandKind.Heartbeat) { Order = _registration };
         return (await ExecuteAsync(command, cancellationToken)).Error == ErrorCode.Ok;
     }
 
     public async Task<IReadOnlyList<SiloRecord>> ReadAsync(CancellationToken cancellationToken)
     {
         var result = await ExecuteAsync(new Command(CommandKind.Read), cancellationToken);
-        _isIncomplete = result.State.Silos.Any(silo => silo.Order == _registration && silo.Entry.Times is null);
         return
         [
             .. result.State.Silos.OrderBy(static silo => silo.Server).Select(silo =>

@@ -12,25 +12,19 @@ internal sealed class ServerCheck(MemberGate gate, Func<CancellationToken, Task<
 {
     // The client's connection answers no pings meanwhile.
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(3);
-    // Then a server that has not answered may be one of an earlier version.
-    private static readonly TimeSpan _answerTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(50);
 
     private readonly long _began = Stopwatch.GetTimestamp();
-    private readonly HashSet<int> _advanced = [];
 
     /// <returns>The leader's last response, with <see cref="CommandResult.Checks"/>.</returns>
     public async Task<CommandResult> RunAsync(CancellationToken cancellationToken)
     {
         long position = (await gate.Call(static member => member.ReadTailAsync()).WaitAsync(cancellationToken)).Position;
         long since = gate.Call(static member => member.Now);
-        for (CommandResult? previous = null; ; await Task.Delay(_poll, cancellationToken))
+        while (true)
         {
             gate.Post(static member => member.Health.Ask());
             var result = await readLeader(cancellationToken);
-            // Commits only add to a lag.
-            _advanced.UnionWith(result.Lags.Where(lag => lag.Value == 0 || lag.Value < previous?.Lags.GetValueOrDefault(lag.Key))
-                .Select(static lag => lag.Key));
             var checks = result.State.Servers.Where(server => result.Lags.ContainsKey(server.Id))
                 .ToDictionary(static server => server.Id, server => Check(server, position, since));
             if (checks.Values.All(static check => check.Confirms || check.Health?.Disk == DiskState.Stalled)
@@ -38,7 +32,7 @@ internal sealed class ServerCheck(MemberGate gate, Func<CancellationToken, Task<
             {
                 return result with { Checks = checks, Remarks = ReadRemarks() };
             }
-            previous = result;
+            await Task.Delay(_poll, cancellationToken);
         }
     }
 
@@ -48,8 +42,5 @@ internal sealed class ServerCheck(MemberGate gate, Func<CancellationToken, Task<
     private CheckedServer Check(EnsembleServer server, long position, long since) =>
         gate.Read(member => member.Health.Find(server.Member, since)) is { } health
             ? new CheckedServer(health.DurableCommitIndex >= position && health.Disk != DiskState.Stalled, health)
-            : new CheckedServer(
-                MemberHealth.MayBeEarlier(server) && _advanced.Contains(server.Id)
-                    && Stopwatch.GetElapsedTime(_began) >= _answerTimeout,
-                Health: null);
+            : new CheckedServer(Confirms: false, Health: null);
 }

@@ -89,7 +89,7 @@ internal sealed class SwitchMember(
     {
         var members = Running.Select(static each => each.Report)
             .Where(static report => report is { Kind: FolderKind.Member, ListedFolder: not null }).ToList();
-        // Version 0.6.0 does not report whether it has served. But with a leader, it has a majority without this server.
+        // An ensemble without an origin does not report whether it has served. With a leader, it does not need this server.
         bool hasServed = members.Exists(static member => member.HasServed ?? member.HasLeader);
         return ChooseStage(members.FirstOrDefault()) is { } next ? next with { AwaitsService = !hasServed } : null;
     }

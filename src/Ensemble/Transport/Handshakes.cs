@@ -6,6 +6,7 @@ using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Servers;
 using Coordination.Protocol;
+using Coordination.Storage;
 
 namespace Coordination.Ensemble.Transport;
 
@@ -99,6 +100,8 @@ internal sealed class Handshakes(MemberId self, string cluster, PeerTls? tls, IP
             var peer = Hello.Read((await frames.ReadAsync(Hello.MaxLength, cancellationToken)).Span);
             if (peer.Cluster != cluster)
                 throw new WrongPeerException($"its --cluster is not {cluster}");
+            if (peer.Version < Hello.CurrentVersion)
+                throw new WrongPeerException($"it {UnsupportedSiloException.Advice}");
             // Before the ids are compared, since a successor can have other ids at the same addresses.
             await ScreenAsync(frames, new NewPeer(peer.From, peer.Introduction, dialled), cancellationToken);
             if (peer.From.Server == self.Server)

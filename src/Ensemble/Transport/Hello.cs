@@ -6,22 +6,16 @@ using Coordination.Protocol;
 namespace Coordination.Ensemble.Transport;
 
 /// <summary>The first frame of both sides of a connection.</summary>
-/// <param name="Version">The highest version of the protocol that the sender supports. Both sides use the lower one.</param>
+/// <param name="Version">The highest version of the protocol that the sender supports.</param>
 /// <param name="Cluster">The sender's <c>--cluster</c>.</param>
 /// <param name="Purpose">What follows. The side that opens the connection decides.</param>
 internal sealed record Hello(int Version, string Cluster, MemberId From, Purpose Purpose)
 {
     public const int CurrentVersion = 6;
-    public const int ReportVersion = 3;
-    // From this version on, a server knows EnsembleState.ListVersion.
-    public const int ListVersion = 4;
-    // From this version on, a server can verify the rows of LogFormat.DigestLevel.
-    public const int DigestVersion = 5;
-    // From this version on, a server sends an introduction.
-    public const int IntroductionVersion = 6;
     public const int MaxLength = 2048;
 
-    /// <summary>Earlier versions ignore it. If both sides have one, each then sends its <see cref="Objection"/>.</summary>
+    /// <summary>Null while the sender waits to replace ZooKeeper. If both sides have one, each then sends its
+    /// <see cref="Objection"/>.</summary>
     public Introduction? Introduction { get; init; }
 
     private static ReadOnlySpan<byte> Magic => "CoEn"u8;
@@ -63,6 +57,5 @@ internal enum Purpose : byte
     /// <summary>A checkpoint.</summary>
     Transfer = 1,
 
-    /// <summary>Only for a server that has announced <see cref="Hello.ReportVersion"/> on its connection for messages.</summary>
     Reports = 2,
 }

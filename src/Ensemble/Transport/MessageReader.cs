@@ -10,9 +10,6 @@ namespace Coordination.Ensemble.Transport;
 /// Whole messages can come between the chunks of one.</remarks>
 internal sealed class MessageReader(FrameStream frames, MemberId from, MemberId to, TimeProvider time) : IDisposable
 {
-    /// <summary>The first version of the protocol that has chunks.</summary>
-    public const int ChunkVersion = 3;
-
     private const int ChunkHeaderLength = 2;
     private const int UsualJoinedLength = 1 << 20;
 

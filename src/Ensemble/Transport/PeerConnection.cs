@@ -33,9 +33,6 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
 
     public MemberId Peer => peer;
 
-    /// <summary>The highest version of the protocol that the other member supports. Later messages are dropped.</summary>
-    public int Version { get; init; } = Hello.CurrentVersion;
-
     private bool IsWriteSlow => _blockedSince is { } since && time.GetElapsedTime(since) >= TransitNotice.MinDuration;
 
     /// <summary>Queues a message until the next <see cref="Flush"/>.</summary>
@@ -43,7 +40,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
     {
         lock (_lock)
         {
-            if (_queue.Bytes > MaxQueuedBytes || MessageCodec.VersionOf(message) > Version || !delay.IsNeeded(message))
+            if (_queue.Bytes > MaxQueuedBytes || !delay.IsNeeded(message))
                 return;
             _checksSinceSend = 0;
             _queue.Add(message);
@@ -163,7 +160,7 @@ internal sealed class PeerConnection(FrameStream frames, MemberId self, MemberId
             _isWriting = _isDue;
             if (!_isDue)
                 return false;
-            _queue.Take(_narrowChecks > 0 ? MaxNarrowWriteBytes : MaxWriteBytes, canSplit: Version >= MessageReader.ChunkVersion);
+            _queue.Take(_narrowChecks > 0 ? MaxNarrowWriteBytes : MaxWriteBytes);
             _isDue = !_queue.IsEmpty;
             return true;
         }

@@ -44,8 +44,7 @@ internal sealed class PeerNetwork(
         }
     }
 
-    /// <summary>The version of the protocol that a member has announced; null if it is not connected.</summary>
-    public int? VersionOf(MemberId peer) => FindNewest(peer)?.Version;
+    public bool IsConnected(MemberId peer) => FindNewest(peer) is not null;
 
     public void Flush()
     {
@@ -120,7 +119,7 @@ internal sealed class PeerNetwork(
         try
         {
             var (frames, peer) = await handshakes.ConnectAsync(addresses, Purpose.Messages, stopping);
-            _ = ServeAsync(frames, peer);
+            _ = ServeAsync(frames, peer.From);
         }
         catch (IOException failure)
         {
@@ -144,7 +143,7 @@ internal sealed class PeerNetwork(
             if (peer.Purpose != Purpose.Messages)
                 takeOver(frames, peer);
             else
-                _ = ServeAsync(frames, peer);
+                _ = ServeAsync(frames, peer.From);
         }
         catch (Exception failure) when (FrameStream.IsConnectionFailure(failure))
         {
@@ -162,11 +161,10 @@ internal sealed class PeerNetwork(
         }
     }
 
-    private async Task ServeAsync(FrameStream frames, Hello hello)
+    private async Task ServeAsync(FrameStream frames, MemberId peer)
     {
-        var peer = hello.From;
         var delay = _delays.GetOrAdd(peer.Server, _ => new CommitDelay(Time));
-        var connection = new PeerConnection(frames, self, peer, delay, Time) { Version = hello.Version };
+        var connection = new PeerConnection(frames, self, peer, delay, Time);
         ImmutableInterlocked.Update(ref _connections, all => all.Insert(0, connection));
         foreach (var surplus in _connections.Where(other => other.Peer.Server == peer.Server).Skip(MaxConnectionsPerServer))
             surplus.Close("it has opened newer connections");

@@ -61,8 +61,7 @@ internal sealed class SendQueue
 
     /// <summary>Chooses the content of the next write.</summary>
     /// <param name="maxBytes">About the maximum size of its rows and requests.</param>
-    /// <param name="canSplit">Whether the other member can join chunks.</param>
-    public void Take(int maxBytes, bool canSplit)
+    public void Take(int maxBytes)
     {
         _chunkLength = maxBytes;
         _hasChunks = _split is not null;
@@ -81,7 +80,7 @@ internal sealed class SendQueue
         _added.Clear();
         for (long end = Bytes - maxBytes; Bytes > end && !_hasChunks && _backlog.TryDequeue(out var message);)
         {
-            _hasChunks = canSplit && CostOf(message) > maxBytes;
+            _hasChunks = CostOf(message) > maxBytes;
             if (_hasChunks)
                 (_split, Bytes) = (message, Bytes - CostOf(message));
             else

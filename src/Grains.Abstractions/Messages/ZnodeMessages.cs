@@ -32,7 +32,7 @@ public sealed record CreatedZnode(
 /// <summary>The data and the Stat of a znode.</summary>
 /// <param name="Data">The data, which may be null.</param>
 /// <param name="Stat">The Stat.</param>
-/// <param name="Zxid">The zxid of the state that was read; 0 from silos of old versions.</param>
+/// <param name="Zxid">The zxid of the state that was read.</param>
 [GenerateSerializer, Immutable]
 [Alias("Coordination.ZnodeData")]
 public sealed record ZnodeData(
@@ -52,7 +52,7 @@ public sealed record ZnodeStat(
 /// <summary>The children and the Stat of a znode.</summary>
 /// <param name="Names">The names of the children, in byte order.</param>
 /// <param name="Stat">The Stat.</param>
-/// <param name="Zxid">The zxid of the state that was read; 0 from silos of old versions.</param>
+/// <param name="Zxid">The zxid of the state that was read.</param>
 [GenerateSerializer, Immutable]
 [Alias("Coordination.ZnodeChildren")]
 public sealed record ZnodeChildren(
@@ -63,7 +63,7 @@ public sealed record ZnodeChildren(
 /// <summary>The ACL and the Stat of a znode.</summary>
 /// <param name="Acl">The ACL.</param>
 /// <param name="Stat">The Stat.</param>
-/// <param name="Zxid">The zxid of the state that was read; 0 from silos of old versions.</param>
+/// <param name="Zxid">The zxid of the state that was read.</param>
 [GenerateSerializer, Immutable]
 [Alias("Coordination.ZnodeAcl")]
 public sealed record ZnodeAcl(

@@ -14,7 +14,7 @@ internal static class CallingClient
 
     private static readonly AsyncLocal<GrainId?> s_sender = new();
 
-    /// <summary>The address and the certificate of its connection. Empty for a silo, and behind a gateway before 0.4.0.</summary>
+    /// <summary>The address and the certificate of its connection. Empty for a silo.</summary>
     public static Identity[] Peer => s_sender.Value is { } sender ? PeerOf(sender) : [];
 
     /// <summary>Its name, and the silo that has received the call. Null where <see cref="Peer"/> is empty.</summary>

@@ -6,17 +6,14 @@ using Coordination.Grains.Setup;
 using Coordination.Grains.Znodes;
 using Coordination.Protocol;
 using Coordination.Server;
-using Coordination.Server.Cluster;
 using Coordination.Server.Sessions;
 
 namespace Coordination.Grains.Sessions;
 
 /// <summary>Verifies the sessions and identities that Orleans clients claim.</summary>
-/// <remarks>Session ids and attachments can be guessed, so only the password proves that a client owns a session. Unsigned
-/// tickets are accepted while a silo that does not sign tickets is in the cluster. Afterwards <see cref="SessionGrain"/> makes
-/// their clients attach the session again, which replaces the ticket.</remarks>
+/// <remarks>Session ids and attachments can be guessed, so only the password proves that a client owns a session.</remarks>
 internal sealed class TicketVerifier(
-    TicketSigner signer, Replica replica, ReplicaReader reader, ClusterView cluster, GrainOptions options, LostSessions lost,
+    TicketSigner signer, Replica replica, ReplicaReader reader, GrainOptions options, LostSessions lost,
     ICallRestrictions restrictions)
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
@@ -25,9 +22,6 @@ internal sealed class TicketVerifier(
     private const int MaxShownPath = 1000;
 
     private static readonly Caller _anonymous = new(0, NoAttachment, []);
-
-    /// <summary>Whether a client must prove that it owns a session to keep it alive or to close it.</summary>
-    public bool RequiresProof => cluster.SignsTickets;
 
     /// <summary>Verifies a ticket, and applies the client's restrictions.</summary>
     /// <param name="path">The path for error messages.</param>
@@ -99,13 +93,10 @@ internal sealed class TicketVerifier(
             throw new ZnodeException(
                 isCurrent ? ErrorCode.AuthFailed : ErrorCode.SessionMoved, path, "the ticket does not belong to this session");
         }
-        if (!isSigned && RequiresProof)
+        if (!isSigned)
         {
-            // A silo that has left may not have signed its tickets. Its clients retry after CONNECTIONLOSS, and attach the session
-            // when they next keep it alive. Calls before that still have the old ticket.
-            bool mayBeReplaced = !IsPresent(session.Silo) || (!isCurrent && !TicketSigner.HasSignature(ticket));
             throw new ZnodeException(
-                mayBeReplaced ? ErrorCode.ConnectionLoss : ErrorCode.AuthFailed, path,
+                ErrorCode.AuthFailed, path,
                 "the ticket's identities are not signed by this cluster; attach the session again with its credentials");
         }
         return new Caller(ticket.SessionId, isCurrent ? ticket.AttachZxid : NoAttachment, identities)
@@ -115,7 +106,7 @@ internal sealed class TicketVerifier(
     }
 
     // The replica must have applied the attachment. If another attachment is current by then, this one never is again.
-    private async ValueTask<(ReadOnlyMemory<byte> Password, long AttachZxid, Guid Silo)?> FindAsync(
+    private async ValueTask<(ReadOnlyMemory<byte> Password, long AttachZxid)?> FindAsync(
         string what, long sessionId, long attachZxid)
     {
         if (replica.LastZxid < attachZxid)
@@ -123,10 +114,8 @@ internal sealed class TicketVerifier(
         using (replica.Lock.EnterRead())
         {
             return replica.State.Sessions.TryGetValue(sessionId, out var session)
-                ? (session.Password, session.AttachZxid, session.Silo)
+                ? (session.Password, session.AttachZxid)
                 : null;
         }
     }
-
-    private bool IsPresent(Guid silo) => silo == replica.Identity || cluster.Silos.Any(entered => entered.Identity == silo);
 }

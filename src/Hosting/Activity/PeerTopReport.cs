@@ -4,10 +4,10 @@ using Coordination.Inspection.Control;
 namespace Coordination.Hosting.Activity;
 
 /// <summary>The report of one silo for another. Its JSON is that of a <see cref="TopReport"/> with one more property.</summary>
-/// <remarks><c>Silo</c> is the silo incarnation, or null from an earlier version.</remarks>
+/// <remarks><c>Silo</c> is the silo incarnation.</remarks>
 internal sealed record PeerTopReport(
     int Seconds, Rates Total, IReadOnlyList<BusyClient> Clients, IReadOnlyList<BusyPath> Paths, IReadOnlyList<string> Notes,
-    IReadOnlyList<string>? Slowed, Guid? Silo);
+    IReadOnlyList<string> Slowed, Guid Silo);
 
 [JsonSerializable(typeof(PeerTopReport))]
 internal sealed partial class PeerTopJson : JsonSerializerContext;

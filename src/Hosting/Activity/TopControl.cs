@@ -75,7 +75,7 @@ internal sealed class TopControl(
             notes.Add(missing);
         var clients = TopRanking.Clients(reports.SelectMany(static report => report.Clients), query.By, query.Limit);
         var paths = TopRanking.Paths(reports.SelectMany(static report => report.Paths), query.By, query.Limit);
-        List<string> delays = withClients ? [.. reports.SelectMany(static report => report.Slowed ?? [])] : [];
+        List<string> delays = withClients ? [.. reports.SelectMany(static report => report.Slowed)] : [];
         notes.AddRange(delays);
         if (!withClients)
         {
@@ -100,9 +100,7 @@ internal sealed class TopControl(
         var reported = cluster.Silos.Where(silo => reports.Any(report => report.Silo == silo.Identity));
         var silent = members.ExceptBy(reported.Select(static silo => silo.Number), static member => member.Id)
             .Select(static member => member.ClientAddress is "" ? $"server {member.Id}" : member.ClientAddress);
-        // A report of an earlier version does not name its silo.
-        string separator = reports.All(static report => report.Silo is not null) ? ", " : " or ";
-        return $"Only {reports.Length} of {members.Count} silos are included. No response from {string.Join(separator, silent)}. "
+        return $"Only {reports.Length} of {members.Count} silos are included. No response from {string.Join(", ", silent)}. "
             + peers.Remedy;
     }
 

@@ -20,7 +20,7 @@ internal static class ListedServers
         {
             return new ListedServer(member.Id, plain, member.SecureAddress);
         }
-        // The server has never served, or has an earlier version. Machines usually have the same ports.
+        // The server has never served with a secure port. Machines usually have the same ports.
         return new ListedServer(member.Id, plain, HostOf(member) + own[own.LastIndexOf(':')..], IsAssumed: true);
     }
 

@@ -28,7 +28,7 @@ namespace Coordination.Hosting.Modes;
 /// <remarks>The member of a server votes all the time. Its silo starts again in the same process when it has lost its state or its
 /// lease, because an exit would cost the ensemble a voter. After damage to the log or a read error, the member starts
 /// again, too.</remarks>
-internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
+internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
 {
     // Otherwise a disk that damages everything, or a row that no server can apply, would be repaired for ever.
     private const int MaxRepairsInARow = 10;
@@ -46,6 +46,8 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private Exception? _suspendedBy;
     // The servers in the log of the last member that was suspended while it ran.
     private IReadOnlyList<EnsembleServer> _lastServers = [];
+    // Why this silo waits although its member has caught up.
+    private volatile UnsupportedSiloException? _unsupported;
     private Suspension? _suspension;
     // Null without --replace-zookeeper.
     private EnsembleSwitch? _switch;
@@ -58,7 +60,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     /// <summary>Only a new leader begins one.</summary>
     public override bool BeginsEpoch => false;
 
-    public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? node.Obstacle
+    public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? _unsupported?.Message ?? node.Obstacle
         : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : _switch?.Obstacle;
 
     public override Type[] ServicesForOrleans => [typeof(ISiloTable)];
@@ -114,7 +116,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     {
         RepairMonitor.RecordDigests(state.Replica, _health.Digests);
         state.Tracker.ZooKeeperHandover = TimeSpan.FromMilliseconds(_store.State.Origin?.ExtraSessionMilliseconds ?? 0);
-        // A leader of an earlier version publishes the address of each entry, so it must not be a guess.
+        // Readers of the list replace a wildcard by the server's host, which is more reliable than a guess of this machine.
         string address = Options.PublishesClientAddress ? Options.AdvertisedClientAddress : $"{Options.ClientEndPoint}";
         var entered = await SharedLog.RegisterAsync(_store.Silos, state, this, address, cancellationToken);
         // As late as possible, which gives a successor the most time to be found.
@@ -142,7 +144,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         LogCorruptException or DataFolderException => FindRepairReason(failure),
         SiloDeclaredDeadException => "the other silos have declared it dead",
         SiloIsolatedException => "it cannot reach a majority, but other silos serve clients",
-        SiloRestartException or LogHistoryChangedException => failure.Message,
+        SiloRestartException or LogHistoryChangedException or UnsupportedSiloException => failure.Message,
         LogUnavailableException when isStarting => failure.Message,
         _ => null,
     };
@@ -241,7 +243,26 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         else
             await Task.Delay(_poll, cancellationToken);
         Setup.Waiting?.Invoke();
-        return await _node.OpenStoreAsync(new CatchUpCheckpoint().AdvanceAsync, cancellationToken);
+        return await _node.OpenStoreAsync(
+            new CatchUpCheckpoint().AdvanceAsync, silos => AreSilosSupportedAsync(silos, cancellationToken), cancellationToken);
+    }
+
+    // An exit would cost the ensemble a voter. The member continues to vote, so the older silos keep serving their clients.
+    private async Task<bool> AreSilosSupportedAsync(ISiloTable silos, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SharedLog.CheckVersionsAsync(silos, Options, cancellationToken);
+            _unsupported = null;
+            return true;
+        }
+        catch (UnsupportedSiloException running)
+        {
+            if (_unsupported is null)
+                LogUnsupported(Logging.CreateLogger<EnsembleNode>(), running.Message);
+            _unsupported = running;
+            return false;
+        }
     }
 
     // Waits, as long as it takes, until the folder can be read or is given up.
@@ -311,4 +332,7 @@ internal sealed class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         await _node!.WaitForRemovalAsync(cancellationToken);
         throw new SiloRestartException(_node.Conflict ?? "this server was removed from the ensemble");
     }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Serving no clients: {Reason}")]
+    private static partial void LogUnsupported(ILogger logger, string reason);
 }

@@ -25,8 +25,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override TimeSpan? SyncLimit => SharedLog.SyncLimitOf(Options);
 
-    public override bool UsesLogGrain =>
-        KnownOptions.ForwardWrites.Text(Options.Values) is null ? _database.ForwardsByDefault : Options[KnownOptions.ForwardWrites];
+    public override bool UsesLogGrain => Options[KnownOptions.ForwardWrites];
 
     public override Type[] ServicesForOrleans =>
         UsesLogGrain ? [typeof(ISiloTable), typeof(GrainEndpoint), typeof(TermDriver)] : [typeof(ISiloTable)];
@@ -44,6 +43,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
             Options[KnownOptions.DatabaseAssumeDurable], cancellationToken).WaitAsync(cancellationToken);
         return await SiloStore.PrepareAsync(_database, async () =>
         {
+            await SharedLog.CheckVersionsAsync(_database.Silos, Options, cancellationToken);
             await _database.TryEnableCompressionAsync(cancellationToken);
             await SiloStore.BeginAtAsync(_database, Options.FirstZxid, cancellationToken);
         });

@@ -23,6 +23,10 @@ internal static class SharedLog
         tasks.Run(tasks.Get<ConfigPublisher>().RunAsync);
     }
 
+    /// <inheritdoc cref="SiloVersionCheck.RunAsync"/>
+    public static Task CheckVersionsAsync(ISiloTable silos, SiloOptions options, CancellationToken cancellationToken) =>
+        SiloVersionCheck.RunAsync(silos, new SiloLease(options[KnownOptions.SiloLease]), TimeProvider.System, cancellationToken);
+
     /// <summary>Adds the silo to the table, which begins its lease. Once begun, this is not cancelled.</summary>
     /// <returns>All silos in the table.</returns>
     public static async Task<IReadOnlyList<SiloRecord>> RegisterAsync(

@@ -57,7 +57,7 @@ internal static class KnownOptions
             IsCluster(values) || IPAddress.IsLoopback(SiloAddress.Read(values)) || GatewayAddress.Text(values) is not null
                 ? 30_000 : 0,
         0, 65_535);
-    public static readonly FlagOption ForwardWrites = new("forward-writes", false);
+    public static readonly FlagOption ForwardWrites = new("forward-writes", true);
     public static readonly FlagOption LogGrain = new("log-grain", false);
     public static readonly FlagOption SiloTls = new("silo-tls", false);
     public static readonly Option SiloTlsTrust = new("silo-tls-trust");

@@ -11,21 +11,12 @@ namespace Coordination.Hosting.Reports;
 internal sealed class GrainPeerReports(OrleansSupervisor supervisor) : IPeerReports
 {
     public string Remedy =>
-        "Unless it is just starting or has an earlier version, check its process and its silo port. Silos on different machines "
-        + "need --silo-address, and embedded servers need SiloPort.";
-
-    /// <summary>The address of this silo in Orleans; null while Orleans does not run.</summary>
-    public string? OwnAddress => supervisor.Running?.Address.ToParsableString();
+        "Unless it is just starting, check its process and its silo port. Silos on different machines need --silo-address, "
+        + "and embedded servers need SiloPort.";
 
     public IReadOnlyList<Task<string?>> Ask(ReportRequest request, int maxSilos, CancellationToken cancellationToken) =>
-        [.. AskEach(request, maxSilos, cancellationToken).Select(static call => call.Response)];
-
-    /// <summary>Like <see cref="Ask"/>, with the <see cref="OwnAddress"/> of each silo.</summary>
-    public List<(string Silo, Task<string?> Response)> AskEach(
-        ReportRequest request, int maxSilos, CancellationToken cancellationToken) =>
         supervisor.Running is { } orleans
-            ? [.. orleans.OtherSilos().Shuffle().Take(maxSilos)
-                .Select(silo => (silo.ToParsableString(), AskAsync(orleans, silo, request, cancellationToken)))]
+            ? [.. orleans.OtherSilos().Shuffle().Take(maxSilos).Select(silo => AskAsync(orleans, silo, request, cancellationToken))]
             : [];
 
     private static async Task<string?> AskAsync(
@@ -51,7 +42,7 @@ internal sealed class GrainPeerReports(OrleansSupervisor supervisor) : IPeerRepo
         }
         catch (Exception)
         {
-            // The silo has stopped, does not respond, or has a version without this method.
+            // The silo has stopped, or does not respond.
             return null;
         }
     }

@@ -56,8 +56,8 @@ internal sealed record BusyPath(string Path, Rates Rates, TopClient? Client, dou
 internal sealed record TopReport(
     int Seconds, Rates Total, IReadOnlyList<BusyClient> Clients, IReadOnlyList<BusyPath> Paths, IReadOnlyList<string> Notes)
 {
-    /// <summary>The notes that name the clients which a silo slows down; null from an earlier version. One silo's report has
-    /// them only here, because not every reader may see clients.</summary>
+    /// <summary>The notes that name the clients which a silo slows down. One silo's report has them only here,
+    /// because not every reader may see clients.</summary>
     public IReadOnlyList<string>? Slowed { get; init; }
 }
 

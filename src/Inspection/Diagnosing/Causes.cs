@@ -42,9 +42,6 @@ internal static class Causes
     public const string NoResponse = "no-response";
     public const string WrongServers = "wrong-servers";
 
-    /// <summary>A finding of a silo with an earlier version.</summary>
-    public const string Other = "other";
-
     /// <summary>The causes that a silo finds by itself.</summary>
     public static IReadOnlyList<string> OfSilo { get; } =
     [

@@ -1,7 +1,6 @@
 namespace Coordination.Inspection.Diagnosing;
 
 /// <summary>Something that is wrong, how it shows, and what an operator should do about it.</summary>
-/// <remarks>Silos of earlier versions send only the text and the action.</remarks>
 /// <param name="Text">What is wrong. Silos that notice the same fault use the same text.</param>
 /// <param name="Action">What to do.</param>
 /// <param name="Cause">One of the <see cref="Causes"/>, for programs.</param>
@@ -9,8 +8,7 @@ namespace Coordination.Inspection.Diagnosing;
 /// <param name="Evidence">The measurements; empty if the text has them.</param>
 /// <param name="Server">The server that has noticed it, or that was examined.</param>
 public sealed record Finding(
-    string Text, string Action, string Cause = Causes.Other, string Severity = Severities.Warning, string Evidence = "",
-    string? Server = null)
+    string Text, string Action, string Cause, string Severity, string Evidence = "", string? Server = null)
 {
     internal static Finding Warning(string cause, string text, string evidence, string action) =>
         new(text, action, cause, Severities.Warning, evidence);

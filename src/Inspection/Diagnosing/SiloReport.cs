@@ -8,7 +8,7 @@ namespace Coordination.Inspection.Diagnosing;
 /// <param name="Servers">All servers of its cluster; empty for a standalone silo.</param>
 internal sealed record SiloReport(IReadOnlyList<Finding> Findings, IReadOnlyList<ListedServer> Servers)
 {
-    /// <summary>Null unless the silo runs on PostgreSQL. Silos before 0.5.0 do not send it.</summary>
+    /// <summary>Null unless the silo runs on PostgreSQL.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LogGrainReport? LogGrain { get; init; }
 

@@ -47,9 +47,6 @@ internal class ClusterView
     /// <summary>The participant that entered first; null if the table has none.</summary>
     public virtual SiloRecord? Leader => _table.Leader;
 
-    /// <summary>Whether every silo signs session tickets, so that an unsigned ticket cannot be genuine.</summary>
-    public bool SignsTickets => _table.SignTickets;
-
     /// <summary>This silo; null if it is not in the table.</summary>
     public SiloRecord? Self => Silos.FirstOrDefault(silo => silo.Identity == _identity);
 
@@ -67,8 +64,6 @@ internal class ClusterView
     private sealed record Table(
         IReadOnlyList<SiloRecord> Silos, IReadOnlyList<SiloRecord> Present, SiloRecord? Leader, SiloAddresses Addresses)
     {
-        public bool SignTickets { get; } = Silos.All(silo => silo.Entry.SignsTickets);
-
         public static Table Of(IReadOnlyList<SiloRecord> entered, SiloAddresses addresses) => new(
             entered, [.. entered.Where(silo => !entered.Any(other => IsRestarted(other, silo, addresses)))],
             entered.Where(silo => silo.Entry.Role == SiloRole.Participant).MinBy(silo => silo.Order), addresses);

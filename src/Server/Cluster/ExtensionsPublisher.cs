@@ -9,7 +9,6 @@ namespace Coordination.Server.Cluster;
 
 /// <summary>Keeps the list of supported extensions in <see cref="ExtensionList.Path"/> in line with the format level, if this silo
 /// is the leader.</summary>
-/// <remarks>In a log that an older version created, the znode appears when no silo of that version is left.</remarks>
 internal sealed class ExtensionsPublisher(
     ClusterView cluster, Replica replica, SiloWriter writer, SiloLease lease, TimeProvider time, BackgroundTasks tasks)
 {

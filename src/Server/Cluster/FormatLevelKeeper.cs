@@ -20,15 +20,6 @@ internal sealed partial class FormatLevelKeeper(
     // A new ensemble writes in turns until the level is raised, which is several times slower.
     private static readonly TimeSpan _untilForwarding = TimeSpan.FromMilliseconds(100);
 
-    private int Current
-    {
-        get
-        {
-            using (replica.Lock.EnterRead())
-                return replica.State.FormatLevel;
-        }
-    }
-
     private int MaxLevel =>
         cluster is StandaloneView && (maxLevel < LogFormat.DigestLevel || replica.AppliedBytes < StandaloneBytes)
             ? Math.Min(maxLevel, LogFormat.InitialLevel)
@@ -37,8 +28,9 @@ internal sealed partial class FormatLevelKeeper(
     public Task RunAsync(CancellationToken cancellationToken) =>
         new LeaderTask(cluster, writer, lease, time, tasks.Get("format level"))
         {
-            Interval = () =>
-                MaxLevel >= LogFormat.ForwardingLevel && Current < MaxLevel ? _untilForwarding : lease.HeartbeatInterval,
+            Interval = () => MaxLevel >= LogFormat.ForwardingLevel && replica.FormatLevel < MaxLevel
+                ? _untilForwarding
+                : lease.HeartbeatInterval,
         }.RunAsync(Due, raise => LogRaised(raise.Level), cancellationToken);
 
     private RaiseFormatLevelOperation? Due()
@@ -46,7 +38,7 @@ internal sealed partial class FormatLevelKeeper(
         // The servers of an ensemble count also while they are down, because the ensemble needs them back.
         int supported = cluster.Silos.Select(silo => silo.Entry.FormatLevel)
             .Concat(cluster.Members.Select(member => member.FormatLevel)).Append(MaxLevel).Min();
-        return supported > Current ? new RaiseFormatLevelOperation(supported) : null;
+        return supported > replica.FormatLevel ? new RaiseFormatLevelOperation(supported) : null;
     }
 
     [LoggerMessage(

@@ -19,6 +19,7 @@ internal sealed partial class SiloLiveness(
         replica, tracker, logger, tasks.Get("adoption of sessions"));
     private readonly StallDetector _stall = new(replica, tracker, permission, lease);
     private readonly OptionComparison _options = new(replica.Identity, logger);
+    private readonly SiloVersionCheck _versions = new();
     private Task _adopting = Task.CompletedTask;
     private long? _lastHeartbeat;
     private long _lastRead = permission.Now;
@@ -27,6 +28,7 @@ internal sealed partial class SiloLiveness(
     /// <summary>Runs until it is cancelled.</summary>
     /// <exception cref="SiloDeclaredDeadException">The other silos declared this one dead.</exception>
     /// <exception cref="LogHistoryChangedException">The log no longer contains what this silo has applied.</exception>
+    /// <exception cref="UnsupportedSiloException">A silo has joined beside which this one may not serve.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(lease.HeartbeatInterval, time);
@@ -172,6 +174,7 @@ internal sealed partial class SiloLiveness(
         var entered = await silos.ReadAsync(cancellationToken);
         if (entered.All(silo => silo.Identity != replica.Identity))
             throw new SiloDeclaredDeadException();
+        _versions.Observe(entered);
         _lastRead = permission.Now;
         times.AddRead(time.GetElapsedTime(started));
         cluster.Update(entered);

@@ -1,4 +1,4 @@
-using Coordination.Engine.Following;
+using Coordination.Engine.Updates;
 using Coordination.Server.Memory;
 using Coordination.Storage;
 

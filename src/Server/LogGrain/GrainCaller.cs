@@ -23,7 +23,7 @@ internal sealed class GrainCaller(LogGrainCall call, MessageSealer sealer, TimeP
             byte[] message = sealer.Seal(kind, content, out var sent);
             byte[]? response = await call(message).WaitAsync(_callTimeout, time, cancellationToken);
             if (response is null)
-                return Fail("the grain's silo lacks --forward-writes, or has the key of another database");
+                return Fail("the grain's silo has --forward-writes false, or the key of another database");
             if (sealer.Open(response, out var id) is not { } opened)
                 return Fail("its reply is not authentic");
             var reply = id.Kind == MessageKind.Reply ? GrainReply.Decode(opened) : null;

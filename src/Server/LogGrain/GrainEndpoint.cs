@@ -69,8 +69,7 @@ internal sealed class GrainEndpoint(MessageSealer sealer, TermRules rules, TimeP
     }
 
     // The content is the incarnation of the silo that the poll is for, so that a recorded poll is worthless at any other silo. A
-    // caller that does not know the incarnation yet learns it from the reply. A flag for early rows can follow, which writers of
-    // 0.6.0 and earlier ignore.
+    // caller that does not know the incarnation yet learns it from the reply. A flag for early rows can follow.
     private async Task<byte[]?> AnswerPollAsync(MessageId call, byte[] content)
     {
         if (new Guid(content.AsSpan(0, IdLength)) != sealer.Silo)

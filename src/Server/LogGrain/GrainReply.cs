@@ -14,8 +14,8 @@ internal enum ReplyKind : byte
     /// executed.</summary>
     Accepted = 1,
 
-    /// <summary>The grain answers the poll with the rows of an append that begins now. Silos of 0.6.0 and earlier would take them
-    /// for committed, so a poll must ask for them.</summary>
+    /// <summary>The grain answers the poll with the rows of an append that begins now. They are not committed yet, so
+    /// a poll must ask for them.</summary>
     Early = 2,
 }
 

@@ -7,10 +7,8 @@ namespace Coordination.Server.LogGrain;
 
 /// <summary>Keeps polls waiting at the log grain, which answers them with rows.</summary>
 internal sealed partial class RowPoller(
-    GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILoggerFactory loggers)
+    GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILogger<RowPoller> logger)
 {
-    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Server.Terms.GrainCaller");
-
     /// <summary>Follows the id of the host in a poll that asks for early rows.</summary>
     public const byte EarlyRowsFlag = 1;
 

@@ -40,7 +40,7 @@ internal sealed partial class TermDriver
     public TermDriver(
         Replica replica, WritePipeline pipeline, GrainEndpoint endpoint, RequestSender sender, RowPoller poller,
         ICommitWait commits, ClusterView cluster, ILogNotices notices, CommitMetrics metrics, TermRules rules, MemoryLimits limits,
-        TimeProvider time, ILoggerFactory loggers)
+        TimeProvider time, ILogger<TermDriver> logger)
     {
         _replica = replica;
         _pipeline = pipeline;
@@ -52,7 +52,7 @@ internal sealed partial class TermDriver
         _metrics = metrics;
         _rules = rules;
         _time = time;
-        _logger = loggers.CreateLogger("Coordination.Server.Terms.TermDriver");
+        _logger = logger;
         _log = new TermLog(replica, pipeline, endpoint.Feeds, notices, time);
         _times = new TermTimes(time);
         _decisionWait = new DecisionWait(_times, time);

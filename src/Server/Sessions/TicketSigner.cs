@@ -8,7 +8,7 @@ namespace Coordination.Server.Sessions;
 
 /// <summary>Signs the identities in session tickets, so that any silo of the cluster can verify them.</summary>
 /// <remarks>
-/// <para>Released clients return only the fields of a ticket that they know, and expect a password of 16 bytes and exactly the
+/// <para>Clients of 0.7.0 return only the fields of a ticket that they know, and expect a password of 16 bytes and exactly the
 /// identities that they proved. So the signature is the second half of the session's password, which the silo that opens the
 /// session chooses.</para>
 /// <para>The password remains the same when the session is attached again. If the identities have changed then, the ticket has an
@@ -52,9 +52,6 @@ internal sealed class TicketSigner(ReadOnlyMemory<byte> key)
     /// <summary>Derives a key for another purpose from the secret.</summary>
     public byte[] DeriveKey(ReadOnlySpan<byte> purpose) =>
         HKDF.DeriveKey(HashAlgorithmName.SHA256, key.ToArray(), 32, info: purpose.ToArray());
-
-    /// <summary>Whether a ticket has a signature of its own, valid or not. Silos that do not sign tickets never issue one.</summary>
-    public static bool HasSignature(SessionTicket ticket) => ticket.Identities is [.., { Scheme: Scheme }];
 
     /// <summary>Verifies the identities of a ticket. The caller checks whether its password is that of the session.</summary>
     /// <param name="identities">The identities without the signature.</param>

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Coordination.Engine.Checkpoint;
-using Coordination.Engine.Log;
 using Coordination.Protocol;
 
 namespace Coordination.Storage.Backups;
@@ -33,9 +32,7 @@ internal sealed class BackupWriter : IDisposable
         var state = header.State;
         _block.WriteLong(state.Zxid);
         _block.WriteInt(state.Epoch);
-        // These levels concern only the rows of the log, so earlier versions can restore the backup.
-        bool isOfRows = state.FormatLevel is LogFormat.ForwardingLevel or LogFormat.DigestLevel;
-        _block.WriteInt(isOfRows ? LogFormat.InitialLevel : state.FormatLevel);
+        _block.WriteInt(state.FormatLevel);
         _block.WriteLong(state.Position);
         _block.WriteLong((long)(state.Checksum >> 64));
         _block.WriteLong((long)(ulong)state.Checksum);

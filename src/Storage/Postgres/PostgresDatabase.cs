@@ -44,9 +44,6 @@ internal sealed class PostgresDatabase : IDataStore
 
     public ReadOnlyMemory<byte> TicketKey { get; }
 
-    /// <summary>The default of <c>--forward-writes</c>, which was recorded when the cluster was created.</summary>
-    public bool ForwardsByDefault { get; private init; }
-
     public ILogNotices Notices => _notices;
 
     public ICommitWait Commits => _notices.Commits;
@@ -132,9 +129,7 @@ internal sealed class PostgresDatabase : IDataStore
                 connection, schema, new GenesisRows(genesis, [.. znodes]), limits, cancellationToken);
             await SchemaName.ClaimAsync(connection, cluster, cancellationToken);
             byte[] ticketKey = await ReadTicketKeyAsync(connection, cluster, cancellationToken);
-            await using var forwarding = new NpgsqlCommand("SELECT forwards_writes FROM log_state", connection);
-            bool forwards = await forwarding.ExecuteScalarAsync(cancellationToken) is true;
-            return new PostgresDatabase(connections, incarnation, ticketKey, cluster) { ForwardsByDefault = forwards };
+            return new PostgresDatabase(connections, incarnation, ticketKey, cluster);
         }
         catch (Exception failure)
         {

@@ -113,7 +113,7 @@ internal static class PostgresSchemaSteps
             ALTER TABLE silo ADD COLUMN lease_ms integer, ADD COLUMN sync_limit_ms integer, ADD COLUMN max_log_silence_ms integer,
               ADD COLUMN options text
             """),
-        // The default of --forward-writes. Only a new cluster gets true, so that an upgrade raises no format level by itself.
+        // Only 0.7.0 reads it, as the default of --forward-writes. A new cluster gets true.
         new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
         // See PostgresTimeline. The timeline is 0 until a silo stores it. The array has the two zxids of each FailoverGap.
         new("log_state", "timeline", "ALTER TABLE log_state ADD COLUMN timeline bigint NOT NULL DEFAULT 0"),

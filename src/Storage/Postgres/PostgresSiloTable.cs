@@ -6,8 +6,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
 {
     private const int MaxSilos = 4_000;
 
-    // Earlier versions publish the column client_address, unless that of one silo is a wildcard address. With this value in it,
-    // a leader of any version empties /zookeeper/config.
+    // The column client_address cannot be null. It has this value if the silo's address is in unpublished_address.
     private const string NoAddress = "0.0.0.0:0";
 
     public async Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken)
@@ -70,8 +69,7 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
             const string text =
                 """
                 SELECT identity, coalesce(unpublished_address, client_address), is_observer, format_level, number, entry, heartbeat,
-                  signs_tickets, unpublished_address IS NOT NULL, secure_address, lease_ms, sync_limit_ms, max_log_silence_ms,
-                  options
+                  unpublished_address IS NOT NULL, secure_address, lease_ms, sync_limit_ms, max_log_silence_ms, options
                 FROM silo ORDER BY number
                 """;
             var silos = new List<SiloRecord>();
@@ -82,13 +80,12 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 var role = reader.GetBoolean(2) ? SiloRole.Observer : SiloRole.Participant;
                 var entry = new SiloEntry(reader.GetGuid(0), reader.GetString(1), role, reader.GetInt32(3))
                 {
-                    SignsTickets = reader.GetBoolean(7),
-                    IsUnpublished = reader.GetBoolean(8),
-                    SecureAddress = reader.IsDBNull(9) ? null : reader.GetString(9),
-                    Times = reader.IsDBNull(10)
+                    IsUnpublished = reader.GetBoolean(7),
+                    SecureAddress = reader.IsDBNull(8) ? null : reader.GetString(8),
+                    Times = reader.IsDBNull(9)
                         ? null
-                        : new SiloTimes(reader.GetInt32(10), reader.GetInt32(11), reader.GetInt32(12)),
-                    Options = reader.IsDBNull(13) ? null : reader.GetString(13),
+                        : new SiloTimes(reader.GetInt32(9), reader.GetInt32(10), reader.GetInt32(11)),
+                    Options = reader.IsDBNull(12) ? null : reader.GetString(12),
                 };
                 silos.Add(new SiloRecord(entry, reader.GetInt32(4), reader.GetInt64(5), reader.GetInt64(6)));
             }

@@ -16,6 +16,7 @@ internal sealed class SchemaPreparation(NpgsqlConnection connection, string clus
     private static readonly TimeSpan _sharedLockTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>A schema with only some of these tables belongs to another program.</summary>
+    /// <remarks>The table silo_batch is unused, but 0.7.0 rejects a schema or a checkpoint file without it.</remarks>
     public static readonly IReadOnlyList<string> FirstTables =
         ["log", "log_state", "checkpoint_state", "znode", "session", "counter", "silo_batch", "silo"];
 

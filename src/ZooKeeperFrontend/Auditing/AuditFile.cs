@@ -6,10 +6,8 @@ namespace Coordination.ZooKeeperFrontend.Auditing;
 /// <summary>The file that audit lines are appended to, each with the UTC time at which it was written.</summary>
 /// <remarks>The file is opened for each write, so that logrotate can rename or delete it. Lines that cannot be written are lost,
 /// which is logged.</remarks>
-internal sealed partial class AuditFile(string path, TimeProvider time, ILoggerFactory loggers)
+internal sealed partial class AuditFile(string path, TimeProvider time, ILogger<AuditFile> logger)
 {
-    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Gateway.Auditing.AuditFile");
-
     /// <summary>Checks that the file can be written, and creates it if it is missing.</summary>
     /// <exception cref="IOException">The file cannot be opened.</exception>
     /// <exception cref="UnauthorizedAccessException">The process may not write to the file.</exception>

@@ -124,9 +124,8 @@ internal sealed partial class SaslLogin(
     {
         private readonly Func<ClientChannel, ConnectionAuthentication, SaslLogin> _create;
 
-        public Factory(Replica replica, FrontendOptions options, ServerStatistics statistics, ILoggerFactory loggers)
+        public Factory(Replica replica, FrontendOptions options, ServerStatistics statistics, ILogger<SaslLogin> logger)
         {
-            var logger = loggers.CreateLogger("Coordination.Gateway.Authentication.SaslLogin");
             // Tickets are verified on threads of the pool. Many logins at once must leave some of them to other clients.
             var threads = new SemaphoreSlim(Math.Clamp(Environment.ProcessorCount / 2, 1, 4));
             _create = (channel, authentication) => new(channel, authentication, replica, options, statistics, threads, logger);

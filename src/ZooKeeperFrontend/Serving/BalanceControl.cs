@@ -14,10 +14,8 @@ namespace Coordination.ZooKeeperFrontend.Serving;
 /// move and when, so no more of them move after it has ended.</summary>
 internal sealed partial class BalanceControl(
     ConnectionTable connections, ConnectRejections rejections, Drain drain, Replica replica,
-    SessionTracker tracker, ClusterView cluster, ILoggerFactory loggers, AuditLog? audit = null) : IControlHandler
+    SessionTracker tracker, ClusterView cluster, ILogger<BalanceControl> logger, AuditLog? audit = null) : IControlHandler
 {
-    private readonly ILogger _logger = loggers.CreateLogger("Coordination.Gateway.Serving.BalanceControl");
-
     private const int SessionsPerLock = 256;
 
     public IEnumerable<ControlOperation> Operations =>

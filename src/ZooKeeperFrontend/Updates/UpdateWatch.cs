@@ -1,5 +1,5 @@
 using Coordination.Engine;
-using Coordination.Engine.Following;
+using Coordination.Engine.Updates;
 using Coordination.Server;
 using Coordination.Server.History;
 using Coordination.Server.Memory;

@@ -97,7 +97,7 @@ public sealed class JobScheduleTests
         var state = JobState.StartingAfter(At("00:00")).With(entry.ToResult(JobOutcome.Failed, At("01:00"), "x")).With(entry);
         var control = new JobControl(
             false, 1, [new(At("00:00"), At("01:00"), true)], [new(At("01:00"), 1, 1, At("02:00"), "x", false)],
-            [new(At("02:00"), "x", "/a", true, ["/b"], At("03:00"), false)], [new(At("00:00"), At("01:00"))]);
+            [new(At("02:00"), "x", "/a", true, At("03:00"), false)], [new(At("00:00"), At("01:00"))]);
         var record = new TickRecord(
             At("00:00"), At("01:00"), 1, job.Policy,
             [

@@ -136,7 +136,7 @@ public sealed class OrleansClientTests(SharedCluster shared)
         Assert.Equal(
             Enumerable.Range(0, 200).Select(number => (long)number),
             blocks.OrderBy(block => block.First).SelectMany(block => Enumerable.Range(0, block.Count).Select(i => block.First + i)));
-        Assert.Equal("0000000200", await client.Sequencer.TakeSuffixAsync("jobs"));
+        Assert.Equal(200, (await client.Sequencer.TakeAsync("jobs", 1)).First);
         Assert.True(await client.Sequencer.GetLastZxidAsync() >= blocks.Max(block => block.Zxid));
     }
 

@@ -110,7 +110,7 @@ public sealed class FillingDiskTests
             Assert.Equal(value, (await client.GetDataAsync("/9")).Value.Data);
             Assert.True((await client.CreateAsync("/meanwhile", [1])).IsOk);
             File.Delete(ballast);
-            await silo.ExpectOutputAsync("version 0.4.0 can open it");
+            await silo.ExpectOutputAsync("needs no value files");
         }
         finally
         {

@@ -160,12 +160,12 @@ public sealed class GatewaySharingTests
         var direct = await GrainSession.OpenAsync(
             scheduler.Grains, 1, new(40_000, Credentials: [new("digest", "a:b"u8.ToArray())]));
 
-        foreach (var call in (Func<Task>[])[() => sequencer.TakeAsync("jobs", 1), () => sequencer.TakeSuffixAsync("jobs")])
-            Assert.Equal(ErrorCode.SessionClosedRequireSaslAuth, (await Assert.ThrowsAsync<ZnodeException>(call)).Code);
+        var rejected = await Assert.ThrowsAsync<ZnodeException>(() => sequencer.TakeAsync("jobs", 1));
+        Assert.Equal(ErrorCode.SessionClosedRequireSaslAuth, rejected.Code);
 
         Assert.Equal(0, (await typed.TakeNumbersAsync("jobs", 1)).First);
         Assert.Equal(1, (await direct.TakeNumbersAsync("jobs", 1)).First);
-        Assert.Equal("0000000002", await sequencer.TakeSuffixAsync("jobs", direct.Ticket));
+        Assert.Equal(2, (await sequencer.TakeAsync("jobs", 1, direct.Ticket)).First);
     }
 
     // Each silo gets the grains of some.

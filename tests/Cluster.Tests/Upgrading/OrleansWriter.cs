@@ -26,11 +26,14 @@ internal sealed class OrleansWriter : IAsyncDisposable
         _run = ClientProgram.RunAsync(program, "dotnet-sdk-10.0", s_maxRun, HandleLine, _ending.Token);
     }
 
-    internal static OrleansWriter Start(ProcessStartInfo program, PostgresCluster cluster, TimeSpan sessionTimeout, string name)
+    /// <summary>The lock that it holds until it stops.</summary>
+    internal string LockPath => $"/{_name}-lock";
+
+    internal static OrleansWriter Start(ProcessStartInfo program, ITestCluster cluster, TimeSpan sessionTimeout, string name)
     {
+        string silos = cluster is PostgresCluster shared ? shared.Database.ConnectionString : string.Join(',', cluster.Gateways);
         foreach (string argument in (string[])[
-            cluster.Database.ConnectionString, cluster.Name,
-            sessionTimeout.TotalMilliseconds.ToString(CultureInfo.InvariantCulture), name])
+            silos, cluster.Options.Name, sessionTimeout.TotalMilliseconds.ToString(CultureInfo.InvariantCulture), name])
         {
             program.ArgumentList.Add(argument);
         }
@@ -54,7 +57,7 @@ internal sealed class OrleansWriter : IAsyncDisposable
             () => $"{_name} does not write: {string.Join(", ", _written)}");
     }
 
-    /// <summary>Ends the program. It fails if a session, an ephemeral or an acknowledged write is missing.</summary>
+    /// <summary>Ends the program. It fails if a session, a lock, an ephemeral or an acknowledged write is missing.</summary>
     internal async Task StopAsync()
     {
         _stops = true;

@@ -6,7 +6,6 @@ using Coordination.Protocol;
 using Coordination.Server.Sessions;
 using Coordination.Server.Tests.Hosting;
 using Coordination.Server.Tests.Observers;
-using Coordination.Storage;
 
 namespace Coordination.Server.Tests.Znodes;
 
@@ -79,13 +78,11 @@ public sealed class TicketTests : IAsyncLifetime
         SessionTicket[] forgeries =
         [
             attached with { Identities = [_super, _alice, signature] }, attached with { Identities = [_alice, signature] },
-            attached with { AttachZxid = later.AttachZxid },
+            attached with { AttachZxid = later.AttachZxid }, attached with { Identities = [_bob, _alice] },
             later with { Identities = attached.Identities }, later with { Identities = [_bob, _alice, later.Identities[^1]] },
         ];
         foreach (var forged in forgeries)
             await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => Hers.GetAsync(forged));
-        // Without its signature, the ticket looks like that of a released silo.
-        await ZnodeAssert.FailsAsync(ErrorCode.ConnectionLoss, () => Hers.GetAsync(attached with { Identities = [_bob, _alice] }));
         await ZnodeAssert.FailsAsync(ErrorCode.NoAuth, () => Hers.GetAsync(later));
     }
 
@@ -148,12 +145,11 @@ public sealed class TicketTests : IAsyncLifetime
             Assert.Equal([1], (await Hers.GetAsync(returned)).Data);
             await Hers.SetAsync([1], -1, returned);
         }
-        // It is unknown whether a silo that has left signed its tickets, so its clients have to retry.
-        await ZnodeAssert.FailsAsync(ErrorCode.ConnectionLoss, () => Hers.GetAsync(Forge(_ticket, "super")));
+        await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => Hers.GetAsync(Forge(_ticket, "super")));
     }
 
     [Fact]
-    public async Task Unsigned_ticket_is_valid_while_a_silo_signs_none()
+    public async Task Unsigned_ticket_is_rejected_until_the_session_is_attached()
     {
         byte[] password = [.. Enumerable.Range(1, 16).Select(i => (byte)i)];
         var opening = new OpenSessionOperation(2, password, 10_000, _silo.Replica.Identity);
@@ -161,17 +157,8 @@ public sealed class TicketTests : IAsyncLifetime
         var unsigned = new SessionTicket(2, password, 10_000, reply.Zxid, [_alice]);
         await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => Hers.GetAsync(unsigned));
 
-        var entry = new SiloEntry(Guid.NewGuid(), "old:2181", SiloRole.Participant, 3);
-        _silo.Cluster.Update([new SiloRecord(entry, 1, 1, 0), new SiloRecord(entry with { SignsTickets = false }, 2, 2, 0)]);
-        Assert.Equal([1], (await Hers.GetAsync(unsigned)).Data);
-        await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => Hers.GetAsync(unsigned with { Password = new byte[16] }));
-        _silo.Cluster.Update([new SiloRecord(entry, 1, 1, 0)]);
-        await ZnodeAssert.FailsAsync(ErrorCode.AuthFailed, () => Hers.GetAsync(unsigned));
-
         var attached = (await _silo.Session(2).AttachAsync(password, _asAlice))!;
         Assert.Equal([1], (await Hers.GetAsync(attached)).Data);
-        // A call may have been sent with the old ticket.
-        await ZnodeAssert.FailsAsync(ErrorCode.ConnectionLoss, () => Hers.GetAsync(unsigned));
     }
 
     [Fact]

@@ -17,10 +17,10 @@ public sealed partial class CopyTests(ITestOutputHelper output)
     private static readonly string _staging = At("copy1", "copy2", "copy3");
     private static readonly Dictionary<string, Action<RepairRun>> _scenarios = ((Action<RepairRun>[])
     [
-        SnapshotsRunBesideOriginal, SnapshotsRunBesideReleasedOriginal, CopyDialsOriginal, ServerIsAddedToCopies,
+        SnapshotsRunBesideOriginal, CopyDialsOriginal, ServerIsAddedToCopies,
         ServerMovesWithoutCommand, ServerMovesWhileAnotherIsDown, AllServersMove, AddressesAreTranslated, ServersHaveWildcards,
-        EmptyFolderHasNewAddress, DiskIsRolledBack, FolderMeetsLongerFork, ConnectedFolderMeetsFork, FolderMeetsReleasedFork,
-        OldMajorityReturns, OldMajorityReturnsAfterTwoRecoveries, ReleasedMajorityReturns, RecoveryIsMistaken, RecoveredCopyCalls,
+        EmptyFolderHasNewAddress, DiskIsRolledBack, FolderMeetsLongerFork, ConnectedFolderMeetsFork,
+        OldMajorityReturns, OldMajorityReturnsAfterTwoRecoveries, OldMajorityIgnoresSuccessor, RecoveryIsMistaken, RecoveredCopyCalls,
         RandomFaultsEndInRecovery, CopyWithLaterListCallsOriginal, CopyHasMovedStepByStep, CopyCallsSuspendedOriginal,
         SuspendedServerFindsSuccessor, ReturningServerRejectsMovedOne, MovedServerReachesNoOther, StoredAddressChangesFirst,
         ObserverMoves, SuspendedServerHasOldAddressOfLeader, AddressesRotate, MajoritySwapsAddresses, MinoritySwapsAddresses,
@@ -38,7 +38,7 @@ public sealed partial class CopyTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(typeof(DialsTheOriginal), nameof(SnapshotsRunBesideReleasedOriginal), "false alarm")]
+    [InlineData(typeof(DialsTheOriginal), nameof(SnapshotsRunBesideOriginal), "report")]
     [InlineData(typeof(AcceptsAnyAddress), nameof(CopyDialsOriginal), "false alarm")]
     [InlineData(typeof(AcceptsLaterList), nameof(CopyWithLaterListCallsOriginal), "lost row")]
     [InlineData(typeof(AcceptsLaterList), nameof(CopyHasMovedStepByStep), "lost row")]
@@ -55,10 +55,9 @@ public sealed partial class CopyTests(ITestOutputHelper output)
     [InlineData(typeof(IgnoresForks), nameof(ServerIsAddedToCopies), "false alarm")]
     [InlineData(typeof(IgnoresForks), nameof(FolderMeetsLongerFork), "false alarm")]
     [InlineData(typeof(IgnoresForks), nameof(ConnectedFolderMeetsFork), "false alarm")]
-    [InlineData(typeof(IgnoresForks), nameof(FolderMeetsReleasedFork), "false alarm")]
     [InlineData(typeof(NeverStopsForFork), nameof(FolderMeetsLongerFork), "false alarm")]
     [InlineData(typeof(StopsForAnyFork), nameof(ServerIsAddedToCopies), "lost row")]
-    [InlineData(typeof(ForgetsPredecessors), nameof(ReleasedMajorityReturns), "lost row")]
+    [InlineData(typeof(ForgetsPredecessors), nameof(OldMajorityIgnoresSuccessor), "lost row")]
     [InlineData(typeof(ServesBesideSuccessor), nameof(OldMajorityReturns), "successor")]
     [InlineData(typeof(SuccessorStopsRunningServers), nameof(RecoveryIsMistaken), "lost row")]
     [InlineData(typeof(WaitsForAnySuccessor), nameof(RecoveredCopyCalls), "lost row")]
@@ -79,17 +78,7 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         RunCopies(run.Copy(_staging)).Servers[1].Crash(closesConnections: true);
         run.Pass(3_000);
         run.AwaitCatchUp();
-    }
-
-    private static void SnapshotsRunBesideReleasedOriginal(RepairRun run)
-    {
-        run.Start(3);
-        run.Downgrade();
-        var copy = RunCopies(run.Copy(_staging));
-        copy.Servers[1].Crash(closesConnections: true);
-        run.Serve();
-        run.Pass(3_000);
-        run.AwaitCatchUp();
+        Expect(!run.Servers.Any(static server => server.Reports(Objection.UnnamedAddress)), "report: a copy has called");
     }
 
     // The copies get a later term than their originals.
@@ -221,18 +210,14 @@ public sealed partial class CopyTests(ITestOutputHelper output)
 
     private static void ConnectedFolderMeetsFork(RepairRun run) => MeetFork(run, ownWrites: 5, isConnected: true);
 
-    private static void FolderMeetsReleasedFork(RepairRun run) => MeetFork(run, ownWrites: 500, isReleased: true);
-
     // A folder of the original starts in place of its copy. Only the side with the longer log can compare the rows.
-    private static void MeetFork(RepairRun run, int ownWrites, bool isConnected = false, bool isReleased = false)
+    private static void MeetFork(RepairRun run, int ownWrites, bool isConnected = false)
     {
         run.Start(3);
         var copy = run.Copy(_staging);
         long forked = run.Leader.Member!.Log.Tail.Position;
         run.Until(() => run.Servers[2].Disk.State.Commit > forked + ownWrites, "no commit is stored", maxWait: 60_000);
         run.StopAll();
-        if (isReleased)
-            copy.Downgrade();
         RunCopies(copy).Servers[2].Crash(closesConnections: true);
         copy.AwaitWrites(count: 30);
         var intact = run.Move(run.Servers[2], _staging);
@@ -241,7 +226,7 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         intact.Start();
         foreach (var other in copy.Servers.Take(isConnected ? 2 : 0))
             ((DialledNetwork)run.Network).Join(intact, other);
-        run.Pass(isReleased ? 15_000 : 5_000);
+        run.Pass(5_000);
         copy.TrimAll();
         run.Pass(3_000);
         Expect(intact.Disk.Tail == tail, "history: the intact log has changed");
@@ -315,13 +300,15 @@ public sealed partial class CopyTests(ITestOutputHelper output)
         successor.AwaitWrites();
     }
 
-    private static void ReleasedMajorityReturns(RepairRun run)
+    private static void OldMajorityIgnoresSuccessor(RepairRun run)
     {
         run.Start(3);
-        run.Downgrade();
         var successor = LoseMajority(run, At("host1"));
-        run.Servers[1].Start();
-        run.Servers[2].Start();
+        foreach (var server in run.Servers.Skip(1))
+        {
+            server.Repair = server.Repair with { IgnoresSuccessor = true };
+            server.Start();
+        }
         run.Pass(5_000);
         successor.AwaitWrites();
         Expect(successor.Servers[0].Reports(Objection.Predecessor), "report: the old servers are not reported");

@@ -87,8 +87,8 @@ public sealed class ForwarderTests : ILeaderLink, IDisposable
     [InlineData(6)]
     public async Task Rows_that_other_threads_hash_keep_their_order(int? rejectedPosition)
     {
-        _replica.CheckpointedLevel = LogFormat.DigestLevel;
-        await Write(Create("/a"));
+        var raise = _writer.WriteAsync(Caller.Service, new RaiseFormatLevelOperation(LogFormat.DigestLevel));
+        await Task.WhenAll(raise, Write(Create("/a")));
         _rejectedPosition = rejectedPosition;
         int[] lengths = [300_000, 70_000, 1, 300_000, 1];
 

@@ -38,6 +38,18 @@ public sealed class HandshakeFailureTests
         Assert.Contains("Do both servers have the same --ensemble-secret-file", message);
     }
 
+    [Fact]
+    public async Task Earlier_version_of_the_protocol_is_rejected_with_the_way_to_upgrade()
+    {
+        var hello = new Hello(Hello.CurrentVersion - 1, "c", new MemberId(2, 22), Purpose.Messages);
+        string message = await FailToConnectAsync(new Handshakes(new MemberId(1, 11), "c", tls: null), async socket =>
+        {
+            using var frames = new FrameStream(new NetworkStream(socket));
+            await frames.WriteFrameAsync(hello.Write, CancellationToken.None);
+        });
+        Assert.EndsWith($"it {UnsupportedSiloException.Advice}", message);
+    }
+
     private static async Task<string> FailToConnectAsync(Handshakes own, Func<Socket, Task> answer)
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);

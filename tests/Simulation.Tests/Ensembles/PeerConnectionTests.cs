@@ -24,16 +24,9 @@ public sealed class PeerConnectionTests
         const int Requests = 64;
         Message[] urgent = [new HeartbeatResponse(_header, 0), new VoteResponse(_header, IsPreVote: false, IsGranted: true)];
         var forwarded = Enumerable.Range(0, Requests).Select(static _ => new ForwardRequest(_header, new byte[64 << 10]));
-        var received = await SendAsync(Hello.CurrentVersion, [.. forwarded, .. urgent], Requests + urgent.Length);
+        var received = await SendAsync([.. forwarded, .. urgent], Requests + urgent.Length);
         // Only the first request was being written.
         Assert.Equal(urgent, received[1..3]);
-    }
-
-    [Fact]
-    public async Task Member_of_the_first_version_receives_no_new_messages()
-    {
-        var heartbeat = new HeartbeatResponse(_header, 0);
-        Assert.Equal(heartbeat, (await SendAsync(version: 1, [new ForwardRequest(_header, []), heartbeat], count: 1))[0]);
     }
 
     [Fact]
@@ -43,7 +36,7 @@ public sealed class PeerConnectionTests
         new Random(1).NextBytes(requests);
         var heartbeat = new HeartbeatResponse(_header, 0);
         var received = await SendAsync(
-            Hello.CurrentVersion, [new ForwardRequest(_header, requests), new ForwardRequest(_header, [1]), heartbeat], count: 3);
+            [new ForwardRequest(_header, requests), new ForwardRequest(_header, [1]), heartbeat], count: 3);
         Assert.Equal(heartbeat, received[0]);
         Assert.Equal([requests, [1]], received[1..].Select(static each => ((ForwardRequest)each).Requests));
     }
@@ -67,7 +60,7 @@ public sealed class PeerConnectionTests
             {
                 if (write < 10)
                     queue.Add(probe);
-                queue.Take(maxBytes: 16 << 10, canSplit: true);
+                queue.Take(maxBytes: 16 << 10);
                 bytes += queue.Encode().Length;
             }
             return (int)(bytes / row.Body.Length);
@@ -75,19 +68,10 @@ public sealed class PeerConnectionTests
     }
 
     [Fact]
-    public async Task Member_of_the_second_version_receives_no_chunks()
-    {
-        using var frames = new FrameStream(_pipe.Reader.AsStream());
-        Send(version: 2, [new ForwardRequest(_header, new byte[1_000_000])]);
-        var frame = await Wait.ForAsync(frames.ReadAsync(FrameStream.MaxLength, default).AsTask());
-        Assert.Equal(1_000_000, ((ForwardRequest)MessageCodec.Read(frame.Span, _header.From, _header.To)).Requests.Length);
-    }
-
-    [Fact]
     public async Task Requests_of_a_new_term_do_not_wait_for_those_of_the_last()
     {
         var old = Enumerable.Repeat(new ForwardRequest(_header, new byte[100_000]), 20);
-        var received = await SendAsync(Hello.CurrentVersion, [.. old, new ForwardRequest(_header with { Term = 2 }, [])], count: 2);
+        var received = await SendAsync([.. old, new ForwardRequest(_header with { Term = 2 }, [])], count: 2);
         Assert.Equal([1, 2], received.Select(static message => message.Term));
     }
 
@@ -100,7 +84,7 @@ public sealed class PeerConnectionTests
         queue.Add(new ForwardRequest(_header, new byte[10_000]));
         using var frames = new FrameStream(_pipe.Reader.AsStream());
         using var reader = new MessageReader(frames, _header.From, _header.To, _time);
-        queue.Take(maxBytes: 1000, isSplit);
+        queue.Take(maxBytes: isSplit ? 1000 : 100_000);
         byte[] bytes = queue.Encode().WrittenSpan.ToArray();
         Message[] notice = [new TransitNotice(_header, TransitKind.Requests)];
         Assert.Empty(await ReceiveAsync(bytes[..100]));
@@ -124,12 +108,9 @@ public sealed class PeerConnectionTests
         }
     }
 
-    private void Send(int version, Message[] messages)
+    private void Send(Message[] messages)
     {
-        var connection = new PeerConnection(new(_pipe.Writer.AsStream()), _header.From, _header.To, new CommitDelay(_time), _time)
-        {
-            Version = version,
-        };
+        var connection = new PeerConnection(new(_pipe.Writer.AsStream()), _header.From, _header.To, new CommitDelay(_time), _time);
         foreach (var message in messages)
         {
             connection.Enqueue(message);
@@ -137,12 +118,12 @@ public sealed class PeerConnectionTests
         }
     }
 
-    private async Task<Message[]> SendAsync(int version, Message[] messages, int count)
+    private async Task<Message[]> SendAsync(Message[] messages, int count)
     {
         using var frames = new FrameStream(_pipe.Reader.AsStream());
         using var reader = new MessageReader(frames, _header.From, _header.To, _time);
         using var timeout = new CancellationTokenSource(Wait.Timeout);
-        Send(version, messages);
+        Send(messages);
         var received = new List<Message>();
         while (received.Count < count)
         {

@@ -30,12 +30,12 @@ public sealed class ProtocolTests
     };
 
     [Fact]
-    public void Introduction_follows_the_released_hello()
+    public void Introduction_is_an_optional_end_of_the_hello()
     {
-        byte[] released = Encode((_hello with { Introduction = null }).Write);
+        byte[] plain = Encode((_hello with { Introduction = null }).Write);
         byte[] frame = Encode(_hello.Write);
-        Assert.Equal(released, frame[..released.Length]);
-        Assert.Null(Hello.Read(released).Introduction);
+        Assert.Equal(plain, frame[..plain.Length]);
+        Assert.Null(Hello.Read(plain).Introduction);
         Assert.Equal(frame, Encode(Hello.Read(frame).Write));
     }
 

@@ -39,18 +39,6 @@ public sealed class PostgresUpgradeTests(PostgresFixture fixture) : IAsyncLifeti
             await database.DisposeAsync();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Only_a_new_cluster_forwards_by_default(bool isNew)
-    {
-        if (!isNew)
-            await CreateAsync(PostgresSchema.Version);
-        await using var first = await OpenAsync();
-        await using var second = await OpenAsync();
-        Assert.Equal((isNew, isNew), (first.ForwardsByDefault, second.ForwardsByDefault));
-    }
-
     [Fact]
     public async Task Upgraded_schema_equals_a_new_one()
     {

@@ -21,7 +21,8 @@ public sealed class ParserTests
     [Fact]
     public void Parsers_accept_or_reject_damaged_text_without_an_exception()
     {
-        string report = new SiloReport([new Finding("text", "action")], [new ListedServer(1, "a:1")]).ToJson();
+        var damaged = Finding.Warning(Causes.Damaged, "text", "", "action");
+        string report = new SiloReport([damaged], [new ListedServer(1, "a:1")]).ToJson();
         Assert.Equal("action", SiloReport.Parse(report)!.Findings[0].Action);
         var random = new Random(34);
         for (int round = 0; round < 2000; round++)

@@ -15,7 +15,7 @@ public sealed class RunbookTests
         var sections = ReadSections();
         var causes = typeof(Causes).GetFields(BindingFlags.Public | BindingFlags.Static)
             .Select(static constant => $"{constant.GetValue(null)}").ToList();
-        Assert.Contains(Causes.Other, causes);
+        Assert.Contains(Causes.NoResponse, causes);
         foreach (string cause in causes)
             Assert.True(sections.ContainsKey(Causes.RunbookOf(cause)), $"{Page} has no section for {cause}");
     }

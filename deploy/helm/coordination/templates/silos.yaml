@@ -125,8 +125,6 @@ spec:
               value: {{ quote .Values.ensemble.autoReplace }}
             {{- end }}
             {{- if $hasDatabase }}
-            - name: COORDINATION_FORWARD_WRITES
-              value: "true"
             - name: COORDINATION_DATABASE
               valueFrom:
                 secretKeyRef:

@@ -122,14 +122,17 @@ internal sealed record OpenRun(
 /// <param name="Reason">What it waits for, in words.</param>
 /// <param name="Dependency">The job that it waits for; null for a slot.</param>
 /// <param name="IsStuck">Whether only an operator can end the wait.</param>
-/// <param name="Met">Released instances require the list, and keep the dependencies that have succeeded in it.</param>
 /// <param name="NextTick">The tick after it; null if there is none.</param>
 /// <param name="IsCancelled">Whether an operator has cancelled the tick.</param>
-/// <param name="HasWaiters">Whether each instance that waits has a <see cref="WaiterNode"/>. Released instances have none, and
-/// remove this property.</param>
+/// <param name="HasWaiters">Whether each instance that waits has a <see cref="WaiterNode"/>. A wait that an earlier version has
+/// stored lacks this property.</param>
 internal sealed record TickWait(
-    DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, IReadOnlyList<string> Met, DateTimeOffset? NextTick,
-    bool IsCancelled, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false);
+    DateTimeOffset Tick, string Reason, string? Dependency, bool IsStuck, DateTimeOffset? NextTick, bool IsCancelled,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasWaiters = false)
+{
+    /// <summary>It is only written, because an instance of 0.7.0 rejects a control znode without it.</summary>
+    public IReadOnlyList<string> Met => [];
+}
 
 /// <summary>The times between two bounds, without them.</summary>
 internal sealed record TickGap(DateTimeOffset After, DateTimeOffset Before);

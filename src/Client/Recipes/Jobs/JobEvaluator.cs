@@ -75,7 +75,7 @@ internal static class JobEvaluator
     }
 
     private static TickWait WaitFor(JobInstance instance, JobState state, Obstacle obstacle, DateTimeOffset tick) => new(
-        tick, obstacle.Reason, obstacle.Dependency, obstacle.IsStuck, [], state.Due(instance.Job.Schedule).Next(tick),
+        tick, obstacle.Reason, obstacle.Dependency, obstacle.IsStuck, state.Due(instance.Job.Schedule).Next(tick),
         IsCancelled: false, HasWaiters: instance.Request is null);
 
     private static JobControl Record(JobInstance instance, JobStep.Write write, TickRecord record, List<TickWait> waits)

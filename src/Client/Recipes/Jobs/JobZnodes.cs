@@ -68,7 +68,7 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             HasRecord = record is not null,
             ControlTime = control?.Stat.Ctime ?? 0,
         };
-        // A released instance or tool sets the state without the record.
+        // An earlier version has set the state without the record.
         bool isCurrent = record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid);
         bool needsChildren = state?.Running.Count > 0 || job.Control.Requests.Any(static request => request.Until is null);
         if (state is null || (isCurrent && !needsChildren))

@@ -4,7 +4,7 @@ namespace Coordination.Client.Recipes;
 /// be the first to take it again.</summary>
 internal sealed class SlotWaiter(ICoordinationClient client, string path)
 {
-    // Released clients look for znodes of this name.
+    // Other instances look for znodes of this name.
     private const string Prefix = "turn-";
 
     private readonly string _name = $"{Prefix}{Guid.NewGuid():n}-";

@@ -16,7 +16,6 @@ internal sealed class ElementFinder(DistributedQueue queue)
 
     private readonly ICoordinationClient _client = queue.Client;
     private long _lastWithoutRetry;
-    private volatile bool _isListing;
     // A silo chooses by the order of the names, which is wrong while some have negative counters.
     private volatile bool _hasOverflowed;
     private bool _isRetryNext = true;
@@ -43,22 +42,12 @@ internal sealed class ElementFinder(DistributedQueue queue)
         var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
         if (session.Extensions.Has(Extension.ChildrenPages) && !_hasOverflowed)
         {
-            try
-            {
-                if (wait is not null)
-                    await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
-                var claim = await ClaimOnSiloAsync(retriesFirst, wait, cancellationToken).ConfigureAwait(false);
-                _isListing = false;
-                if (claim is null || !ElementName.HasOverflowed(claim.Name))
-                    return claim;
-                await claim.ReleaseAsync().ConfigureAwait(false);
-            }
-            catch (CoordinationException exception) when (exception.Code == ErrorCode.BadArguments)
-            {
-                // Each take asks again, because the silos may be in the middle of an upgrade.
-                if (!Interlocked.Exchange(ref _isListing, true))
-                    queue.Log.QueueIsListed(queue.Path);
-            }
+            if (wait is not null)
+                await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
+            var claim = await ClaimOnSiloAsync(retriesFirst, wait, cancellationToken).ConfigureAwait(false);
+            if (claim is null || !ElementName.HasOverflowed(claim.Name))
+                return claim;
+            await claim.ReleaseAsync().ConfigureAwait(false);
         }
         var taken = await ListAsync(queue.ClaimPath, wait, cancellationToken).ConfigureAwait(false);
         var elements = await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false);

@@ -18,7 +18,7 @@ public sealed class QueueItem : IAsyncDisposable
     public QueueItem(ReadOnlyMemory<byte> data = default) => Data = data;
 
     /// <summary>Identifies the element in all its attempts, as a dead letter, and after it was put back. Store it with the result
-    /// to detect repeated work. A consumer or tool of version 0.3.0 changes it when it moves the element.</summary>
+    /// to detect repeated work.</summary>
     public Guid Id { get; init; } = Guid.CreateVersion7();
 
     /// <summary>The data of the element.</summary>

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Coordination.Client;
-using Coordination.Engine.Following;
+using Coordination.Engine.Updates;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.History;

@@ -6,6 +6,8 @@ namespace Coordination.Server.Tests.Replicas.Cluster;
 /// <summary>A table of silos in memory, with heartbeats that the test controls.</summary>
 internal sealed class TestSiloTable(Guid self) : ISiloTable
 {
+    private static readonly SiloTimes s_times = new(Lease: 10_000, SyncLimit: 0, MaxLogSilence: 0);
+
     private readonly ConcurrentDictionary<Guid, long> _heartbeats = new([KeyValuePair.Create(self, 0L)]);
     private int _beats;
 
@@ -39,6 +41,6 @@ internal sealed class TestSiloTable(Guid self) : ISiloTable
     public Task<bool> RemoveAsync(SiloRecord silo, CancellationToken cancellationToken) =>
         Task.FromResult(_heartbeats.TryRemove(KeyValuePair.Create(silo.Identity, silo.Heartbeat)));
 
-    private static SiloRecord RecordOf(KeyValuePair<Guid, long> silo, int place) =>
-        new(new SiloEntry(silo.Key, $"silo{place}:2181", SiloRole.Participant, 1), place + 1, place, silo.Value);
+    private static SiloRecord RecordOf(KeyValuePair<Guid, long> silo, int place) => new(
+        new SiloEntry(silo.Key, $"silo{place}:2181", SiloRole.Participant, 1) { Times = s_times }, place + 1, place, silo.Value);
 }

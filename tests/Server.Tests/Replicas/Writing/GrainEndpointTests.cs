@@ -4,6 +4,7 @@ using Coordination.Server.LogGrain;
 using Coordination.Server.Memory;
 using Coordination.Server.Tests.Logs;
 using Coordination.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Replicas.Writing;
 
@@ -122,7 +123,7 @@ public sealed class GrainEndpointTests
         SiloRecord[] silos = [CreateSilo(1), CreateSilo(2)];
         var cluster = new ClusterView(silos[0].Identity, SiloRole.Participant, silos);
         var caller = new GrainCaller(static _ => throw new InvalidOperationException("no route"), _silo, _time);
-        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, log.AsFactory());
+        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, new Logger<RowPoller>(log.AsFactory()));
         using var stopping = new CancellationTokenSource();
 
         var polling = poller.RunAsync(stopping.Token);

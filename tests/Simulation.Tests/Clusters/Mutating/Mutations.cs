@@ -59,7 +59,7 @@ internal class Mutations
     public virtual SiloLease LeaseOf(SiloLease lease) => lease;
 
     /// <summary>Returns the times that a silo publishes in the table.</summary>
-    public virtual SiloTimes? PublishedTimes(SiloTimes times) => times;
+    public virtual SiloTimes PublishedTimes(SiloTimes times) => times;
 
     /// <summary>Returns the clock that measures the silence of clients.</summary>
     public virtual TimeProvider SessionClock(TimeProvider time) => time;

@@ -5,16 +5,6 @@ using Coordination.Ensemble.Recovering;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
-/// <summary>What servers of 0.4.0 and earlier do.</summary>
-internal sealed class ReleasedRules : CopyRules
-{
-    public override bool DialsStoredAddresses(bool hasMoved) => true;
-
-    public override bool ComparesHistories => false;
-
-    public override bool RecognizesPredecessors => false;
-}
-
 internal sealed class DialsTheOriginal : CopyRules
 {
     public override bool DialsStoredAddresses(bool hasMoved) => true;

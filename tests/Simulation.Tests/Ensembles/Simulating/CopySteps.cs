@@ -81,14 +81,6 @@ internal static class CopySteps
         run.AwaitHealth();
     }
 
-    /// <summary>Stops all servers. They have a released version when they start again.</summary>
-    public static void Downgrade(this RepairRun run)
-    {
-        run.StopAll();
-        foreach (var server in run.Servers)
-            server.Repair = server.Repair with { CopyRules = new ReleasedRules() };
-    }
-
     public static void Add(this RepairRun run, string line) =>
         run.Execute(new Command(CommandKind.Add) { Server = ServerList.Parse(line)[0] });
 

@@ -1,7 +1,6 @@
 using Coordination.Consensus;
 using Coordination.Ensemble.Copies;
 using Coordination.Ensemble.Servers;
-using Coordination.Ensemble.Transport;
 
 namespace Coordination.Simulation.Tests.Ensembles.Simulating;
 
@@ -41,12 +40,7 @@ internal sealed class DialledNetwork(World world) : Network(world)
     public override void Reject(SimulatedServer server, MemberId peer) =>
         Close(link => (link.From == server && link.Peer == peer) || (link.To == server && link.From.Id == peer));
 
-    public override int? VersionOf(SimulatedServer server, MemberId peer) => FindRecipient(server, peer) switch
-    {
-        null => null,
-        { IsReleased: true } => Hello.IntroductionVersion - 1,
-        _ => Hello.CurrentVersion,
-    };
+    public override bool IsConnected(SimulatedServer server, MemberId peer) => FindRecipient(server, peer) is not null;
 
     protected override SimulatedServer? FindRecipient(SimulatedServer sender, MemberId to) => _links.FindLast(
         link => link.From == sender && link.IsOpen && (link.Peer == to || link.Peer with { Folder = 0 } == to))?.To;
@@ -56,8 +50,8 @@ internal sealed class DialledNetwork(World world) : Network(world)
 
     private bool Greet(SimulatedServer caller, SimulatedServer called, int dialled)
     {
-        var first = caller.IsReleased ? null : caller.Screen;
-        var second = called.IsReleased ? null : called.Screen;
+        var first = caller.Screen;
+        var second = called.Screen;
         var answering = new NewPeer(called.Id, second?.Introduce(), dialled);
         var calling = new NewPeer(caller.Id, first?.Introduce(), Dialled: null);
         var ofFirst = Reconsider(first?.Examine(answering) ?? Objection.None, caller, called);

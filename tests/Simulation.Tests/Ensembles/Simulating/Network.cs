@@ -52,7 +52,7 @@ internal class Network(World world)
     public virtual void Reject(SimulatedServer server, MemberId peer) =>
         throw new SimulationFailure($"lost row: {server.Id} finds another history at {peer}");
 
-    public virtual int? VersionOf(SimulatedServer server, MemberId peer) => null;
+    public virtual bool IsConnected(SimulatedServer server, MemberId peer) => false;
 
     public void Send(SimulatedServer sender, Message message)
     {

@@ -34,9 +34,6 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
     /// <summary>The host at which the others reach it.</summary>
     public string PublicHost { get; set; } = address.Host;
 
-    /// <summary>Whether it has a version that neither introduces itself nor examines others.</summary>
-    public bool IsReleased => Repair.CopyRules is ReleasedRules;
-
     public MemberId Id { get; private set; } = new(address.Id, 1);
 
     public SimulatedDisk Disk { get; private set; } = new();
@@ -270,7 +267,7 @@ internal sealed class SimulatedServer(EnsembleServer address, IReadOnlyList<Ense
 
     public IReadOnlyList<LogRow> Read(LogTail after, long through, int maxBytes) => Disk.Read(after, through);
 
-    public int? VersionOf(MemberId peer) => network.VersionOf(this, peer);
+    public bool IsConnected(MemberId peer) => network.IsConnected(this, peer);
 
     public void Disconnect(MemberId peer) => network.Reject(this, peer);
 

@@ -47,7 +47,6 @@ internal sealed class SimulatedWriter : ILeaderLink, IDisposable
                 state.Apply(entry, results);
         }
         _replica = new Replica(new Guid(world.Random.Next(), 1, 0, new byte[8]), state, loaded);
-        _replica.CheckpointedLevel = world.Upgrades ? LogFormat.InitialLevel : LogFormat.MaxLevel;
         _pipeline = Defaults.Pipeline(_replica, world, new WriteValidator(state, _replica.Identity)
         {
             BeginsEpoch = false,
