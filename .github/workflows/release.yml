@@ -109,8 +109,8 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/operate/upgrading.md
-          echo "Before you upgrade, read [what to check]($page)." >>"$RUNNER_TEMP/notes.md"
+          page=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md
+          echo "Before you upgrade, read [the changelog]($page)." >>"$RUNNER_TEMP/notes.md"
           case $GITHUB_REF_NAME in
             *-*) is_prerelease=true ;;
             *) is_prerelease=false ;;
