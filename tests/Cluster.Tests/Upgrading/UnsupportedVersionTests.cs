@@ -40,9 +40,10 @@ public sealed class UnsupportedVersionTests(ITestOutputHelper output)
             await LaunchAsync(silo, SiloVersion.Current);
             await silo.ExpectOutputAsync(Advice);
         }
+        await cluster.Silos[0].ExpectOutputAsync("Answering only health checks");
         await using (var client = await cluster.ConnectAsync(2))
             Assert.True((await client.CreateAsync("/by-the-old-silo", null)).IsOk);
-        await Assert.ThrowsAnyAsync<IOException>(() => RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]));
+        await Assert.ThrowsAsync<ConnectionLostException>(() => RawZooKeeperClient.ConnectAsync(cluster.EndPoints[0]));
 
         await cluster.Silos[2].KillAsync();
 

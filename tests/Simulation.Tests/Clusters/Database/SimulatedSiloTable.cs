@@ -1,13 +1,19 @@
+using Coordination.Simulation.Tests.Clusters.Mutating;
 using Coordination.Storage;
 
 namespace Coordination.Simulation.Tests.Clusters.Database;
 
 /// <summary>The table of silos from the view of a silo.</summary>
-internal sealed class SimulatedSiloTable(SimulatedDatabase database, DatabaseLink link) : ISiloTable
+internal sealed class SimulatedSiloTable(SimulatedDatabase database, DatabaseLink link, Mutations mutations) : ISiloTable
 {
+    private SiloTimes? _own;
+
     /// <inheritdoc/>
-    public Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken) =>
-        link.CallAsync("entering", () => database.Enter(entry)).AsTask();
+    public Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken)
+    {
+        _own = entry.Times;
+        return link.CallAsync("entering", () => database.Enter(entry)).AsTask();
+    }
 
     /// <inheritdoc/>
     public Task<bool> SendHeartbeatAsync(Guid identity, CancellationToken cancellationToken) =>
@@ -22,7 +28,8 @@ internal sealed class SimulatedSiloTable(SimulatedDatabase database, DatabaseLin
         var (silos, at) = await link.CallAsync(
             null, () => (database.Silos.ToArray(), database.Now), cancellationToken: cancellationToken);
         LastReadAt = at;
-        return silos;
+        return [.. silos.Select(
+            silo => silo with { Entry = silo.Entry with { Times = mutations.TimesOf(silo.Entry.Times!, _own!) } })];
     }
 
     /// <inheritdoc/>

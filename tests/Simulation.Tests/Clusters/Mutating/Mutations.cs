@@ -58,8 +58,8 @@ internal class Mutations
     /// <summary>Returns the lease of a silo.</summary>
     public virtual SiloLease LeaseOf(SiloLease lease) => lease;
 
-    /// <summary>Returns the times that a silo publishes in the table.</summary>
-    public virtual SiloTimes PublishedTimes(SiloTimes times) => times;
+    /// <summary>Returns the times that a silo reads from an entry of the table.</summary>
+    public virtual SiloTimes TimesOf(SiloTimes stored, SiloTimes own) => stored;
 
     /// <summary>Returns the clock that measures the silence of clients.</summary>
     public virtual TimeProvider SessionClock(TimeProvider time) => time;

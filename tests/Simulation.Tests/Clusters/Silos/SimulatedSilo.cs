@@ -50,7 +50,7 @@ internal sealed class SimulatedSilo
             world.Simulator, name, world.Simulator.Between(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(2)));
         Level = world.LevelOfNext(index);
         _link = new DatabaseLink(Process, world.Network, index);
-        _silos = new SimulatedSiloTable(world.Database, _link);
+        _silos = new SimulatedSiloTable(world.Database, _link, world.Mutations);
         _lease = world.Mutations.LeaseOf(new SiloLease(world.PickLease()));
         _log = world.Mutations.MakeLog(world.Database, _link);
     }
@@ -177,7 +177,7 @@ internal sealed class SimulatedSilo
         var entry = new SiloEntry(
             Replica.Identity, $"10.0.0.{1 + Index}:2181", Role, World.Mutations.DeclaredLevel(Level))
         {
-            Times = World.Mutations.PublishedTimes(_lease.ToTimes(SyncLimit, Permission)),
+            Times = _lease.ToTimes(SyncLimit, Permission),
         };
         _number = await _silos.RegisterAsync(entry, default);
         EnteredAt = World.Simulator.Now;
