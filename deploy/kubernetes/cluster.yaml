@@ -41,7 +41,7 @@ spec:
   selector:
     matchLabels: *labels
 ---
-# Other pods reach only the client port: the silo port authenticates no caller. Probes come from the node and are always allowed.
+# Other pods reach only the client port. Probes come from the node and are always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

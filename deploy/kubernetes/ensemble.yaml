@@ -1,5 +1,5 @@
 # Three silos without a database: see docs/operate/kubernetes.md. generate.sh makes this file from the Helm chart.
-# Without TLS between silos, the silo port authenticates no caller. Probes come from the node and are always allowed.
+# Other pods reach only the client port. Probes come from the node and are always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

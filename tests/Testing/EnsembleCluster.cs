@@ -28,6 +28,8 @@ public sealed class EnsembleCluster : ITestCluster
 
     public IReadOnlyList<IPEndPoint> Gateways => _launcher.Gateways;
 
+    public IReadOnlyList<IPEndPoint> SiloPorts => _launcher.SiloPorts;
+
     /// <summary>The ports at which the servers replicate the log.</summary>
     public IEnumerable<int> PeerPorts => _lines.Select(static line => IPEndPoint.Parse(line.Split('=')[1]).Port);
 

@@ -32,6 +32,9 @@ public interface ITestCluster : IAsyncDisposable
     /// <summary>The addresses for Orleans clients, in the order of <see cref="Silos"/>.</summary>
     IReadOnlyList<IPEndPoint> Gateways { get; }
 
+    /// <summary>The addresses for other silos, in the order of <see cref="Silos"/>.</summary>
+    IReadOnlyList<IPEndPoint> SiloPorts { get; }
+
     /// <summary>Adds a silo as an operator would, and waits until it serves sessions.</summary>
     /// <exception cref="NotSupportedException">The silo is standalone.</exception>
     Task<SiloProcess> AddSiloAsync();

@@ -23,6 +23,8 @@ public sealed class PostgresCluster : ITestCluster
 
     public IReadOnlyList<IPEndPoint> Gateways => _launcher.Gateways;
 
+    public IReadOnlyList<IPEndPoint> SiloPorts => _launcher.SiloPorts;
+
     /// <inheritdoc cref="TestCluster.StartAsync" path="/summary"/>
     /// <param name="options">The options; null for the defaults.</param>
     /// <param name="database">The database, which the cluster disposes; null for a new one.</param>

@@ -8,10 +8,13 @@ internal sealed class SiloLauncher(ClusterOptions options) : IAsyncDisposable
 {
     private readonly List<SiloProcess> _silos = [];
     private readonly List<IPEndPoint> _gateways = [];
+    private readonly List<IPEndPoint> _siloPorts = [];
 
     public IReadOnlyList<SiloProcess> Silos => _silos;
 
     public IReadOnlyList<IPEndPoint> Gateways => _gateways;
+
+    public IReadOnlyList<IPEndPoint> SiloPorts => _siloPorts;
 
     public SlowHardware Hardware { get; } = new(options.FlushDelay, options.RoundTrip, options.Networks);
 
@@ -53,6 +56,7 @@ internal sealed class SiloLauncher(ClusterOptions options) : IAsyncDisposable
     {
         var silo = new IPEndPoint(place.SiloAddress, FreePort.Take());
         Hardware.DelayLinksTo(silo);
+        _siloPorts.Add(silo);
         _gateways.Add(new IPEndPoint(place.SiloAddress, FreePort.Take()));
         return
         [

@@ -17,6 +17,8 @@ public sealed class StandaloneCluster : ITestCluster
 
     public IReadOnlyList<IPEndPoint> Gateways => _launcher.Gateways;
 
+    public IReadOnlyList<IPEndPoint> SiloPorts => _launcher.SiloPorts;
+
     /// <inheritdoc cref="TestCluster.StartAsync"/>
     public static async Task<StandaloneCluster> StartAsync(ClusterOptions? options = null)
     {

@@ -14,6 +14,10 @@ internal sealed class GatewayLink(ConnectionContext connection, Serializer seria
 {
     private const int MaxPreambleLength = 1024;
     private const int TlsAlert = 0x0315;
+    // A silo port rejects a client with this alert. Its code is the third byte after the four that are read as a length.
+    private const byte AccessDenied = 49;
+    private const int OffsetOfAlertCode = 2;
+    private const string SiloPort = "this is the --silo-port; use the --gateway-port";
 
     private volatile GatewayPreamble? _preamble;
     private bool _hasReceived;
@@ -65,14 +69,17 @@ internal sealed class GatewayLink(ConnectionContext connection, Serializer seria
         if (!reader.TryReadLittleEndian(out int length))
             return;
         if (length > MaxPreambleLength && (length & 0xffff) == TlsAlert)
-            Problem = "the silo requires TLS; add Certificate, Key and Trust to the connection string";
+        {
+            bool isDenied = reader.TryPeek(OffsetOfAlertCode, out byte code) && code == AccessDenied;
+            Problem = isDenied ? SiloPort : "the silo requires TLS; add Certificate, Key and Trust to the connection string";
+        }
         if (length is < 0 or > MaxPreambleLength || reader.Remaining < length)
             return;
         _preamble = serializer.Deserialize<GatewayPreamble>(input.Slice(sizeof(int), length));
         // A silo port introduces itself too, and Orleans would then wait for its responses forever.
         if (Silo?.Endpoint.Equals(EndPoint) == true)
         {
-            Problem = "this is the --silo-port; use the --gateway-port";
+            Problem = SiloPort;
             throw new ConnectionAbortedException(Problem);
         }
         onIntroduced(this);

@@ -9,7 +9,7 @@ namespace Coordination.Ensemble.Transport;
 internal abstract class PeerTls
 {
     /// <summary>The name that the connecting side asks for.</summary>
-    protected abstract string Name { get; }
+    public abstract string Name { get; }
 
     public Task AuthenticateAsync(SslStream stream, bool isServer, CancellationToken cancellationToken)
     {
@@ -34,11 +34,11 @@ internal abstract class PeerTls
         return stream.AuthenticateAsClientAsync(client, cancellationToken);
     }
 
-    protected abstract void Configure(SslServerAuthenticationOptions handshake);
+    public abstract void Configure(SslServerAuthenticationOptions handshake);
 
-    protected abstract void Configure(SslClientAuthenticationOptions handshake);
+    public abstract void Configure(SslClientAuthenticationOptions handshake);
 
-    protected abstract bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors);
+    public abstract bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors);
 
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate is X509Certificate2 presented && IsMember(presented, chain, errors);
@@ -56,9 +56,14 @@ internal sealed class SecretTls : PeerTls
     private readonly SslStreamCertificateContext _certificate;
 
     public SecretTls(string secret)
+        : this(Rfc2898DeriveBytes.Pbkdf2(
+            Encoding.UTF8.GetBytes(secret), "coordination ensemble"u8, Iterations, HashAlgorithmName.SHA256, outputLength: 32))
     {
-        byte[] scalar = Rfc2898DeriveBytes.Pbkdf2(
-            Encoding.UTF8.GetBytes(secret), "coordination ensemble"u8, Iterations, HashAlgorithmName.SHA256, outputLength: 32);
+    }
+
+    /// <param name="scalar">32 bytes that cannot be guessed. They are changed.</param>
+    public SecretTls(byte[] scalar)
+    {
         // A private key must be below the order of the curve.
         scalar[0] &= 0x7f;
         using var key = ECDsa.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = scalar });
@@ -71,21 +76,27 @@ internal sealed class SecretTls : PeerTls
         _certificate = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
     }
 
-    protected override string Name => "ensemble";
+    public override string Name => "ensemble";
 
-    protected override void Configure(SslServerAuthenticationOptions handshake)
+    public X509Certificate2 Certificate => _certificate.TargetCertificate;
+
+    public override void Configure(SslServerAuthenticationOptions handshake)
     {
+        handshake.ServerCertificateSelectionCallback = null;
+        handshake.AllowTlsResume = false;
         handshake.ServerCertificateContext = _certificate;
         handshake.CertificateChainPolicy = CreateChainPolicy();
     }
 
-    protected override void Configure(SslClientAuthenticationOptions handshake)
+    public override void Configure(SslClientAuthenticationOptions handshake)
     {
+        handshake.TargetHost = Name;
+        handshake.AllowTlsResume = false;
         handshake.ClientCertificateContext = _certificate;
         handshake.CertificateChainPolicy = CreateChainPolicy();
     }
 
-    protected override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
+    public override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(_publicKey);
 
     private static X509ChainPolicy CreateChainPolicy() => new()

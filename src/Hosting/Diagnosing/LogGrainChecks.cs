@@ -34,8 +34,8 @@ internal sealed class LogGrainChecks(TermDriver terms, TimeProvider time, Backgr
         yield return Finding.Warning(
             Causes.TakingTurns, $"The silo {address} takes turns with the others, so writes are slow: {turns.Reason}.",
             $"It has not forwarded writes to the log grain for at least {Duration(time.GetElapsedTime(turns.Since))}.",
-            "A pause ends by itself. Otherwise check that no silo has --forward-writes false, and that all have a --silo-address and can reach "
-            + "each other's silo ports.");
+            "A pause ends by itself. Otherwise check that no silo has --forward-writes false, and that all have a "
+            + "--silo-address and can reach each other's silo ports.");
     }
 
     private sealed record Turns(string Reason, long Since);

@@ -14,14 +14,14 @@ internal sealed class CertificateTls(TlsOptions options, string cluster, ILogger
         options with { Ports = "the port for servers" }, new FrontendLog(logging),
         new BackgroundTasks(TimeProvider.System));
 
-    protected override string Name { get; } = $"silo.{cluster}";
+    public override string Name { get; } = $"silo.{cluster}";
 
-    protected override void Configure(SslServerAuthenticationOptions handshake) => _files.Current.Configure(handshake);
+    public override void Configure(SslServerAuthenticationOptions handshake) => _files.Current.Configure(handshake);
 
-    protected override void Configure(SslClientAuthenticationOptions handshake) => _files.Current.Configure(handshake);
+    public override void Configure(SslClientAuthenticationOptions handshake) => _files.Current.Configure(handshake);
 
     // A wildcard would match the name of Orleans clients, too.
-    protected override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
+    public override bool IsMember(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors) =>
         _files.Current.Trust.FindProblem(chain, errors) is null
         && certificate.MatchesHostname(Name, allowWildcards: false, allowCommonName: false);
 }

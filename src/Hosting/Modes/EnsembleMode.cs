@@ -5,6 +5,7 @@ using Coordination.Ensemble.Disk;
 using Coordination.Ensemble.Repairing;
 using Coordination.Ensemble.Servers;
 using Coordination.Ensemble.Store;
+using Coordination.Ensemble.Transport;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Ensembles;
@@ -39,6 +40,8 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private readonly FolderHealth _health = new();
     private EnsembleNode? _node;
     private EnsembleStore _store = null!;
+    // Null with --silo-tls, or without a secret.
+    private SecretTls? _secret;
     private Exception? _memberFailure;
     // What has ended the last silo, if a repair is the remedy.
     private volatile Exception? _damage;
@@ -63,7 +66,7 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     public override string? Obstacle => _node is { Stopped.IsCompleted: false } node ? _unsupported?.Message ?? node.Obstacle
         : _suspendedBy is { } cause ? Suspension.Explain(cause, _health) : _switch?.Obstacle;
 
-    public override Type[] ServicesForOrleans => [typeof(ISiloTable)];
+    public override Type[] ServicesForOrleans => SharedLog.ServicesForOrleans;
 
     protected override ImportTarget ImportTarget =>
         ImportTarget.OfFolder(Options, _ => Task.FromResult<IDataStore>(SiloStore.OpenFolder(Options))) with
@@ -98,6 +101,10 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
             ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME,
             static (provider, _) => ActivatorUtilities.CreateInstance<ZnodeGrainStorage>(provider));
         silo.UseCluster<ZnodeMembershipTable>(options);
+        if (_secret is not null)
+            SiloProof.RequireKey(silo.Services, _secret);
+        else if (options.SiloTls is null)
+            SiloProof.RequireOwnMachine(silo.Services);
     }
 
     public override Task<int?> TakeOrleansGenerationAsync(IServiceProvider services, CancellationToken cancellationToken) =>
@@ -108,7 +115,8 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
         .AddSingleton<IMetricSource, EnsembleMonitor>().AddSingleton<IEnsembleMonitor, EnsembleMonitor>()
         .AddSingleton(_store).AddSingleton(_store.Administration).AddControl<EnsembleControl>()
         .AddSingleton(_health).AddChecks<RepairMonitor>().AddChecks<AddressChecks>()
-        .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>();
+        .AddSingleton(_node!.ReportClient).AddSingleton(_node.ReportServer).AddSingleton<EnsemblePeerReports>()
+        .AddUnprovedSilos(isProofRequired: _secret is not null);
 
     public override IPeerReports GetPeerReports(IServiceProvider services) => services.GetRequiredService<EnsemblePeerReports>();
 
@@ -297,6 +305,7 @@ internal sealed partial class EnsembleMode(SiloSetup setup) : SiloMode(setup)
     private EnsembleOptions ReadEnsembleOptions()
     {
         var ensemble = EnsembleOptionsReader.Read(Options);
+        _secret = ensemble.Tls as SecretTls;
         Options = Options with { PeerType = ensemble.Self.Role };
         if (!Options.PublishesClientAddress && ensemble.Self.ClientAddress is not "" and var own && ConfigText.IsReachable(own))
             Options = Options with { AdvertisedClientAddress = own, PublishesClientAddress = true };

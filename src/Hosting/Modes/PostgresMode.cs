@@ -1,4 +1,5 @@
 using Coordination.Engine.Checkpoint;
+using Coordination.Ensemble.Transport;
 using Coordination.Hosting.Clustering;
 using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Monitoring;
@@ -7,6 +8,7 @@ using Coordination.Server;
 using Coordination.Server.Background;
 using Coordination.Server.Cluster;
 using Coordination.Server.LogGrain;
+using Coordination.Server.Sessions;
 using Coordination.Storage;
 using Coordination.Storage.Backups;
 using Coordination.Storage.Postgres;
@@ -28,7 +30,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override bool UsesLogGrain => Options[KnownOptions.ForwardWrites];
 
     public override Type[] ServicesForOrleans =>
-        UsesLogGrain ? [typeof(ISiloTable), typeof(GrainEndpoint), typeof(TermDriver)] : [typeof(ISiloTable)];
+        UsesLogGrain ? [.. SharedLog.ServicesForOrleans, typeof(GrainEndpoint), typeof(TermDriver)] : SharedLog.ServicesForOrleans;
 
     protected override ImportTarget ImportTarget => new(
         token => PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(Options.Cluster), token), OpenStoreAsync,
@@ -61,12 +63,15 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         silo.AddAdoNetGrainStorageAsDefault(
             table => (table.Invariant, table.DataSource, table.DeleteStateOnClear) = (Invariant, _database.OrleansSource, true));
         silo.UseCluster<AdoNetClusteringTable>(options);
+        if (options.SiloTls is null)
+            SiloProof.RequireKey(silo.Services, new SecretTls(new TicketSigner(_database.TicketKey).DeriveKey("silo port"u8)));
     }
 
     public override void AddServices(IServiceCollection services)
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
         services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>();
+        services.AddUnprovedSilos(isProofRequired: Options.SiloTls is null);
         if (UsesLogGrain)
             services.AddSingleton(_database.Commits).AddLogGrainWriting(_database.TicketKey);
     }

@@ -1,3 +1,5 @@
+using Coordination.Hosting.Clustering;
+using Coordination.Hosting.Diagnosing;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Server.Cluster;
@@ -9,9 +11,16 @@ namespace Coordination.Hosting.Modes;
 /// <summary>The lease and the tasks of a silo whose log other silos append to.</summary>
 internal static class SharedLog
 {
+    public static Type[] ServicesForOrleans => [typeof(ISiloTable), typeof(UnprovedSilos)];
+
     // An older replica may contain sessions that another silo has taken over after the lease expired.
     public static TimeSpan SyncLimitOf(SiloOptions options) => TimeSpan.FromTicks(
         Math.Min(options[KnownOptions.SyncLimit].Ticks, new SiloLease(options[KnownOptions.SiloLease]).HeartbeatTimeout.Ticks));
+
+    /// <param name="services">The services of the silo.</param>
+    /// <param name="isProofRequired">Whether a silo of 0.7.0 weakens the silo port, which is then a finding.</param>
+    public static IServiceCollection AddUnprovedSilos(this IServiceCollection services, bool isProofRequired) =>
+        isProofRequired ? services.AddChecks<UnprovedSilos>() : services.AddSingleton<UnprovedSilos>();
 
     public static void StartTasks(SiloTasks tasks)
     {
@@ -40,7 +49,8 @@ internal static class SharedLog
             IsUnpublished = !options.PublishesClientAddress,
             SecureAddress = SecurePort.AddressOf(options),
             Times = lease.ToTimes(SyncLimitOf(options), state.Permission),
-            Options = OptionComparison.Encode(ListComparedOptions(mode, isEnsemble: state.Store.Log.LeaderLink is not null)),
+            Options = OptionComparison.Encode(ListComparedOptions(mode, isEnsemble: state.Store.Log.LeaderLink is not null))
+                + UnprovedSilos.MarkInOptions,
         };
         long requested = state.Permission.Now;
         await silos.RegisterAsync(entry, CancellationToken.None);

@@ -38,14 +38,15 @@ internal class StandaloneMode(SiloSetup setup) : SiloMode(setup)
         });
     }
 
-    // Orleans clients have a gateway, but there is no silo port unless one is configured. Reminders need not be durable: they move
-    // the sessions of a dead silo, and this one takes over all sessions when it starts.
+    // Orleans clients have a gateway, but a silo port, if one is configured, accepts no peer. Reminders need not be durable: they
+    // move the sessions of a dead silo, and this one takes over all sessions when it starts.
     public override void ConfigureOrleans(ISiloBuilder silo, SiloOptions options)
     {
         int port = options.SiloPort == 0 ? EndpointOptions.DEFAULT_SILO_PORT : options.SiloPort;
         var self = new IPEndPoint(options[KnownOptions.SiloAddress], port);
         silo.UseLocalhostClustering(port, options.GatewayPort, self, options.Cluster, options.Cluster);
         silo.Configure<EndpointOptions>(endpoint => endpoint.AdvertisedIPAddress = self.Address);
+        SiloProof.AcceptNoPeer(silo.Services);
         silo.AddReminders().Services.AddSingleton<IReminderTable, MemoryReminderTable>();
     }
 

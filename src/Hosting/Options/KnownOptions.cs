@@ -48,7 +48,10 @@ internal static class KnownOptions
     public static readonly AddressOption SiloAddress = new("silo-address");
     public static readonly NumberOption SiloPort =
         new("silo-port", static values => IsCluster(values) ? 11_111 : 0, 0, 65_535);
-    public static readonly AddressOption GatewayAddress = new("gateway-address", SiloAddress);
+    public static readonly AddressOption GatewayAddress = new(
+        "gateway-address", static values => TlsOptionsReader.GatewayWouldBypassCertificates(values)
+            ? IPAddress.Loopback
+            : SiloAddress.Read(values));
     public static readonly AdvertisedGatewayOption AdvertisedGatewayAddress = new("advertised-gateway-address");
     // It authenticates no caller: a standalone silo opens it on an address that others can reach only if it is set.
     public static readonly NumberOption GatewayPort = new(

@@ -107,10 +107,10 @@ internal sealed class FlagOption(string name, bool defaultValue) : Option(name)
 }
 
 /// <summary>An IP address; by default, that of another option or of the loopback interface.</summary>
-internal sealed class AddressOption(string name, AddressOption? fallback = null) : Option(name)
+internal sealed class AddressOption(string name, Func<IConfiguration, IPAddress>? fallback = null) : Option(name)
 {
     public IPAddress Read(IConfiguration values) =>
-        Text(values) is not { } text ? fallback?.Read(values) ?? IPAddress.Loopback
+        Text(values) is not { } text ? fallback?.Invoke(values) ?? IPAddress.Loopback
         : IPAddress.TryParse(text, out var address) ? address
         : throw Invalid(text, "an IP address, such as 127.0.0.1 or 0.0.0.0");
 

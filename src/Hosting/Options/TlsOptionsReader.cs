@@ -1,3 +1,4 @@
+using System.Net;
 using Coordination.Client.Connecting;
 using Coordination.Migration.Files;
 using Coordination.ZooKeeperFrontend.Tls;
@@ -25,6 +26,16 @@ internal static class TlsOptionsReader
             throw new OptionException("--tls-client-auth want or need requires --tls-trust, the root certificates of clients");
         CheckFiles(options);
         return options;
+    }
+
+    /// <summary>Whether clients of other machines need a certificate, which a gateway on the network would not ask for.</summary>
+    public static bool GatewayWouldBypassCertificates(IConfiguration values)
+    {
+        bool isPlainPortOpen = !IPAddress.IsLoopback(KnownOptions.ClientAddress.Read(values));
+        bool isSecurePortOpen =
+            KnownOptions.SecureClientPort.Read(values) != 0 && !IPAddress.IsLoopback(KnownOptions.SecureClientAddress.Read(values));
+        bool needsCertificate = ReadClientAuthentication(KnownOptions.TlsClientAuth, values) is null or ClientAuthentication.Need;
+        return isSecurePortOpen && needsCertificate && !isPlainPortOpen && !KnownOptions.SiloTls.Read(values);
     }
 
     public static TlsOptions? ReadForHttp(IConfiguration values)

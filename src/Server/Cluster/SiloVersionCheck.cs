@@ -4,7 +4,8 @@ using Coordination.Storage;
 namespace Coordination.Server.Cluster;
 
 /// <summary>Finds running silos of a version that may not serve beside this one. Their entries lack the times.</summary>
-/// <remarks>A killed silo leaves its entry in the table. So an entry counts only if it appears, or if its heartbeat moves.</remarks>
+/// <remarks>A killed silo leaves its entry in the table. So an entry counts only if it appears, or if its heartbeat
+/// moves.</remarks>
 internal sealed class SiloVersionCheck
 {
     // A silo that has missed so many heartbeats is still found when it sends the next one.

@@ -69,10 +69,10 @@ public sealed partial class SiloPortTests
 
     [Trait("Length", "long")]
     [Fact]
-    public async Task Standalone_silo_rejects_an_unknown_silo_and_survives_damaged_preambles()
+    public async Task Ensemble_without_a_secret_rejects_an_unknown_silo_and_survives_damaged_preambles()
     {
         int port = FreePort.Take();
-        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--silo-port", $"{port}"] });
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = SiloProofTests.WithoutSecret(port) });
         await silo.ExpectOutputAsync(SiloProcess.StartedText);
         var unknown = SiloAddress.New(IPAddress.Loopback, FreePort.Take(), 1);
         byte[] preamble = CreatePreamble(unknown);

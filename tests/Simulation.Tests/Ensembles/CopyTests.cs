@@ -19,8 +19,8 @@ public sealed partial class CopyTests(ITestOutputHelper output)
     [
         SnapshotsRunBesideOriginal, CopyDialsOriginal, ServerIsAddedToCopies,
         ServerMovesWithoutCommand, ServerMovesWhileAnotherIsDown, AllServersMove, AddressesAreTranslated, ServersHaveWildcards,
-        EmptyFolderHasNewAddress, DiskIsRolledBack, FolderMeetsLongerFork, ConnectedFolderMeetsFork,
-        OldMajorityReturns, OldMajorityReturnsAfterTwoRecoveries, OldMajorityIgnoresSuccessor, RecoveryIsMistaken, RecoveredCopyCalls,
+        EmptyFolderHasNewAddress, DiskIsRolledBack, FolderMeetsLongerFork, ConnectedFolderMeetsFork, OldMajorityReturns,
+        OldMajorityReturnsAfterTwoRecoveries, OldMajorityIgnoresSuccessor, RecoveryIsMistaken, RecoveredCopyCalls,
         RandomFaultsEndInRecovery, CopyWithLaterListCallsOriginal, CopyHasMovedStepByStep, CopyCallsSuspendedOriginal,
         SuspendedServerFindsSuccessor, ReturningServerRejectsMovedOne, MovedServerReachesNoOther, StoredAddressChangesFirst,
         ObserverMoves, SuspendedServerHasOldAddressOfLeader, AddressesRotate, MajoritySwapsAddresses, MinoritySwapsAddresses,

@@ -1,5 +1,5 @@
 {{- if .Values.networkPolicy.enabled }}
-# Without TLS between silos, the silo port authenticates no caller. Probes come from the node and are always allowed.
+# Other pods reach only the ports for clients. Probes come from the node and are always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
