@@ -9,7 +9,8 @@ public static class JavaProgram
     [
         "zookeeper", "zookeeper-jute", "curator-client", "curator-framework", "curator-recipes", "guava", "slf4j-api",
         "slf4j-simple", "commons-cli", "jackson-core", "jackson-databind", "jackson-annotations", "netty-handler", "netty-transport",
-        "netty-common", "netty-buffer", "netty-codec", "netty-resolver",
+        "netty-common", "netty-buffer", "netty-codec", "netty-resolver", "netty-transport-native-epoll",
+        "netty-transport-native-unix-common",
     ];
 
     /// <exception cref="MissingProgramException">A library is not installed.</exception>

@@ -1,19 +1,24 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Coordination.ZooKeeperFrontend.Tls;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
 
 /// <summary>Passes bytes to a client. One thread at a time uses it.</summary>
 /// <remarks>The bytes go to the socket directly if possible. The pipe would copy them, and the detour through it is a third of the
 /// time in which an event reaches a thousand watchers.</remarks>
-/// <param name="transport">Used if there is no socket.</param>
+/// <param name="transport">Used if there is neither a socket nor encryption.</param>
 /// <param name="socket">The connection's socket, in non-blocking mode; null if the bytes must pass through the transport, as for
 /// encryption.</param>
-internal sealed class ClientOutput(PipeWriter transport, Socket? socket)
+/// <param name="records">Encrypts the bytes; null without TLS.</param>
+internal sealed class ClientOutput(PipeWriter transport, Socket? socket, RecordWriter? records = null)
 {
     /// <summary>What the transport has copied when it makes the sender wait.</summary>
     public int BytesWhileWaiting => socket is null ? 64 * 1024 : 0;
+
+    /// <summary>The client has announced that it reads all frames of a TLS record.</summary>
+    public void ShareRecords() => records?.SharesRecords = true;
 
     /// <summary>Passes as much of several pieces to the socket as it accepts at once.</summary>
     /// <returns>The number of accepted bytes; 0 also without a socket, or if the connection is lost.</returns>
@@ -45,6 +50,8 @@ internal sealed class ClientOutput(PipeWriter transport, Socket? socket)
     {
         try
         {
+            if (records is not null)
+                return await records.WriteAsync(bytes);
             if (socket is null)
                 return await transport.WriteAsync(bytes) is { IsCompleted: false, IsCanceled: false };
             int sent = socket.Send(bytes.Span, SocketFlags.None, out var error);

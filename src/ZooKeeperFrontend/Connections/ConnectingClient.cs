@@ -30,7 +30,8 @@ internal sealed record ConnectingClient(
     public Outbox CreateOutbox(Replica replica, SharedCapacity capacity)
     {
         ClientSocket.LimitUnsent(Socket);
-        var output = new ClientOutput(Connection.Transport.Output, GetPlainSocket());
+        var records = Connection.Features.Get<RecordWriter>();
+        var output = new ClientOutput(Connection.Transport.Output, records is null ? GetPlainSocket() : null, records);
         return new Outbox(output, Connection.Abort, replica.State.Watches.Events, capacity.Memory, capacity.Slices);
     }
 
@@ -47,7 +48,7 @@ internal sealed record ConnectingClient(
     // Responses are written to the socket directly, except for an encrypted connection.
     private Socket? GetPlainSocket()
     {
-        if (Connection.Features.Get<TlsIdentities>() is not null || Socket is not { } socket)
+        if (Socket is not { } socket)
             return null;
         try
         {

@@ -1,3 +1,4 @@
+using Coordination.Client.Connecting;
 using Coordination.Engine;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -190,6 +191,8 @@ internal sealed class ConnectionReads(
                 ChildrenPage.WriteFrame(buffer, header, ref record, state, identities, childLists);
                 return RequestStepKind.Continue;
             case OperationCode.Auth:
+                if (SharedRecords.IsAnnouncedIn(record))
+                    _outbox.ShareRecords();
                 return AfterAuthentication(authentication.AnswerAuth(buffer, header.Xid, ref record));
             case OperationCode.WhoAmI:
                 authentication.AnswerWhoAmI(buffer, header.Xid, state.LastZxid);

@@ -73,6 +73,9 @@ internal sealed class Outbox(ClientOutput output, Action abort, SharedEvents eve
         return scope;
     }
 
+    /// <inheritdoc cref="ClientOutput.ShareRecords"/>
+    public void ShareRecords() => output.ShareRecords();
+
     /// <inheritdoc cref="OutputQueue.TryAddEarlyPing"/>
     public bool TryAddEarlyPing() => _queue.TryAddEarlyPing();
 

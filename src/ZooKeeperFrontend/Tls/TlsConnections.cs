@@ -24,6 +24,7 @@ internal sealed class TlsConnections(TlsFiles files, ServerStatistics statistics
             return;
         stream.LeavesSocketThread = false;
         connection.Features.Set(new TlsIdentities(IdentitiesOf(encrypted.RemoteCertificate as X509Certificate2)));
+        connection.Features.Set(new RecordWriter(encrypted, stream));
         connection.Transport = new EncryptedTransport(encrypted);
         try
         {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 
 namespace Coordination.ZooKeeperFrontend.Tls;
@@ -7,10 +8,14 @@ internal sealed class TransportStream(IDuplexPipe transport) : Stream
 {
     private readonly Stream _input = transport.Input.AsStream(leaveOpen: true);
     private readonly Stream _output = transport.Output.AsStream(leaveOpen: true);
+    private bool _isGathering;
 
     /// <summary>Whether reads complete on a thread of the pool instead of the thread that polls sockets. Set during the handshake,
     /// which takes milliseconds.</summary>
     public bool LeavesSocketThread { get; set; } = true;
+
+    /// <summary>The bytes that were written since <see cref="BeginGathering"/>.</summary>
+    public int GatheredBytes { get; private set; }
 
     public override bool CanRead => true;
 
@@ -26,6 +31,19 @@ internal sealed class TransportStream(IDuplexPipe transport) : Stream
         set => throw new NotSupportedException();
     }
 
+    /// <summary>Lets writes complete at once, without a send, until <see cref="SendGatheredAsync"/>.</summary>
+    public void BeginGathering()
+    {
+        _isGathering = true;
+        GatheredBytes = 0;
+    }
+
+    public ValueTask<FlushResult> SendGatheredAsync()
+    {
+        _isGathering = false;
+        return transport.Output.FlushAsync();
+    }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         int read = await _input.ReadAsync(buffer, cancellationToken);
@@ -37,11 +55,17 @@ internal sealed class TransportStream(IDuplexPipe transport) : Stream
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _output.WriteAsync(buffer, cancellationToken);
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (!_isGathering)
+            return _output.WriteAsync(buffer, cancellationToken);
+        transport.Output.Write(buffer.Span);
+        GatheredBytes += buffer.Length;
+        return ValueTask.CompletedTask;
+    }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
-        _output.WriteAsync(buffer, offset, count, cancellationToken);
+        WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => _output.FlushAsync(cancellationToken);
 

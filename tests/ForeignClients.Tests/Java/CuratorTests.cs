@@ -4,7 +4,7 @@ namespace Coordination.ForeignClients.Tests.Java;
 [Trait("Length", "long")]
 public sealed class CuratorTests(CuratorServer server, ITestOutputHelper output) : IClassFixture<CuratorServer>
 {
-    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(150);
+    internal static TimeSpan MaxDuration { get; } = TimeSpan.FromSeconds(150);
 
     public static TheoryData<string> Scenarios => [.. ListScenarios()];
 
@@ -12,7 +12,7 @@ public sealed class CuratorTests(CuratorServer server, ITestOutputHelper output)
     [MemberData(nameof(Scenarios))]
     public async Task Scenario_holds(string scenario)
     {
-        string written = await JavaPrograms.RunAsync(scenario, [server.Process.HostAndPort], s_longest, server.Process);
+        string written = await JavaPrograms.RunAsync(scenario, [server.Process.HostAndPort], MaxDuration, server.Process);
         output.WriteLine(written);
         Assert.Contains("holds\n", written);
     }

@@ -12,9 +12,12 @@ internal static class JavaPrograms
     /// <summary>Runs a class's main method to its end, and restarts the server whenever it asks for that.</summary>
     /// <returns>What it wrote.</returns>
     internal static async Task<string> RunAsync(
-        string mainClass, IEnumerable<string> arguments, TimeSpan longest, SiloProcess server)
+        string mainClass, IEnumerable<string> arguments, TimeSpan longest, SiloProcess server,
+        Dictionary<string, string>? environment = null)
     {
         var program = JavaProgram.StartInfo(mainClass, arguments, await s_classes.Value);
+        foreach (var (variable, value) in environment ?? [])
+            program.Environment[variable] = value;
         return await ClientProgram.RunAsync(program, Compiler, longest, server);
     }
 

@@ -37,31 +37,31 @@ internal sealed class Scenario : IAsyncDisposable
     }
 
     /// <summary>The names of all scenarios in a folder.</summary>
-    internal static TheoryData<string> AllIn(string folder)
-    {
-        var names = Directory.EnumerateFiles(Path.Combine(Python.ScenariosDirectory, folder), "*.py")
+    internal static TheoryData<string> AllIn(string folder) => [.. NamesIn(folder)];
+
+    /// <inheritdoc cref="AllIn"/>
+    internal static IEnumerable<string> NamesIn(string folder) =>
+        Directory.EnumerateFiles(Path.Combine(Python.ScenariosDirectory, folder), "*.py")
             .Select(file => Path.GetFileNameWithoutExtension(file))
             .Order(StringComparer.Ordinal);
-        return [.. names];
-    }
 
     internal static async Task<Scenario> StartAsync(
-        string folder, string name, string server, TimeSpan tickTime, params string[] arguments)
-    {
-        string tick = ((int)tickTime.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
-        string script = Path.Combine(Python.ScenariosDirectory, folder, name + ".py");
-        return new Scenario(name, await Python.StartInfoAsync([script, server, tick, .. arguments]));
-    }
+        string folder, string name, string server, TimeSpan tickTime, params string[] arguments) =>
+        new(name, await DescribeAsync(folder, name, server, tickTime, arguments));
 
     /// <summary>Runs a scenario that needs nothing but the server, to its end.</summary>
     /// <returns>What it had to say.</returns>
-    internal static async Task<string> RunAsync(string folder, string name, string server, TimeSpan tickTime)
+    internal static async Task<string> RunAsync(
+        string folder, string name, string server, TimeSpan tickTime, Dictionary<string, string>? environment = null)
     {
         string said = "";
         await Timing.RepeatOnceAsync(
             async () =>
             {
-                await using var scenario = await StartAsync(folder, name, server, tickTime);
+                var startInfo = await DescribeAsync(folder, name, server, tickTime);
+                foreach (var (variable, value) in environment ?? [])
+                    startInfo.Environment[variable] = value;
+                await using var scenario = new Scenario(name, startInfo);
                 said = await scenario.FinishAsync();
             },
             name);
@@ -121,5 +121,13 @@ internal sealed class Scenario : IAsyncDisposable
         ProcessesOfThisRun.Remove(_process);
         _process.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private static Task<ProcessStartInfo> DescribeAsync(
+        string folder, string name, string server, TimeSpan tickTime, params string[] arguments)
+    {
+        string tick = ((int)tickTime.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
+        string script = Path.Combine(Python.ScenariosDirectory, folder, name + ".py");
+        return Python.StartInfoAsync([script, server, tick, .. arguments]);
     }
 }

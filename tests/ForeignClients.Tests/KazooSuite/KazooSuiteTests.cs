@@ -85,11 +85,14 @@ public sealed class KazooSuiteTests(SuiteCluster.Standalone server, ITestOutputH
     {
         startInfo.Environment["COORDINATION_SERVER"] = server.Addresses;
         startInfo.Environment["COORDINATION_CONTROL"] = server.ControlPort;
-        startInfo.Environment["COORDINATION_LEFT_OUT"] = Path.Combine(s_folder, server.LeftOut);
+        startInfo.Environment["COORDINATION_LEFT_OUT"] =
+            string.Join(':', server.LeftOut.Select(file => Path.Combine(s_folder, file)));
         // An installed plugin could repeat failed tests.
         startInfo.Environment["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1";
-        startInfo.Environment["PYTHONPATH"] = Path.Combine(s_folder, "adapter");
+        startInfo.Environment["PYTHONPATH"] = $"{Path.Combine(s_folder, "adapter")}:{Kazoo.Python.ScenariosDirectory}";
         startInfo.Environment["PYTHONDONTWRITEBYTECODE"] = "1";
         startInfo.Environment["PYTHONIOENCODING"] = "utf-8";
+        foreach (var (variable, value) in server.Environment)
+            startInfo.Environment[variable] = value;
     }
 }

@@ -7,15 +7,16 @@ namespace Coordination.ForeignClients.Tests.KazooSuite;
 
 /// <summary>The silos that kazoo's tests share, which some of them stop and run again.</summary>
 /// <remarks>Configured as kazoo's harness does, as far as its tests notice.</remarks>
-public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
+public abstract class SuiteCluster(ClusterMode mode, SecuredPort? secured = null) : IAsyncLifetime
 {
     private static readonly TimeSpan s_longestStop = TimeSpan.FromSeconds(60);
 
-    // Those of kazoo's harness, as its tests know them.
+    // Those of kazoo's harness, as its tests know them, and that of secured.py.
     private const string Users = """
         Server {
             org.apache.zookeeper.server.auth.DigestLoginModule required
             user_super="super_secret"
+            user_secured="secret"
             user_jaasuser="jaas_password";
         };
         """;
@@ -28,10 +29,15 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
     private ITestCluster? _cluster;
     private Task? _controlled;
 
-    public string Addresses => string.Join(',', _cluster!.EndPoints);
+    public string Addresses => secured?.HostAndPort ?? string.Join(',', _cluster!.EndPoints);
 
-    /// <summary>The file with the tests that are not run.</summary>
-    public string LeftOut => mode == ClusterMode.Ensemble ? "left-out-of-ensemble.txt" : "left-out.txt";
+    /// <summary>Further variables of the tests.</summary>
+    public Dictionary<string, string> Environment => secured?.Environment ?? [];
+
+    /// <summary>The files with the tests that are not run.</summary>
+    public string[] LeftOut => mode == ClusterMode.Ensemble ? ["left-out-of-ensemble.txt"]
+        : secured is null ? ["left-out.txt"]
+        : ["left-out.txt", "left-out-of-secured.txt"];
 
     /// <summary>Where the adapter asks for the server to be stopped, and to be run again.</summary>
     public string ControlPort =>
@@ -49,7 +55,7 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
             Arguments = _ =>
             [
                 "--four-letter-words", "*", "--max-client-connections", "0", "--super-digest", SuperDigest,
-                "--sasl-users-file", users,
+                "--sasl-users-file", users, .. secured?.TlsArguments ?? [],
             ],
         });
         _control.Start();
@@ -66,6 +72,7 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
         if (_cluster is not null)
             await _cluster.DisposeAsync();
         _directory.Dispose();
+        secured?.Dispose();
     }
 
     private async Task AnswerAsync(CancellationToken cancellationToken)
@@ -94,10 +101,10 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
             switch (word?.Split(' '))
             {
                 case ["stop", var address]:
-                    await _cluster!.Silos.Single(server => server.HostAndPort == address).TerminateAsync(s_longestStop);
+                    await SiloAt(address).TerminateAsync(s_longestStop);
                     return "done";
                 case ["run", var address]:
-                    await _cluster!.Silos.Single(server => server.HostAndPort == address).StartAgainAsync();
+                    await SiloAt(address).StartAgainAsync();
                     return "done";
                 default:
                     return $"unknown word: {word}";
@@ -109,7 +116,12 @@ public abstract class SuiteCluster(ClusterMode mode) : IAsyncLifetime
         }
     }
 
+    private SiloProcess SiloAt(string address) =>
+        _cluster!.Silos.Single(silo => (secured?.HostAndPort ?? silo.HostAndPort) == address);
+
     public sealed class Standalone() : SuiteCluster(ClusterMode.Standalone);
+
+    public sealed class Secured() : SuiteCluster(ClusterMode.Standalone, new SecuredPort());
 
     public sealed class Ensemble() : SuiteCluster(ClusterMode.Ensemble);
 }

@@ -23,6 +23,10 @@ import traceback
 from kazoo.client import KazooClient
 from kazoo.exceptions import NoNodeError
 
+from secured import secure_all_clients
+
+secure_all_clients()
+
 HOSTS = sys.argv[1]
 TICK = int(sys.argv[2]) / 1000
 # The shortest session timeout that the server grants.

@@ -4,7 +4,7 @@ kazoo's harness starts ZooKeeper servers itself, from their jars. Here it gets r
 
     COORDINATION_SERVER    their hosts and ports, separated by commas
     COORDINATION_CONTROL   the port that answers the lines "stop ADDRESS" and "run ADDRESS" with "done"
-    COORDINATION_LEFT_OUT  a file with the tests that are not run, one a line, each with its reason
+    COORDINATION_LEFT_OUT  files with the tests that are not run, separated by colons; a line has a test and its reason
 
 A test that skips itself fails. If a whole module skips itself or has no test left, pytest exits with 5.
 """
@@ -15,6 +15,8 @@ import time
 import pytest
 from kazoo.protocol.connection import ConnectionHandler
 from kazoo.testing import harness
+
+from secured import secure_all_clients
 
 
 class RunningServer:
@@ -116,7 +118,9 @@ def login_after_start(request, monkeypatch):
 
 
 def pytest_configure(config):
+    secure_all_clients()
     control = int(os.environ["COORDINATION_CONTROL"])
     cluster = RunningCluster(RunningServer(address, control) for address in os.environ["COORDINATION_SERVER"].split(","))
     harness.get_global_cluster = lambda: cluster
-    config.pluginmanager.register(Suite(_read_names(os.environ["COORDINATION_LEFT_OUT"])))
+    left_out = {name for path in os.environ["COORDINATION_LEFT_OUT"].split(":") for name in _read_names(path)}
+    config.pluginmanager.register(Suite(left_out))
