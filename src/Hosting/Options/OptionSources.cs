@@ -47,6 +47,9 @@ internal sealed class OptionSources
         var file = values.Current.GetValueOrDefault(KnownOptions.ZooCfg.Name) is { } path ? ZooCfgOptions.ReadFile(path) : null;
         var (ownFolder, replaced) = FindReplaced(values, file);
         file = replaced?.File ?? file;
+        // The id decides which line of the file has this server's ports.
+        if (file is not null && values.Current.GetValueOrDefault(KnownOptions.ServerId.Name) is { Length: > 0 } id)
+            file = file with { ForcedId = id };
         BeginsWithZooKeeper = IsFollower || ownFolder is not null;
         if (replaced is null && string.Join(", ", Container.ZooKeeperVariables) is { Length: > 0 } ignored)
         {

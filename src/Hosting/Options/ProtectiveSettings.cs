@@ -28,12 +28,19 @@ internal sealed class ProtectiveSettings(ZooCfg file, IConfiguration values)
 
     public IEnumerable<Finding> OfSecurePort()
     {
-        if (!TlsOptionsReader.AcceptsTlsClients(values))
-            yield break;
-        if (file["secureClientPort"] is not null && !IsSet(KnownOptions.ClientPort))
+        string? line = file.SecurePortLine;
+        if (line is not (null or "secureClientPort") && file.FindClientAddress(isSecure: true) is null
+            && !IsSet(KnownOptions.SecureClientPort))
         {
             yield return new Finding(
-                "secureClientPort",
+                line, "the line has a TLS port, but no myid says which line is this server's. Set --secure-client-port");
+        }
+        if (!TlsOptionsReader.AcceptsTlsClients(values))
+            yield break;
+        if (line is not null && !IsSet(KnownOptions.ClientPort))
+        {
+            yield return new Finding(
+                line,
                 "without clientPort ZooKeeper accepts only TLS, but a silo always has a port without it. Set --client-port to open "
                 + "that port on 127.0.0.1, and --gateway-port 0 to close the one for Orleans clients");
         }

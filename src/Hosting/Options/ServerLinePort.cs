@@ -14,7 +14,7 @@ internal static class ServerLinePort
         if (KnownOptions.ClientPort.Text(values) is not null || KnownOptions.Ensemble.Text(values) is not { } list)
             return;
         // Its plain port must be set explicitly: see ProtectiveSettings.
-        if (file?["secureClientPort"] is not null)
+        if (file?.SecurePortLine is not null)
             return;
         if (!int.TryParse(KnownOptions.ServerId.Text(values) ?? file?.MyId, CultureInfo.InvariantCulture, out int id))
             return;

@@ -33,10 +33,15 @@ internal sealed class ZooCfgOptions
     public ZooCfgOptions(ZooCfg file)
     {
         File = file;
-        SetClientAddress();
+        SetClientAddress(KnownOptions.ClientPort, KnownOptions.ClientAddress);
+        SetClientAddress(KnownOptions.SecureClientPort, KnownOptions.SecureClientAddress);
         var lines = new ZooCfgLines(file);
         foreach (var (option, (name, value)) in lines.Values)
-            Set(option, value, name);
+        {
+            // For ZooKeeper, the port 0 is no port, so it leaves that of the server's line in force.
+            if (value != "0" || !_lineNames.ContainsKey(option))
+                Set(option, value, name);
+        }
         Findings = lines.Findings;
         foreach (string name in (string[])[KeyStorePassword, TrustStorePassword, QuorumKeyStorePassword, QuorumTrustStorePassword])
             Values[name] = file[name];
@@ -121,11 +126,11 @@ internal sealed class ZooCfgOptions
         _lineNames[option] = line;
     }
 
-    private string? FindClientAddress()
+    private string? FindClientAddress(bool isSecure)
     {
         try
         {
-            return File.FindClientAddress();
+            return File.FindClientAddress(isSecure);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -134,15 +139,17 @@ internal sealed class ZooCfgOptions
         }
     }
 
-    private void SetClientAddress()
+    private void SetClientAddress(Option portOption, Option addressOption)
     {
-        if (FindClientAddress() is not { } address)
+        bool isSecure = portOption == KnownOptions.SecureClientPort;
+        if (FindClientAddress(isSecure) is not { } address)
             return;
+        string kind = isSecure ? "secure client" : "client";
         int colon = address.LastIndexOf(':');
         string port = address[(colon + 1)..];
-        Set(KnownOptions.ClientPort, int.TryParse(port, out int number) ? $"{number}" : port, "the client port of server.N");
+        Set(portOption, int.TryParse(port, out int number) ? $"{number}" : port, $"the {kind} port of server.N");
         if (colon > 0)
-            Set(KnownOptions.ClientAddress, address[..colon].Trim('[', ']'), "the client address of server.N");
+            Set(addressOption, address[..colon].Trim('[', ']'), $"the {kind} address of server.N");
     }
 
     private void ConvertValues()

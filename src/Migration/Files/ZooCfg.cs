@@ -6,6 +6,10 @@ namespace Coordination.Migration.Files;
 /// <summary>The configuration file of a ZooKeeper server, with the servers of its dynamic configuration.</summary>
 internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, string> Settings)
 {
+    // A server's line is ADDRESS;CLIENT-ADDRESS;SECURE-CLIENT-ADDRESS.
+    private const int ClientPart = 1;
+    private const int SecureClientPart = 2;
+
     public string? DataDir => this["dataDir"];
 
     public string? DataLogDir => this["dataLogDir"];
@@ -18,15 +22,23 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     public IEnumerable<QuorumServer> QuorumServers =>
         Servers.SelectMany(static server => QuorumServer.ParseAll($"{server.Key}={server.Value}", "localhost"));
 
-    /// <summary>The <c>server.N</c> lines, each with its first address only.</summary>
+    /// <summary>The <c>server.N</c> lines, each with its first address only, and without its TLS port.</summary>
     public IEnumerable<string> ServerLines => Servers.Select(static server =>
-        $"{server.Key}={string.Join(';', server.Value.Split(';').Select(static part => part.Split('|')[0].Trim()))}");
+        $"{server.Key}={string.Join(';', server.Value.Split(';').Take(2).Select(static part => part.Split('|')[0].Trim()))}"
+            .TrimEnd(';'));
+
+    /// <summary>The name of the line that gives this server a TLS port; null if there is none. If the server's id is unknown, each
+    /// <c>server.N</c> line counts.</summary>
+    public string? SecurePortLine => this["secureClientPort"] is not null
+        ? "secureClientPort"
+        : Servers.Where(server => PartOf(server.Value, SecureClientPart) is not null)
+            .Select(static server => server.Key).FirstOrDefault(name => FindOwnLine() is not { } own || own == name);
 
     /// <summary>The server's id, without leading zeros: usually the first line of the file <c>myid</c>. Null if it has
     /// none.</summary>
     public string? MyId => (ForcedId ?? ReadMyId() ?? DefaultId) is { } id ? Normalize(id) : null;
 
-    /// <summary>The id that a container writes to <c>myid</c> at each start.</summary>
+    /// <summary>The id that an option sets, or that a container writes to <c>myid</c> at each start.</summary>
     public string? ForcedId { get; init; }
 
     /// <summary>The id that a container writes to a missing <c>myid</c>.</summary>
@@ -71,12 +83,17 @@ internal sealed partial record ZooCfg(string Path, IReadOnlyDictionary<string, s
     public static Dictionary<string, string> WithoutStrayPasswords(Dictionary<string, string> settings) =>
         settings.Select(WithoutStrayPassword).DistinctBy(static setting => setting.Key).ToDictionary();
 
-    /// <summary>Finds the <c>[ADDRESS:]PORT</c> for clients at the end of this server's <c>server.N</c> line.</summary>
-    public string? FindClientAddress()
+    /// <summary>Finds the <c>[ADDRESS:]PORT</c> for clients with or without TLS in this server's <c>server.N</c> line.</summary>
+    public string? FindClientAddress(bool isSecure) =>
+        FindOwnLine() is { } name ? PartOf(Settings[name], isSecure ? SecureClientPart : ClientPart) : null;
+
+    private static string? PartOf(string line, int index) =>
+        line.Split(';', StringSplitOptions.TrimEntries).ElementAtOrDefault(index) is { Length: > 0 } part ? part : null;
+
+    private string? FindOwnLine()
     {
         string? id = ServerCount == 1 ? null : MyId;
-        string? line = Servers.FirstOrDefault(server => ServerCount == 1 || Normalize(server.Key["server.".Length..]) == id).Value;
-        return line?.Split(';', StringSplitOptions.TrimEntries) is [_, { Length: > 0 } address, ..] ? address : null;
+        return Servers.FirstOrDefault(server => ServerCount == 1 || Normalize(server.Key["server.".Length..]) == id).Key;
     }
 
     // Messages quote names and values. A lost line end or a mistyped = would put a password there.

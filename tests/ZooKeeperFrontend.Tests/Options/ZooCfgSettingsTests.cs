@@ -37,6 +37,8 @@ public sealed class ZooCfgSettingsTests : IDisposable
     [InlineData(Secure + "ssl.authProvider=own", "ssl.authProvider")]
     [InlineData(Secure + "ssl.context.supplier.class=a.B", "ssl.context.supplier.class")]
     [InlineData(Secure + "clientPort=0", "secureClientPort")]
+    [InlineData(Secure + "clientPort=\nsecureClientPort=\nserver.1=a:1:2;;2281", "server.1")]
+    [InlineData(Secure + "secureClientPort=\nserver.1=a:1:2;2181\nserver.2=b:1:2;2181;2281", "server.2")]
     [InlineData("admin.forceHttps=true", "admin.forceHttps")]
     [InlineData(Secure + "admin.forceHttps=true\nadmin.needClientAuth=true", "admin.needClientAuth")]
     [InlineData(Servers + "sslQuorum=true", "sslQuorum")]
@@ -187,6 +189,26 @@ public sealed class ZooCfgSettingsTests : IDisposable
         File.WriteAllText(_folder.Combine("myid"), myId);
         var sources = Read($"dataDir={_folder.Path.Replace('\\', '/')}\nserver.1=a:1:2;2181\nserver.{lineId}=b:1:2;02182");
         Assert.Equal("2182", sources.Configuration["client-port"]);
+    }
+
+    [Theory]
+    [InlineData(";2182;2282", "", "2182 * 2282 *")]
+    [InlineData(";127.0.0.2:2182 ; [::1]:02282", "", "2182 127.0.0.2 2282 ::1")]
+    [InlineData(";2182;2282\nclientPort=0\nsecureClientPort=0", "", "2182 * 2282 *")]
+    [InlineData(";;2282\nclientPort=2183", "", "2183 * 2282 *")]
+    [InlineData(";;2282", "--client-port=2183", "2183  2282 *")]
+    [InlineData(";2182;", "", "2182 *  *")]
+    [InlineData(";2182;2282", "--server-id=1", "2181 * 2281 *")]
+    public void Own_line_sets_both_client_ports(string ports, string argument, string expected)
+    {
+        File.WriteAllText(_folder.Combine("myid"), "2");
+        var sources = Read(
+            $"{Secure}clientPort=\nsecureClientPort=\ndataDir=FOLDER\nserver.1=a:1:2;2181;2281\nserver.2=b:1:2:participant{ports}",
+            argument.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        string[] options = ["client-port", "client-address", "secure-client-port", "secure-client-address"];
+        string actual = string.Join(' ', options.Select(name => sources.Configuration[name]));
+        Assert.Equal(expected.Replace("*", ZooCfgOptions.AllAddresses), actual);
+        Assert.Equal(2, Ensemble.Servers.ServerList.Parse(string.Join(',', sources.ZooCfg!.File.ServerLines)).Count);
     }
 
     [Fact]
