@@ -52,25 +52,31 @@ internal static partial class LibpqParameters
         "gssdelegation",
     ];
 
-    // Npgsql reads the other variables of libpq itself, such as PGUSER and PGPASSWORD.
+    // Npgsql reads some other variables of libpq itself, such as PGUSER and PGPASSWORD.
     private static readonly (string Parameter, string Variable)[] _variables =
     [
-        ("host", "PGHOST"), ("port", "PGPORT"), ("dbname", "PGDATABASE"), ("sslmode", "PGSSLMODE"),
-        ("channel_binding", "PGCHANNELBINDING"), ("connect_timeout", "PGCONNECT_TIMEOUT"),
+        ("host", "PGHOST"), ("port", "PGPORT"), ("dbname", "PGDATABASE"), ("connect_timeout", "PGCONNECT_TIMEOUT"),
+        ("sslmode", "PGSSLMODE"), ("sslnegotiation", "PGSSLNEGOTIATION"), ("sslrootcert", "PGSSLROOTCERT"),
+        ("sslcert", "PGSSLCERT"), ("sslkey", "PGSSLKEY"), ("channel_binding", "PGCHANNELBINDING"),
+        ("gssencmode", "PGGSSENCMODE"), ("require_auth", "PGREQUIREAUTH"),
+    ];
+
+    // The variables of the unsupported parameters that can make libpq reject a server.
+    private static readonly string[] _unsupportedVariables =
+    [
+        "PGSERVICE", "PGREQUIREPEER", "PGSSLCERTMODE", "PGSSLCRL", "PGSSLCRLDIR", "PGSSLMINPROTOCOLVERSION",
+        "PGSSLMAXPROTOCOLVERSION",
     ];
 
     /// <param name="parameters">The parameters of the address.</param>
     /// <param name="readVariable">Returns an environment variable, or null.</param>
     /// <exception cref="FormatException">A parameter is unknown, or has an invalid value.</exception>
+    /// <exception cref="DatabaseException">A variable is not supported, or a file for TLS cannot be used.</exception>
     public static NpgsqlConnectionStringBuilder Translate(IEnumerable<UrlParameter> parameters, Func<string, string?> readVariable)
     {
         var values = Collect(parameters);
-        foreach (var (name, variable) in _variables)
-        {
-            if (readVariable(variable) is { Length: > 0 } value)
-                values.TryAdd(name, value);
-        }
-        ApplyRootCertificate(values);
+        var origins = AddVariables(values, readVariable);
+        LibpqTls.Resolve(values, readVariable);
         NpgsqlConnectionStringBuilder settings = [];
         SetServers(settings, values);
         foreach (var (name, value) in values)
@@ -79,9 +85,11 @@ internal static partial class LibpqParameters
             {
                 Set(settings, name, value);
             }
-            catch (ArgumentException)
+            catch (Exception e) when (e is ArgumentException or FormatException)
             {
-                throw new FormatException($"the value of '{name}' is invalid");
+                string problem = e is FormatException ? e.Message : $"the value of '{name}' is invalid";
+                string origin = origins.TryGetValue(name, out string? variable) ? $" (it comes from {variable})" : "";
+                throw new FormatException(problem + origin);
             }
         }
         return settings;
@@ -100,26 +108,27 @@ internal static partial class LibpqParameters
                 throw new FormatException(parameter.MayBeSecret ? "a parameter is unknown" : $"the parameter '{name}' is unknown");
             values[name] = value;
         }
-        return values.Where(static pair => pair.Value.Length > 0).ToDictionary();
+        return values.Where(static pair => IsSet(pair.Key, pair.Value)).ToDictionary();
     }
 
-    // With a root certificate, libpq verifies the server even in the mode "require". Npgsql would not.
-    private static void ApplyRootCertificate(Dictionary<string, string> values)
+    // Returns the variable of each parameter that it has added.
+    private static Dictionary<string, string> AddVariables(Dictionary<string, string> values, Func<string, string?> readVariable)
     {
-        if (!values.TryGetValue("sslrootcert", out string? root))
-            return;
-        if (root == "system")
+        if (_unsupportedVariables.FirstOrDefault(variable => readVariable(variable) is { Length: > 0 }) is { } unsupported)
+            throw new DatabaseException($"the variable {unsupported} is not supported for the database's address. Unset it");
+        var origins = new Dictionary<string, string>();
+        foreach (var (name, variable) in _variables)
         {
-            values.Remove("sslrootcert");
-            values.TryAdd("sslmode", "verify-full");
-            if (values["sslmode"] != "verify-full")
-                throw new FormatException("sslrootcert=system needs sslmode=verify-full");
+            if (readVariable(variable) is { } value && IsSet(name, value) && values.TryAdd(name, value))
+                origins[name] = variable;
         }
-        else if (values.GetValueOrDefault("sslmode") == "require")
-        {
-            values["sslmode"] = "verify-ca";
-        }
+        if (readVariable("PGREQUIRESSL") is ['1', ..])
+            values.TryAdd("sslmode", "require");
+        return origins;
     }
+
+    // As in libpq, an empty choice is invalid: it can be a variable that a script has failed to set.
+    private static bool IsSet(string name, string value) => value.Length > 0 || _choices.ContainsKey(name);
 
     private static void SetServers(NpgsqlConnectionStringBuilder settings, Dictionary<string, string> values)
     {

@@ -32,10 +32,8 @@ public sealed class DatabaseUrlTests
     [Theory]
     [InlineData("sslmode=require&channel_binding=require", "SSL Mode=Require;Channel Binding=Require")]
     [InlineData("ssl=true", "SSL Mode=Require")]
-    [InlineData("sslmode=disable&sslmode=verify-full&sslrootcert=ca.pem", "SSL Mode=VerifyFull;Root Certificate=ca.pem")]
-    [InlineData("sslmode=require&sslrootcert=ca.pem", "SSL Mode=VerifyCA;Root Certificate=ca.pem")]
-    [InlineData("sslrootcert=system&sslnegotiation=direct", "SSL Mode=VerifyFull;SSL Negotiation=Direct")]
-    [InlineData("sslcert=a&sslkey=b&sslpassword=c&passfile=d", "SSL Certificate=a;SSL Key=b;SSL Password=c;Passfile=d")]
+    [InlineData("sslmode=disable&sslmode=require&passfile=d", "SSL Mode=Require;Passfile=d")]
+    [InlineData("sslrootcert=system&sslnegotiation=direct", "SSL Mode=VerifyFull;Root Certificate=system;SSL Negotiation=Direct")]
     [InlineData("connect_timeout=30&options=-c%20jit%3Don", "Timeout=30;Options=-c jit=on")]
     [InlineData("application_name=a&fallback_application_name=b&client_encoding=utf8", "Application Name=a")]
     [InlineData("keepalives=1&keepalives_idle=7&keepalives_interval=8",
@@ -51,11 +49,11 @@ public sealed class DatabaseUrlTests
     [Fact]
     public void Variables_of_libpq_supply_what_the_address_omits()
     {
-        var variables = new Dictionary<string, string> { ["PGHOST"] = "db", ["PGDATABASE"] = "a", ["PGSSLMODE"] = "verify-full" };
+        var variables = new Dictionary<string, string> { ["PGHOST"] = "db", ["PGDATABASE"] = "a", ["PGSSLMODE"] = "require" };
 
         var settings = LibpqParameters.Translate(DatabaseUrl.Split("postgres:///data"), variables.GetValueOrDefault);
 
-        Assert.Equal(("db", "data", SslMode.VerifyFull), (settings.Host, settings.Database, settings.SslMode));
+        Assert.Equal(("db", "data", SslMode.Require), (settings.Host, settings.Database, settings.SslMode));
     }
 
     [Theory]
@@ -160,11 +158,14 @@ public sealed class DatabaseUrlTests
         }
     }
 
+    // The user's own folder can have libpq's default files.
+    private static string? WithoutFiles(string variable) => variable is "HOME" or "APPDATA" ? "/missing" : null;
+
     private static string RandomText(Random random) => string.Concat(random.GetItems(s_pieces, random.Next(1, 4)));
 
     private static void ExpectSettings(string expected, string address)
     {
-        string translated = LibpqParameters.Translate(DatabaseUrl.Split(address), static _ => null).ConnectionString;
+        string translated = LibpqParameters.Translate(DatabaseUrl.Split(address), WithoutFiles).ConnectionString;
         Assert.Equal(Sorted(expected), Sorted(translated));
 
         static string[] Sorted(string text)

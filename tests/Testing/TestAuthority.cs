@@ -15,7 +15,8 @@ public sealed class TestAuthority : IDisposable
     {
         var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
         _root = request.CreateSelfSigned(DateTimeOffset.UtcNow - s_life, DateTimeOffset.UtcNow + s_life);
     }
 
@@ -49,6 +50,15 @@ public sealed class TestAuthority : IDisposable
             RandomNumberGenerator.GetBytes(8));
         using var withKey = certificate.CopyWithPrivateKey(key);
         return X509CertificateLoader.LoadPkcs12(withKey.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
+    }
+
+    /// <summary>Returns a list of revoked certificates with this one, in the PEM format.</summary>
+    public string Revoke(X509Certificate2 certificate)
+    {
+        var list = new CertificateRevocationListBuilder();
+        list.AddEntry(certificate);
+        byte[] signed = list.Build(_root, crlNumber: 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256);
+        return PemEncoding.WriteString("X509 CRL", signed);
     }
 
     public void Dispose()

@@ -93,6 +93,7 @@ internal sealed class PostgresServers : IAsyncDisposable
     {
         var builder = new NpgsqlDataSourceBuilder(server.ConnectionString);
         configure(builder.ConnectionStringBuilder);
+        PostgresTls.Configure(builder);
         builder.UseLoggerFactory(NoCancelRequests.Instance);
         // The statements need no custom types, and the query for them is subject to the role's timeouts.
         builder.ConfigureTypeLoading(static types => types.EnableTypeLoading(false));

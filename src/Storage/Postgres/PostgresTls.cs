@@ -1,0 +1,70 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Npgsql;
+
+namespace Coordination.Storage.Postgres;
+
+/// <summary>Checks the database's server as libpq does, where Npgsql would accept more.</summary>
+internal static class PostgresTls
+{
+    /// <summary>In place of the file with the root certificates: the authorities of the system.</summary>
+    public const string SystemRoots = "system";
+
+    public static void Configure(NpgsqlDataSourceBuilder builder)
+    {
+        var settings = builder.ConnectionStringBuilder;
+        // Npgsql binds the channel only if the server asks for SCRAM, so an impostor would simply ask for something else.
+        if (settings.ChannelBinding == ChannelBinding.Require)
+        {
+            settings.RequireAuth = "ScramSHA256";
+            // An attempt without TLS cannot succeed, and its error would hide the cause.
+            if (settings.SslMode is SslMode.Allow or SslMode.Prefer)
+                settings.SslMode = SslMode.Require;
+        }
+        // Npgsql ignores the root certificates in the modes below VerifyCA, and names no cause when it rejects a server.
+        if (settings.RootCertificate is not { } roots)
+            return;
+        var check = new ServerCheck(roots, settings.SslMode == SslMode.VerifyFull, settings.CheckCertificateRevocation);
+        // Npgsql allows a callback only with these settings.
+        settings.RootCertificate = null;
+        if (settings.SslMode is SslMode.VerifyCA or SslMode.VerifyFull)
+            settings.SslMode = SslMode.Require;
+        builder.UseSslClientAuthenticationOptionsCallback(options => options.RemoteCertificateValidationCallback =
+            (_, certificate, chain, errors) => check.FindProblem(certificate, chain, errors) is { } problem
+                ? throw new AuthenticationException($"the certificate of {options.TargetHost} {problem}")
+                : true);
+    }
+
+    private sealed record ServerCheck(string Roots, bool ChecksName, bool ChecksRevocation)
+    {
+        public string? FindProblem(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+        {
+            if (certificate is not X509Certificate2 presented || chain is null)
+                return "is missing";
+            if (ChecksName && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
+                return "is for another host";
+            chain.ChainPolicy.RevocationMode = ChecksRevocation ? X509RevocationMode.Online : X509RevocationMode.NoCheck;
+            if (Roots != SystemRoots)
+            {
+                // The file is read for each connection, so that a new authority needs no restart.
+                var trusted = ReadRoots();
+                chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+                chain.ChainPolicy.CustomTrustStore.AddRange(trusted);
+                chain.ChainPolicy.ExtraStore.AddRange(trusted);
+            }
+            if (chain.Build(presented))
+                return null;
+            string causes = string.Join(", ", chain.ChainStatus.Select(static status => status.Status));
+            return $"is not valid for the root certificates of {(Roots == SystemRoots ? "the system" : Roots)}: {causes}";
+        }
+
+        // Npgsql's own format also allows PKCS #12.
+        private X509Certificate2Collection ReadRoots()
+        {
+            X509Certificate2Collection roots = [];
+            roots.ImportFromPemFile(Roots);
+            return roots.Count > 0 ? roots : X509CertificateLoader.LoadPkcs12CollectionFromFile(Roots, password: null);
+        }
+    }
+}
