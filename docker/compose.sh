@@ -24,5 +24,10 @@ fi
 if [ -z "${COORDINATION_SUPER_DIGEST:-}" ] && [ "${COORDINATION_DIGEST_ALGORITHM:-SHA1}" = SHA1 ]; then
   login=$(cat "$SILO_SUPERUSER_FILE") || exit 1
   hash=$(printf %s "$login" | sha1sum | cut -d ' ' -f 1 | xxd -r -p | base64)
-  export COORDINATION_SUPER_DIGEST="${login%%:*}:$hash" COORDINATION_DIGEST="${COORDINATION_DIGEST:-$login}"
+  export COORDINATION_SUPER_DIGEST="${login%%:*}:$hash"
+  if [ -z "${COORDINATION_DIGEST:-}" ]; then
+    # The tool sends this login only to the silos of this cluster.
+    own_hosts="localhost,127.0.0.1,$inner_address,$(hostname),silo1,silo2,silo3,silo1-inner,silo2-inner,silo3-inner"
+    export COORDINATION_DIGEST="$login" COORDINATION_DIGEST_HOSTS="${COORDINATION_DIGEST_HOSTS:-$own_hosts}"
+  fi
 fi

@@ -1,5 +1,5 @@
 # Three silos without a database: see docs/operate/kubernetes.md. generate.sh makes this file from the Helm chart.
-# Other pods reach only the client port. Probes come from the node and are always allowed.
+# Other pods reach only the ports for clients. Probes come from the node and are always allowed.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -181,6 +181,9 @@ spec:
                 secretKeyRef:
                   name: "coordination"
                   key: superuser
+            # The tool sends that login only to the silos of this release.
+            - name: COORDINATION_DIGEST_HOSTS
+              value: "localhost,127.0.0.1,::1,coordination,coordination-silos,coordination-*.coordination-silos"
             - name: COORDINATION_SILO_ADDRESS
               valueFrom:
                 fieldRef:

@@ -85,6 +85,10 @@ def check_exposure(inner_ports: list[int]) -> None:
     client = f"docker run --pull never --rm --network {PROJECT}_clients -v {PROJECT}_client:/client:ro"
     expect_equal(["authority.pem", "client.key", "client.pem"], run(f"{client} --entrypoint ls {image} -A /client").split())
     expect_failure(f"{client} {image} backup /tmp/backup --servers silo1:2181 --timeout 60", "superuser")
+    # The tool in a silo's container knows only the short names of its cluster.
+    run("docker compose exec silo1 coordination backup - --servers silo2:2181 --timeout 60 >/dev/null")
+    other_name = f"silo2.{PROJECT}_clients:2181"
+    expect_failure(f"docker compose exec silo1 coordination backup - --servers {other_name} --timeout 60 >/dev/null", "superuser")
 
 
 def read_variable(name: str) -> str:

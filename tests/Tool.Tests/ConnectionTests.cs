@@ -16,6 +16,29 @@ public sealed class ConnectionTests(Servers servers) : IClassFixture<Servers>
     }
 
     [Theory]
+    [InlineData(0, "get /of-owner --servers $OWN")]
+    [InlineData(0, "get /of-owner --servers $OTHER --digest owner:secret")]
+    [InlineData(5, "get /of-owner --servers $OTHER")]
+    [InlineData(5, "get /of-owner --servers $OWN,$OTHER")]
+    [InlineData(0, "cp /of-owner/open /of-owner/own --to $OWN")]
+    [InlineData(5, "cp /of-owner/open /of-owner/other --to $OTHER")]
+    public async Task Digest_of_the_environment_reaches_only_the_listed_hosts(int exitCode, string command)
+    {
+        // Both names lead to the same silo, so the exit code shows whether it has received the login.
+        string silo = servers[ServerKind.Silo];
+        await ToolRun.RunAsync(silo, "create", "/of-owner", "--acl", "auth::cdrwa", "--digest", "owner:secret");
+        await ToolRun.RunAsync(silo, "create", "/of-owner/open", "--acl", "world:anyone:cdrwa", "--digest", "owner:secret");
+
+        var run = await ToolRun.RunShellAsync(silo, $"""
+            export COORDINATION_DIGEST=owner:secret COORDINATION_DIGEST_HOSTS='silo1, 127.0.*.1'
+            OWN={silo} OTHER={silo.Replace("127.0.0.1", "localhost")}
+            coordination {command}
+            """);
+
+        DataTesting.Expect(exitCode, run);
+    }
+
+    [Theory]
     [InlineData("x509:CN=billing,OU=Shop,O=Example:cdrwa")]
     [InlineData(@"x509:CN=billing,O=Example\, Inc.:rw")]
     public async Task Acl_keeps_the_commas_of_a_subject(string entry)

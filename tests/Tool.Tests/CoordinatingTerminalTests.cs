@@ -12,6 +12,9 @@ public sealed class CoordinatingTerminalTests(Servers servers) : IClassFixture<S
 
         """;
 
+    private const string DecodeHistory =
+        """while read -r line; do echo "$line" | base64 -d; echo; done <data/coordination/history""";
+
     [Fact]
     public async Task Shell_completes_words_and_lists_candidates()
     {
@@ -38,6 +41,48 @@ public sealed class CoordinatingTerminalTests(Servers servers) : IClassFixture<S
             terminal set-option -s exit-empty off; terminal kill-session
             start second
             key Up; expect '> ls /missing$'
+            """);
+    }
+
+    [Fact]
+    public async Task Shell_uses_passwords_but_does_not_store_them()
+    {
+        await RunAsync($"""
+            coordination create /hidden found --acl auth::r --digest ann:tiger
+            start first
+            text 'get /hidden --digest ann:tiger'; key Enter; expect '^found$'
+            key Up; expect '> get /hidden --digest ann:\*\*\*$'; key Up; key Enter; expect 'Replace \*\*\* with the password'
+            text 'ls / --sasl=cancelled:tiger'; expect 'tiger'; key C-c; expect 'cancelled:\*\*\*'
+            text exit; key Enter; expect '^exit code'
+            {DecodeHistory} >stored
+            grep -q 'get /hidden' stored && ! grep tiger stored
+            """);
+    }
+
+    [Fact]
+    public async Task History_keeps_all_of_a_line_but_its_passwords()
+    {
+        (string Typed, string Stored)[] lines =
+        [
+            ("ls --digest 'ann:a tiger' --digest=bob:tiger:2", "ls --digest ann:*** --digest=bob:***"),
+            ("--sasl:ann:tiger set /a ''", "--sasl:ann:*** set /a ''"),
+            ("ls -digets ann:tiger --sasl tiger", "ls -digets ann:*** --sasl ***"),
+            ("acl /a digest:ann:tiger:rw world:anyone:r", "acl /a digest:ann:***:rw world:anyone:r"),
+            ("backup --database \"Host=db;Password='a;tiger'\"", "backup --database Host=db;Password=***"),
+            ("backup --database postgresql://app:a@tiger@db/a", "backup --database postgresql://app:***@db/a"),
+            ("backup  'a b' --all --database postgresql://app@db:1/a", "backup  'a b' --all --database postgresql://app@db:1/a"),
+        ];
+        // The shell stores a comment like a command, but does not run it.
+        await RunAsync($"""
+            start first
+            while read -r line; do text "$line"; key Enter; expect '^coordination>$'; done <<'END'
+            {string.Join('\n', lines.Select(static line => $"# {line.Typed}"))}
+            END
+            text exit; key Enter; expect '^exit code'
+            diff <({DecodeHistory}) - <<'END'
+            {string.Join('\n', lines.Select(static line => $"# {line.Stored}"))}
+            exit
+            END
             """);
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Coordination.Client;
 
 namespace Coordination.Hosting.Options;
 
@@ -32,15 +33,15 @@ internal static class OptionNames
     public static string? Nearest(string name)
     {
         string meant = Fold(name[(name.LastIndexOf(':') + 1)..]);
-        string nearest = _options.Keys.MinBy(known => Distance(meant, known))!;
-        return Distance(meant, nearest) <= Math.Min(MaxMistakes, meant.Length / 2) ? _options[nearest] : null;
+        string nearest = _options.Keys.MinBy(known => EditDistance.Between(meant, known))!;
+        return EditDistance.Between(meant, nearest) <= Math.Min(MaxMistakes, meant.Length / 2) ? _options[nearest] : null;
     }
 
     /// <summary>Whether an unknown section of a settings file must be a misspelt option: other programs' sections have no
     /// hyphens.</summary>
     public static bool IsMisspelt(string key) =>
         key.All(static character => char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-')
-        && (key.Contains('-') || KnownOptions.All.Any(known => Distance(key, known.Name) == 1));
+        && (key.Contains('-') || KnownOptions.All.Any(known => EditDistance.Between(key, known.Name) == 1));
 
     private static string Fold(string name)
     {
@@ -48,23 +49,5 @@ internal static class OptionNames
         foreach (char character in name.Where(static character => character is not ('-' or '_' or '.')))
             folded.Append(char.ToLowerInvariant(character));
         return folded.ToString();
-    }
-
-    // The Levenshtein distance.
-    private static int Distance(string one, string other)
-    {
-        int[] above = [.. Enumerable.Range(0, other.Length + 1)];
-        int[] here = new int[other.Length + 1];
-        for (int i = 1; i <= one.Length; i++)
-        {
-            here[0] = i;
-            for (int j = 1; j <= other.Length; j++)
-            {
-                int replaced = above[j - 1] + (one[i - 1] == other[j - 1] ? 0 : 1);
-                here[j] = Math.Min(replaced, Math.Min(above[j], here[j - 1]) + 1);
-            }
-            (above, here) = (here, above);
-        }
-        return above[other.Length];
     }
 }

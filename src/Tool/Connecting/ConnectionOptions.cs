@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.IO.Enumeration;
 using Coordination.Client;
 using Coordination.Inspection;
 using Coordination.Inspection.Times;
@@ -14,6 +15,7 @@ internal static class ConnectionOptions
     public const string ServersVariable = "COORDINATION_SERVERS";
 
     private const string DigestVariable = "COORDINATION_DIGEST";
+    private const string DigestHostsVariable = "COORDINATION_DIGEST_HOSTS";
     private const string SaslVariable = "COORDINATION_SASL";
     private const string TimeoutVariable = "COORDINATION_TIMEOUT";
     private const string DefaultServers = "127.0.0.1:2181";
@@ -64,7 +66,12 @@ internal static class ConnectionOptions
     /// <param name="arguments">The command line.</param>
     /// <param name="withRoot">Whether the root of the connection string applies.</param>
     /// <exception cref="ToolException">An option is invalid.</exception>
-    public static CoordinationClientOptions Read(ParseResult arguments, bool withRoot = true)
+    public static CoordinationClientOptions Read(ParseResult arguments, bool withRoot = true) =>
+        Read(arguments, string.Join(',', Servers(arguments)) + (withRoot ? Root(arguments) : ""));
+
+    /// <summary>Reads the options for other servers than those of <c>--servers</c>.</summary>
+    /// <exception cref="ToolException">An option is invalid.</exception>
+    public static CoordinationClientOptions Read(ParseResult arguments, string connectionString)
     {
         var timeout = ReadTimeout(arguments.GetValue(s_timeout) ?? Variable(TimeoutVariable));
         int maxRequestLength = RequestLimit.Read(arguments);
@@ -74,10 +81,11 @@ internal static class ConnectionOptions
             throw new ToolException(ExitCode.Usage, "--sasl cannot be combined with the options for Kerberos");
         return new CoordinationClientOptions
         {
-            ConnectionString = string.Join(',', Servers(arguments)) + (withRoot ? Root(arguments) : ""),
+            ConnectionString = connectionString,
             ConnectTimeout = timeout,
             InitialConnectTimeout = timeout,
-            Credentials = [.. Digests(arguments).Select(static user => Credential.Digest(user.Name, user.Password))],
+            Credentials =
+                [.. Digests(arguments, connectionString).Select(static user => Credential.Digest(user.Name, user.Password))],
             Sasl = sasl is null ? null : ToSasl(Split(sasl, "--sasl")),
             Kerberos = kerberos,
             Tls = TlsOptions.Read(arguments),
@@ -133,12 +141,22 @@ internal static class ConnectionOptions
         return servers.StartsWith('/') ? DefaultServers + servers : servers;
     }
 
-    private static IEnumerable<(string Name, string Password)> Digests(ParseResult arguments)
+    private static IEnumerable<(string Name, string Password)> Digests(ParseResult arguments, string connectionString)
     {
         string[] digests = arguments.GetValue(s_digest) is { Length: > 0 } given ? given
-            : Variable(DigestVariable) is { } variable ? [variable]
+            : Variable(DigestVariable) is { } variable && IsDigestVariableFor(connectionString) ? [variable]
             : [];
         return digests.Select(static digest => Split(digest, "--digest"));
+    }
+
+    // The container of a silo sets both variables, so that its superuser's password reaches only its own cluster.
+    private static bool IsDigestVariableFor(string connectionString)
+    {
+        if (Variable(DigestHostsVariable)?.Split(',', StringSplitOptions.TrimEntries) is not { } patterns)
+            return true;
+        return connectionString.Split('/')[0].Split(',', StringSplitOptions.TrimEntries).All(text =>
+            ServerArgument.Parse(text) is { } server
+            && patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, server.Host)));
     }
 
     private static SaslCredential ToSasl((string Name, string Password) user) => new(user.Name, user.Password);

@@ -102,7 +102,7 @@ public sealed partial class DeploymentTests
         return objects;
     }
 
-    // COORDINATION_DIGEST is for the command-line tool.
-    [GeneratedRegex(@"(?:name: |Environment=)COORDINATION_(?!DIGEST\b)(\w+)")]
+    // COORDINATION_DIGEST and COORDINATION_DIGEST_HOSTS are for the command-line tool.
+    [GeneratedRegex(@"(?:name: |Environment=)COORDINATION_(?!DIGEST(?:_HOSTS)?\b)(\w+)")]
     private static partial Regex Variable();
 }

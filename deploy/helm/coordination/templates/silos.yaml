@@ -108,6 +108,10 @@ spec:
           {{- end }}
           env:
             {{- include "coordination.superuser" . | nindent 12 }}
+            # The tool sends that login only to the silos of this release.
+            {{- $name := include "coordination.name" . }}
+            - name: COORDINATION_DIGEST_HOSTS
+              value: {{ printf "localhost,127.0.0.1,::1,%s,%s-silos,%s-*.%s-silos" $name $name $name $name | quote }}
             {{- if $isCluster }}
             - name: COORDINATION_SILO_ADDRESS
               valueFrom:

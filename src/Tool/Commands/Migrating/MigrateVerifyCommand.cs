@@ -67,8 +67,7 @@ internal sealed class MigrateVerifyCommand
     {
         if (!servers.Contains(':') || servers.Split(',').Any(static server => ServerArgument.Parse(server.Trim()) is null))
             throw new ToolException(ExitCode.Usage, $"{servers} is neither a folder nor HOST:PORT");
-        return await CoordinationClient.ConnectAsync(
-            ConnectionOptions.Read(scope.Arguments) with { ConnectionString = servers }, scope.CancellationToken);
+        return await CoordinationClient.ConnectAsync(ConnectionOptions.Read(scope.Arguments, servers), scope.CancellationToken);
     }
 
     // A follower of this ensemble receives the session of this program. Returns null for any other silo.

@@ -43,11 +43,7 @@ internal sealed class RunningServer(CommandScope scope, ServerAddress server)
     /// <summary>Checks the ACLs of all znodes that the client may read.</summary>
     public async Task<IEnumerable<Finding>> CheckAclsAsync()
     {
-        var options = ConnectionOptions.Read(scope.Arguments, withRoot: false) with
-        {
-            ConnectionString = server.ToString(),
-            AllowReadOnly = true,
-        };
+        var options = ConnectionOptions.Read(scope.Arguments, server.ToString()) with { AllowReadOnly = true };
         await using var client = await CoordinationClient.ConnectAsync(options, scope.CancellationToken);
         var acls = new AclCheck();
         using var progress = new Progress("znodes checked");

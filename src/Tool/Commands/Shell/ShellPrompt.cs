@@ -27,6 +27,8 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
     private Prompt _prompt;
     private string[] _candidates = [];
     private (string Text, int Caret)? _edited;
+    // The last input with its passwords, which the prompt's own result lacks.
+    private string? _submitted;
 
     /// <summary>Prepares the prompt and reads the history.</summary>
     /// <param name="completer">Completes the words.</param>
@@ -45,12 +47,17 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
         {
             _configuration.Prompt = CurrentZnode.Path is null or "/" ? "coordination> " : $"coordination {Printable.Line(CurrentZnode.Path)}> ";
             _console.HasTypedAheadKeys = true;
+            _submitted = null;
             var result = await ReadLineAsync();
             if (result is KeyPressCallbackResult)
                 return null;
             // Pasted text can have several lines.
-            if (result.IsSuccess)
-                Array.ForEach(result.Text.Split('\n'), _lines.Enqueue);
+            string[] lines = result.IsSuccess ? (_submitted ?? result.Text).Split('\n') : [];
+            // A line from the history would log in as another identity, or overwrite a password.
+            if (lines.Any(static line => Secrets.HideInLine(line) == line))
+                Messages.Error($"the history hides passwords. Replace {Secrets.Hidden} with the password");
+            else
+                Array.ForEach(lines, _lines.Enqueue);
         }
         return _lines.Dequeue();
     }
@@ -94,6 +101,13 @@ internal sealed class ShellPrompt : PromptCallbacks, IAsyncDisposable
                 int start = text[..caret].TrimEnd().LastIndexOf(' ') + 1;
                 _edited = (text.Remove(start, caret - start), start);
                 return s_closeCompletions;
+            // The prompt stores its input after these keys, so the passwords must be gone by then.
+            case var key when key is { Key: ConsoleKey.C, Modifiers: ConsoleModifiers.Control }
+                || _configuration.KeyBindings.SubmitPrompt.Matches(key):
+                _submitted = text;
+                string hidden = string.Join('\n', text.Split('\n').Select(static line => Secrets.HideInLine(line) ?? line));
+                _edited = hidden == text ? null : (hidden, hidden.Length);
+                return keyPress;
             default:
                 return keyPress;
         }

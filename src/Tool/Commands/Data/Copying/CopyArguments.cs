@@ -70,9 +70,10 @@ internal sealed class CopyArguments
     /// <summary>Connects with the options of the command, maybe to other servers.</summary>
     public static Task<CoordinationClient> ConnectAsync(CommandScope scope, string? connectionString = null)
     {
-        var options = ConnectionOptions.Read(scope.Arguments);
-        return CoordinationClient.ConnectAsync(
-            connectionString is null ? options : options with { ConnectionString = connectionString }, scope.CancellationToken);
+        var options = connectionString is null
+            ? ConnectionOptions.Read(scope.Arguments)
+            : ConnectionOptions.Read(scope.Arguments, connectionString);
+        return CoordinationClient.ConnectAsync(options, scope.CancellationToken);
     }
 
     private static bool Contains(string tree, string path) => $"{path}/".StartsWith($"{tree}/", StringComparison.Ordinal);
