@@ -38,8 +38,8 @@ public static class CoordinationConfigurationExtensions
     /// <summary>Adds the znodes below a path as configuration, with a connection of its own. That has the transport, the root and
     /// the login of <c>AddCoordinationClient</c> or <c>AddCoordinationOrleansClient</c>, so call one of them first.</summary>
     /// <remarks>If the configuration has a connection string <c>Coordination</c> that neither call names, it connects to those
-    /// servers instead, over TCP and without a login. With neither, it uses the application's client without a key, which can be
-    /// that of an embedded server. The values are then loaded when the host starts.</remarks>
+    /// servers instead, over TCP and with the options of <c>Coordination:Client</c>. With neither, it uses the application's
+    /// client without a key, which can be that of an embedded server. The values are then loaded when the host starts.</remarks>
     /// <param name="builder">The configuration builder.</param>
     /// <param name="path">The root of the configuration. The znode need not exist.</param>
     /// <param name="loadTimeout">How long the application waits for the first values; 10 seconds by default.</param>

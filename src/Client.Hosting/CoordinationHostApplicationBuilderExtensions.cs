@@ -21,7 +21,7 @@ public static class CoordinationHostApplicationBuilderExtensions
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
         var sections = ClientSections.Of(builder.Configuration, connectionName);
         string reference = NamedConnectionString.Of(connectionName);
-        builder.Services.AddCoordination(reference, (_, options) => sections.Apply(options, configure));
+        builder.Services.AddCoordination(reference, configure);
         new ClientRegistration(connectionName, isTcp: true, ReadTarget).AddTo(builder);
 
         ClientTarget ReadTarget()
@@ -44,9 +44,8 @@ public static class CoordinationHostApplicationBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
-        var sections = ClientSections.Of(builder.Configuration, name);
         builder.Services.AddKeyedCoordination(
-            name, NamedConnectionString.Of(name), (_, options) => sections.Apply(options, configure));
-        sections.AddHealthCheck(builder.Services, name);
+            name, NamedConnectionString.Of(name), (_, options) => configure?.Invoke(options) ?? options);
+        ClientSections.Of(builder.Configuration, name).AddHealthCheck(builder.Services, name);
     }
 }

@@ -14,7 +14,8 @@ public static class CoordinationServiceCollectionExtensions
     /// <summary>Adds a shared <see cref="ICoordinationClient"/> and a <see cref="DistributedLockFactory"/>.</summary>
     /// <param name="services">The services.</param>
     /// <param name="connectionString">The servers, <c>host:port,host:port/chroot</c>, or <c>Name=Coordination</c> for
-    /// <c>ConnectionStrings:Coordination</c> in the configuration.</param>
+    /// <c>ConnectionStrings:Coordination</c> in the configuration. Only a name gives the client the login, the default ACL and the
+    /// other options of the section <c>Coordination:Client</c>.</param>
     /// <param name="configure">Changes the options of the client; null for no changes. By default, the client uses the
     /// application's logging.</param>
     /// <remarks>The client connects when it is first requested from the services, and is disposed with the application. If the
@@ -30,7 +31,8 @@ public static class CoordinationServiceCollectionExtensions
     /// depend on other services, such as an <c>IClusterClient</c>.</summary>
     /// <param name="services">The services.</param>
     /// <param name="connectionString">The servers, <c>host:port,host:port/chroot</c>, or <c>Name=Coordination</c> for
-    /// <c>ConnectionStrings:Coordination</c> in the configuration.</param>
+    /// <c>ConnectionStrings:Coordination</c> in the configuration. Only a name gives the client the login, the default ACL and the
+    /// other options of the section <c>Coordination:Client</c>.</param>
     /// <param name="configure">Changes the options of the client. By default, the client uses the application's logging.</param>
     /// <remarks>The client connects when it is first requested from the services, and is disposed with the application. If it
     /// connects through the application's Orleans client, it is disposed before that stops.</remarks>
@@ -40,17 +42,10 @@ public static class CoordinationServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
-        if (services.TryRegister(connectionString))
-        {
-            CloseBeforeOrleansClient(services);
-            services.AddSingleton(new ApplicationConnection(connectionString, configure));
-            services.AddSingleton<ICoordinationClient>(provider =>
-            {
-                provider.GetService<IgnoredClients>()?.Report();
-                return Create(provider, connectionString, configure);
-            });
-        }
-        services.TryAddSingleton<DistributedLockFactory>();
+        ArgumentNullException.ThrowIfNull(connectionString);
+        var source = new OptionsSource(connectionString, nameof(AddCoordination), key: null, configure);
+        if (services.TryAddClient(connectionString, source.Apply))
+            source.CheckAtStart(services, static provider => provider.GetRequiredService<ICoordinationClient>());
         return services;
     }
 
@@ -73,7 +68,8 @@ public static class CoordinationServiceCollectionExtensions
     /// <param name="services">The services.</param>
     /// <param name="serviceKey">The key.</param>
     /// <param name="connectionString">The servers, <c>host:port,host:port/chroot</c>, or <c>Name=Coordination</c> for
-    /// <c>ConnectionStrings:Coordination</c> in the configuration.</param>
+    /// <c>ConnectionStrings:Coordination</c> in the configuration. Only a name gives the client the login, the default ACL and the
+    /// other options of the section <c>Coordination:Client</c>.</param>
     /// <param name="configure">Changes the options of the client; null for no changes.</param>
     /// <exception cref="InvalidOperationException">There is already a client with this key.</exception>
     public static IServiceCollection AddKeyedCoordination(
@@ -82,6 +78,7 @@ public static class CoordinationServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(serviceKey);
+        ArgumentNullException.ThrowIfNull(connectionString);
         if (services.Any(service => service.IsKeyedService && service.ServiceType == typeof(ICoordinationClient)
             && serviceKey.Equals(service.ServiceKey)))
         {
@@ -89,8 +86,10 @@ public static class CoordinationServiceCollectionExtensions
         }
         CloseBeforeOrleansClient(services);
         DeferredSettings.Register(services);
+        var source = new OptionsSource(connectionString, nameof(AddKeyedCoordination), serviceKey as string, configure);
         services.AddKeyedSingleton<ICoordinationClient>(
-            serviceKey, (provider, _) => Create(provider, connectionString, configure ?? (static (_, options) => options)));
+            serviceKey, (provider, _) => Create(provider, connectionString, source.Apply));
+        source.CheckAtStart(services, provider => provider.GetRequiredKeyedService<ICoordinationClient>(serviceKey));
         services.AddKeyedSingleton(
             serviceKey, static (provider, key) => new DistributedLockFactory(provider.GetRequiredKeyedService<ICoordinationClient>(key)));
         return services;
@@ -112,6 +111,25 @@ public static class CoordinationServiceCollectionExtensions
     /// <param name="name">The name of the health check, which must be unique.</param>
     public static IHealthChecksBuilder AddCoordination(this IHealthChecksBuilder builder, string name) =>
         CoordinationHealthChecksBuilderExtensions.AddCoordination(builder, name, failureStatus: null);
+
+    /// <summary>Adds the client without a key, whose callback alone decides its options.</summary>
+    /// <returns>False if the application already has a client.</returns>
+    internal static bool TryAddClient(
+        this IServiceCollection services, string connectionString,
+        Func<IServiceProvider, CoordinationClientOptions, CoordinationClientOptions> configure)
+    {
+        services.TryAddSingleton<DistributedLockFactory>();
+        if (!services.TryRegister(connectionString))
+            return false;
+        CloseBeforeOrleansClient(services);
+        services.AddSingleton(new ApplicationConnection(connectionString, configure));
+        services.AddSingleton<ICoordinationClient>(provider =>
+        {
+            provider.GetService<IgnoredClients>()?.Report();
+            return Create(provider, connectionString, configure);
+        });
+        return true;
+    }
 
     private static CoordinationClient Create(
         IServiceProvider provider, string connectionString,

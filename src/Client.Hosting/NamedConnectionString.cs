@@ -10,6 +10,11 @@ internal static class NamedConnectionString
 
     public static string Of(string name) => Prefix + name;
 
+    /// <summary>Returns the name to which a text refers, which is also that of its options; null if it has the servers.</summary>
+    public static string? NameIn(string connectionString) => connectionString.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
+        ? ConfigurationPath.GetSectionKey(connectionString[Prefix.Length..].Trim())
+        : null;
+
     /// <returns>Null if the configuration does not contain the connection string.</returns>
     public static string? Find(string name, IConfiguration? configuration) =>
         configuration?.GetConnectionString(name) ?? configuration?[name];

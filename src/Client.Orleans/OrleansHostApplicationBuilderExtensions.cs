@@ -15,6 +15,8 @@ public static class OrleansHostApplicationBuilderExtensions
     private const string ClientKey = "coordination";
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(2);
+    private static readonly ServersInCode s_serversInCode =
+        new(nameof(AddCoordinationOrleansClient), "Put the gateways into ConnectionStrings and pass their name");
 
     /// <summary>Adds an Orleans client that finds all silos, one <see cref="OrleansSession"/>, its
     /// <see cref="ICoordinationClient"/>, a <see cref="DistributedLockFactory"/> and a health check. Call it before you add live
@@ -25,7 +27,7 @@ public static class OrleansHostApplicationBuilderExtensions
     /// <c>;Cluster=</c>, <c>;Certificate=</c>, <c>;Key=</c>, <c>;Password=</c> and <c>;Trust=</c>. A text without a colon is the
     /// name of such a string in <c>ConnectionStrings</c>.</param>
     /// <param name="configure">Changes the options of the session, after the sections <c>Coordination:Client</c> and
-    /// <c>Coordination:Client:NAME</c>.</param>
+    /// <c>Coordination:Client:NAME</c>. Their login and their default ACL apply only to a named connection string.</param>
     /// <exception cref="FormatException">The connection string is invalid.</exception>
     /// <exception cref="InvalidOperationException">The files of the connection string cannot be used, or the application has an
     /// Orleans client and an <see cref="OrleansSession"/> already.</exception>
@@ -75,7 +77,10 @@ public static class OrleansHostApplicationBuilderExtensions
             var parsed = GatewayConnectionString.Parse(text);
             parsed.Tls?.CheckFiles();
             var defaults = new CoordinationClientOptions { ConnectionString = parsed.Root, InitialConnectTimeout = s_startTimeout };
-            var options = ClientSections.Of(builder.Configuration, name).Apply(defaults, configure);
+            var sections = ClientSections.Of(builder.Configuration, name);
+            var options = name is null
+                ? s_serversInCode.Check(builder.Configuration, sections.WithoutProtection().Apply(defaults, configure))
+                : sections.Apply(defaults, configure);
             if (options.Tls is not null && parsed.Tls is null)
             {
                 throw new InvalidOperationException(

@@ -1,5 +1,6 @@
 using Coordination.Client.Gateways;
 using Coordination.Client.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans;
@@ -19,7 +20,10 @@ public static class OrleansSessionExtensions
         this IServiceCollection services, Func<CoordinationClientOptions, CoordinationClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        return services.AddSession((_, options) => configure?.Invoke(options) ?? options);
+        var servers = new ServersInCode(nameof(AddOrleansSession), "Call AddCoordinationOrleansClient instead");
+        servers.CheckAtStart(services, static provider => provider.GetRequiredService<OrleansSession>());
+        return services.AddSession(
+            (provider, options) => servers.Check(provider.GetService<IConfiguration>(), configure?.Invoke(options) ?? options));
     }
 
     internal static IServiceCollection AddSession(

@@ -41,7 +41,7 @@ public static class CoordinationServerExtensions
         services.AddSingleton(provider => new EmbeddedServer(
             ServerOptions.Read(options), provider.GetRequiredService<ILoggerFactory>(),
             provider.GetRequiredService<IHostApplicationLifetime>()));
-        services.AddCoordination("embedded", (provider, defaults) =>
+        services.TryAddClient("embedded", (provider, defaults) =>
         {
             // The stop has no time for more. A server in this process still completes the request.
             defaults = defaults with { CloseTimeout = TimeSpan.FromSeconds(1) };

@@ -10,11 +10,12 @@ internal sealed class ApplicationConnection(
     /// <summary>Adds the application's login, default ACL and other options, if both have the same connection string.</summary>
     /// <remarks>Another string can name another cluster, which must not get the login. A callback that chooses other servers or
     /// another root must not move the provider's data.</remarks>
-    internal CoordinationClientOptions Apply(IServiceProvider services, CoordinationClientOptions defaults)
+    /// <returns>Null if the application connects elsewhere.</returns>
+    internal CoordinationClientOptions? Apply(IServiceProvider services, CoordinationClientOptions defaults)
     {
         if (NamedConnectionString.Resolve(connectionString, services.GetService<IConfiguration>()) != defaults.ConnectionString)
-            return defaults;
+            return null;
         var options = configure(services, defaults);
-        return options.ConnectionString == defaults.ConnectionString && options.Transport is null ? options : defaults;
+        return options.ConnectionString == defaults.ConnectionString && options.Transport is null ? options : null;
     }
 }

@@ -30,7 +30,8 @@ internal sealed class ClientRegistration(string? name, bool isTcp, Func<ClientTa
         {
             SettingsRoute.Registration => own!.Read(),
             SettingsRoute.RegistrationWithConfiguredString => own!.Read().WithConfiguredString(),
-            SettingsRoute.DefaultString => new(servers!, new CoordinationClientOptions { ConnectionString = servers! }),
+            SettingsRoute.DefaultString => new(servers!, ClientSections.Of(configuration, DefaultName)
+                .Apply(new CoordinationClientOptions { ConnectionString = servers! }, configure: null)),
             _ => null,
         };
     }

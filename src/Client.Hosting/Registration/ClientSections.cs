@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using Coordination.Protocol;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,12 +8,22 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Client.Hosting;
 
-/// <summary>The sections of the configuration with the options of a client. Later ones override earlier ones.</summary>
+/// <summary>The sections of the configuration with the options of a client. The first has the common options, and
+/// later ones override it.</summary>
 internal sealed class ClientSections(params IConfigurationSection[] sections)
 {
     private const string HealthCheck = "Coordination.Client";
     private const DynamicallyAccessedMemberTypes Bound =
         DynamicallyAccessedMemberTypes.PublicConstructors | DynamicallyAccessedMemberTypes.PublicProperties;
+
+    private static readonly string[] s_protectiveKeys =
+    [
+        nameof(CoordinationClientOptions.Sasl), nameof(CoordinationClientOptions.Kerberos),
+        nameof(CoordinationClientOptions.DefaultAcl),
+    ];
+
+    /// <summary>Whether the login and the default ACL are left out, as for <see cref="ServersInCode"/>.</summary>
+    private bool OmitsProtection { get; init; }
 
     /// <param name="configuration">The application's configuration.</param>
     /// <param name="name">The name of the connection string; null if it has none.</param>
@@ -20,6 +31,22 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
     {
         var common = configuration.GetSection("Coordination:Client");
         return name is null ? new(common) : new(common, common.GetSection(name));
+    }
+
+    /// <summary>The same sections without the login and the default ACL.</summary>
+    internal ClientSections WithoutProtection() => new(sections) { OmitsProtection = true };
+
+    /// <exception cref="FormatException">A key is unknown, or has the wrong form.</exception>
+    /// <exception cref="InvalidOperationException">A value is invalid.</exception>
+    internal void Validate() => Bind(new CoordinationClientOptions { ConnectionString = "/" });
+
+    /// <summary>Returns the path of a login or of a default ACL; null if the sections have neither.</summary>
+    /// <exception cref="FormatException">A key is unknown, or has the wrong form.</exception>
+    internal string? FindProtection()
+    {
+        ClientKeys.Validate(sections[0]);
+        return sections.SelectMany(section => s_protectiveKeys.Select(section.GetSection))
+            .FirstOrDefault(static key => key.Exists())?.Path;
     }
 
     /// <summary>Applies the sections, and then the application's callback. The login follows later changes of both.</summary>
@@ -41,10 +68,12 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
     // The source generator for binding cannot set the init-only properties of an existing object.
     [DynamicDependency(Bound, typeof(CoordinationClientOptions)), DynamicDependency(Bound, typeof(SaslCredential))]
     [DynamicDependency(Bound, typeof(KerberosCredential)), DynamicDependency(Bound, typeof(SslClientAuthenticationOptions))]
+    [DynamicDependency(Bound, typeof(X509ChainPolicy))]
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The bound types are kept.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Simple values and these types need no new generic types.")]
     private CoordinationClientOptions Bind(CoordinationClientOptions defaults)
     {
+        ClientKeys.Validate(sections[0]);
         var options = defaults with { };
         var acl = defaults.DefaultAcl;
         foreach (var section in sections)
@@ -52,8 +81,9 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
             acl = ReadAcl(section.GetSection(nameof(options.DefaultAcl))) ?? acl;
             section.Bind(options);
         }
-        // The servers have a section of their own, ConnectionStrings.
-        return options with { ConnectionString = defaults.ConnectionString, DefaultAcl = acl };
+        return OmitsProtection
+            ? options with { Sasl = null, Kerberos = null, DefaultAcl = null }
+            : options with { DefaultAcl = acl };
     }
 
     /// <summary>Adds the health check of a client, unless the final configuration disables it, or its name is taken.</summary>
@@ -107,7 +137,7 @@ internal sealed class ClientSections(params IConfigurationSection[] sections)
     {
         bool isDisabled = false;
         foreach (var section in sections)
-            isDisabled = section.GetValue<bool?>("DisableHealthChecks") ?? isDisabled;
+            isDisabled = section.GetValue<bool?>(ClientKeys.DisableHealthChecks) ?? isDisabled;
         return isDisabled;
     }
 }

@@ -12,7 +12,7 @@ internal enum SettingsRoute
     /// <summary>The same, but with the configured string even if the application's callback replaces that.</summary>
     RegistrationWithConfiguredString,
 
-    /// <summary>It connects to the connection string <c>Coordination</c> over TCP, without a login.</summary>
+    /// <summary>It connects to the connection string <c>Coordination</c> over TCP, with the options of the configuration.</summary>
     DefaultString,
 
     /// <summary>It uses the application's client without a key, from the start of the host.</summary>
@@ -56,7 +56,7 @@ internal static class SettingsRoutes
         {
             (SettingsState.SharedClient or SettingsState.NamesServers, _, _) => SettingsRoute.Unchanged,
             (SettingsState.OwnClient, null, _) => SettingsRoute.Unchanged,
-            // This string can name another cluster than the application's, so it does not get the application's login.
+            // This string can name another cluster than the application's, so it does not get the options of the registration.
             (_, null or { HasDefaultName: false }, true) => SettingsRoute.DefaultString,
             (SettingsState.New, null or { HasString: false }, _) => SettingsRoute.ApplicationClient,
             // The paths of the settings are relative to the root in this string.

@@ -78,6 +78,11 @@ internal static class ProviderSection
         {
             options.ConnectionString = configuration.GetConnectionString(name) ?? throw new OrleansConfigurationException(
                 $"{section.Path}:ConnectionName is '{name}', but ConnectionStrings:{name} is not configured");
+            options.Configured = (options.ConnectionString, name);
+        }
+        else
+        {
+            options.Configured = (section[nameof(options.ConnectionString)], null);
         }
     }
 }

@@ -14,7 +14,8 @@ public abstract class CoordinationProviderOptions
     }
 
     /// <summary>The servers, <c>host:port,host:port/chroot</c>, for a separate client. Providers with the same string share it.
-    /// It has the options of the application's client if that has the same string, and otherwise the defaults.</summary>
+    /// It has the options of the application's client if that has the same string. Otherwise, a string from the provider's
+    /// section of the configuration has those of <c>Coordination:Client</c>, and a string from code has the defaults.</summary>
     public string? ConnectionString { get; set; }
 
     /// <summary>The key with which the application has registered the client.</summary>
@@ -30,6 +31,9 @@ public abstract class CoordinationProviderOptions
     /// <see cref="TimeoutException"/>. Positive and at most 24 days; 20 seconds by default, which is less than Orleans' timeout of
     /// a call.</summary>
     public TimeSpan OperationTimeout { get; set; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>The string that the provider's section has set, and its name in <c>ConnectionStrings</c> if it has one.</summary>
+    internal (string? Servers, string? Name) Configured { get; set; }
 
     /// <summary>About the configuration. They do not fail the start, because other tools may add keys to the section.</summary>
     internal IReadOnlyList<string> Warnings { get; set; } = [];

@@ -114,10 +114,10 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
     [Fact]
     public void Configuration_that_was_added_first_gets_the_login_of_the_registration()
     {
-        Configure(isOrleans: false);
+        Settings["ConnectionStrings:Coordination"] = server.Silo.ConnectionString + _root;
         Settings.AddCoordination("/conf", Wait.Timeout);
         Assert.Null(Settings["timeout"]);
-        Register(isOrleans: false);
+        _builder.AddCoordinationClient("Coordination", _ => server.Billing(_root));
         Assert.Equal("30", Settings["timeout"]);
     }
 
@@ -182,7 +182,7 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
             Assert.Matches($"at /conf: no host with a client.*{advice} .*before you add the configuration", failure.Message);
         }
 
-        _builder.Services.AddKeyedCoordination("billing", server.Silo.ConnectionString);
+        _builder.Services.AddKeyedCoordination("billing", "Name=silos");
         Configure(isOrleans, "silos");
         Register(isOrleans, "silos");
         Settings.AddCoordination("/conf");
@@ -215,10 +215,8 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
     }
 
     [Fact]
-    public async Task Separate_string_of_the_configuration_keeps_its_paths_and_gets_no_login()
+    public async Task Separate_string_of_the_configuration_keeps_its_paths_and_gets_the_common_login()
     {
-        await _billing.SetAclAsync("/conf", [Acl.Open]);
-        await _billing.CreateAsync("/conf/public", "1", new CreateOptions { Acl = [Acl.Open] });
         Configure(isOrleans: true, "silos");
         Settings["ConnectionStrings:Coordination"] = server.Silo.ConnectionString;
         Register(isOrleans: true, "silos");
@@ -226,8 +224,7 @@ public sealed class RegistrationTests(SiloWithUsers server) : IClassFixture<Silo
         _builder.Services.AddHealthChecks().AddCoordination("Coordination.Client");
         using var host = _builder.Build();
         await host.StartAsync();
-        Assert.Equal(("1", null), (Settings["public"], Settings["timeout"]));
-        Assert.Contains(_log.Warnings, warning => warning.Contains($"Cannot read {_root}/conf/timeout"));
+        Assert.Equal("30", Settings["timeout"]);
         Assert.Single(await CheckHealthAsync(host));
         await host.StopAsync();
     }

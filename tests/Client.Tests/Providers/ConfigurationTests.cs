@@ -180,6 +180,37 @@ public sealed class ConfigurationTests(Servers servers) : ProviderTest(servers)
         Assert.Equal(scheme, Assert.Single((await owner.GetAclAsync(state)).Entries).Identity.Scheme);
     }
 
+    [Theory]
+    [InlineData("ConnectionName=own")]
+    [InlineData("ConnectionString=SERVERS")]
+    public async Task Connection_string_of_the_configuration_gets_the_configured_ACL(string setting)
+    {
+        string address = HostAndPort(ServerKind.Silo) + Root;
+        var application = Own(new Application(
+            static silo => silo.UseLocalhostClustering(), $"--ConnectionStrings:own={address}",
+            "--Coordination:Client:DefaultAcl=ip:127.0.0.1:cdrwa", Storage + "ProviderType=Coordination",
+            Storage + setting.Replace("SERVERS", address)));
+
+        await new StoredNote(application.Storage).WriteAsync("text");
+
+        var client = Client(ServerKind.Silo);
+        string state = Assert.Single(await LeavesAsync(client, "/orleans"));
+        Assert.Equal("ip", Assert.Single((await client.GetAclAsync(state)).Entries).Identity.Scheme);
+    }
+
+    [Fact]
+    public async Task Connection_string_in_code_needs_its_own_ACL_if_the_configuration_has_one()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(Create(acl: null).StartAsync);
+        Assert.Contains("Coordination:Client:DefaultAcl does not apply to CoordinationClusteringOptions", failure.Message);
+        await MembershipTests.InsertAsync(Create([Acl.Open]).Members, MembershipTests.Silo(1));
+
+        Application Create(Acl[]? acl) => Own(new Application(
+            silo => silo.UseCoordinationClustering(
+                options => (options.ConnectionString, options.Acl) = (HostAndPort(ServerKind.Silo) + Root, acl)),
+            "--Coordination:Client:DefaultAcl=sasl:shop:cdrwa"));
+    }
+
     [Fact]
     public void Package_brings_no_grains_into_an_application()
     {
