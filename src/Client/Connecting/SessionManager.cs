@@ -121,6 +121,7 @@ internal sealed class SessionManager : IAsyncDisposable
                     Authenticate(connection, credential);
             }
             SendName(connection);
+            AnnounceSharedRecords(connection);
             connection.AppendWatches(_context.LastZxid.Value);
             if (isReattached)
                 RequestExtensions(connection);
@@ -275,6 +276,12 @@ internal sealed class SessionManager : IAsyncDisposable
     {
         if (_options.ClientName.Length > 0 && connection.Session.Extensions != ServerExtensions.None)
             Authenticate(connection, new(ClientNames.Scheme, Encoding.UTF8.GetBytes(ClientNames.Prefix + _options.ClientName)));
+    }
+
+    private void AnnounceSharedRecords(ServerConnection connection)
+    {
+        if (_options is { Tls: not null, Transport: null } && connection.Session.Extensions != ServerExtensions.None)
+            Authenticate(connection, SharedRecords.Announcement);
     }
 
     // An upgrade of the servers may have added extensions since the session was opened. They are never removed.

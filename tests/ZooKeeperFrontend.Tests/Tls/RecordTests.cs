@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Coordination.Client;
 using Coordination.ZooKeeperFrontend.Tests.Wire;
 
 namespace Coordination.ZooKeeperFrontend.Tests.Tls;
@@ -49,6 +50,30 @@ public sealed class RecordTests
                 Assert.Equal(xid, await ReadAsTheCClientAsync(client));
             await sending;
         }
+    }
+
+    [SiloFact(Timeout = 180_000)]
+    public async Task Own_client_gets_many_frames_in_one_record()
+    {
+        await using var server = await TlsServer.StartAsync("--tls-client-auth", "none");
+        using var relay = new TcpListener(IPAddress.Loopback, 0);
+        relay.Start();
+        await using var client = new CoordinationClient(new CoordinationClientOptions
+        {
+            ConnectionString = $"{relay.LocalEndpoint}",
+            ConnectTimeout = RunningSilo.Soon,
+            SessionTimeout = TimeSpan.FromSeconds(40),
+            CloseTimeout = TimeSpan.FromMilliseconds(100),
+            Tls = AnyServer(),
+        });
+        await using var near = new NetworkStream(await relay.AcceptSocketAsync(), ownsSocket: true);
+        await using var far = await RecordStream.OpenAsync(server.EndPoint);
+        _ = near.CopyToAsync(far);
+        _ = far.CopyToAsync(near);
+
+        await Task.WhenAll(Enumerable.Range(0, Requests).Select(i => client.CreateAsync($"/{i}", "").AsTask()));
+
+        Assert.InRange(far.Records, 1, Requests / 2);
     }
 
     private static SslClientAuthenticationOptions AnyServer() =>
