@@ -17,9 +17,8 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
     public int Before { get; private set; }
 
     /// <exception cref="ToolException">The server is no silo, or one of an earlier version.</exception>
-    public static async Task<BalancedSilo> ConnectAsync(CommandScope scope, ServerAddress address)
+    public static async Task<BalancedSilo> ConnectAsync(CommandScope scope, ServerAddress address, CoordinationClientOptions options)
     {
-        var options = ConnectionOptions.Read(scope.Arguments, withRoot: false).For(address);
         var client = options.Tls is null
             ? await CoordinationClient.ConnectAsync(options, scope.CancellationToken)
             : await CertificateCheck.ConnectAsync(options, servers: 1, scope.CancellationToken);
