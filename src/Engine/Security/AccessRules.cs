@@ -29,11 +29,8 @@ internal static class AccessRules
                 return true;
             foreach (var identity in identities)
             {
-                if (identity.Scheme == acl.Identity.Scheme
-                    && AuthenticationScheme.Matches(identity.Scheme, identity.Id, acl.Identity.Id))
-                {
+                if (AuthenticationScheme.Matches(identity, acl.Identity))
                     return true;
-                }
             }
         }
         return false;
@@ -125,7 +122,7 @@ internal static class AccessRules
         var others = new List<Identity>();
         foreach (var identity in identities)
         {
-            if (AuthenticationScheme.MatchesOnlyItself(identity.Scheme, identity.Id))
+            if (AuthenticationScheme.MatchesOnlyItself(identity.Scheme))
                 exact.Add(identity);
             else
                 others.Add(identity);

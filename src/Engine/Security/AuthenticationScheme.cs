@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Coordination.Protocol;
 
 namespace Coordination.Engine.Security;
 
@@ -27,6 +28,10 @@ internal static class AuthenticationScheme
     /// <summary>Has all permissions. Not valid in an ACL.</summary>
     public const string Super = "super";
 
+    /// <summary>Matches every entry of the scheme <see cref="Sasl"/>, as the user "super" does in ZooKeeper. Not valid in an ACL.
+    /// </summary>
+    public const string AnySasl = "any-sasl";
+
     /// <summary>Whether the ids of a scheme are parsed when an ACL is set.</summary>
     public static bool IsKnownInAcl(string scheme) => scheme is World or Digest or Ip or Sasl or X509;
 
@@ -40,19 +45,17 @@ internal static class AuthenticationScheme
         _ => false,
     };
 
-    /// <summary>Whether the id in an ACL matches that of a caller with the same scheme.</summary>
-    public static bool Matches(string scheme, string callerId, string aclId) => scheme switch
+    /// <summary>Whether the identity in an ACL matches that of a caller.</summary>
+    public static bool Matches(Identity caller, Identity listed) => caller.Scheme switch
     {
-        Digest or X509 => callerId == aclId,
-        Ip => IsInNetwork(callerId, aclId),
-        // As in ZooKeeper, the user "super" matches every user.
-        Sasl => callerId == aclId || callerId == Super,
+        Digest or X509 or Sasl => caller == listed,
+        Ip => listed.Scheme == Ip && IsInNetwork(caller.Id, listed.Id),
+        AnySasl => listed.Scheme == Sasl,
         _ => false,
     };
 
-    /// <summary>Whether <see cref="Matches"/> is true for the caller's own id, and for no other.</summary>
-    public static bool MatchesOnlyItself(string scheme, string callerId) =>
-        scheme is Digest or X509 || (scheme == Sasl && callerId != Super);
+    /// <summary>Whether <see cref="Matches"/> is true for the caller's own identity, and for no other.</summary>
+    public static bool MatchesOnlyItself(string scheme) => scheme is Digest or X509 or Sasl;
 
     /// <summary>Whether the identities of a scheme are included in <see cref="Auth"/>.</summary>
     public static bool IsAuthenticated(string scheme) => scheme is Digest or Sasl or X509;

@@ -1,4 +1,5 @@
 using Coordination.Engine.Security;
+using Coordination.ZooKeeperFrontend.Authentication;
 
 namespace Coordination.Hosting.Options;
 
@@ -58,6 +59,9 @@ internal static class SecurityOptionsReader
             throw new OptionException($"cannot read {file} {path}: {e.Message}");
         }
     }
+
+    public static SaslRights SaslRights(SiloOptions options) =>
+        new(options[KnownOptions.SuperUser], HasZooKeepersRule: KnownOptions.ZooCfg.Text(options.Values) is not null);
 
     /// <exception cref="OptionException">An option needs SASL users, but there are none.</exception>
     public static void Check(SiloOptions options)

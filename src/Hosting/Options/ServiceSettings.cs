@@ -131,7 +131,7 @@ internal static class ServiceSettings
                 IgnoresPasswords = options.Sasl.IgnoresPasswords,
                 Kerberos = options.Sasl.Kerberos,
                 AllowsFailedSasl = options[KnownOptions.AllowSaslFailedClients],
-                SuperUsers = options[KnownOptions.SuperUser],
+                SaslRights = SecurityOptionsReader.SaslRights(options),
             },
             Configuration = () => provider.GetRequiredService<ConfigurationReport>().LinesAsync(),
             DataSize = async () =>

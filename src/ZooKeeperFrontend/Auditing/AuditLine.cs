@@ -99,7 +99,7 @@ internal static class AuditLine
                 users.Add(length < left ? id[..length] : $"{id[..left]}...");
                 left -= length + 1;
             }
-            else if (scheme is not (AuthenticationScheme.Digest or AuthenticationScheme.Super))
+            else if (scheme is not (AuthenticationScheme.Digest or AuthenticationScheme.Super or AuthenticationScheme.AnySasl))
             {
                 users.Add(id);
             }

@@ -34,6 +34,5 @@ internal sealed record AuthenticationOptions
     /// <c>allowSaslFailedClients</c>.</summary>
     public bool AllowsFailedSasl { get; init; }
 
-    /// <summary>The SASL users that are superusers; ZooKeeper's <c>zookeeper.superUser</c>.</summary>
-    public IReadOnlySet<string> SuperUsers { get; init; } = new HashSet<string>();
+    public SaslRights SaslRights { get; init; } = new(new HashSet<string>(), HasZooKeepersRule: false);
 }

@@ -60,16 +60,16 @@ internal sealed class ConnectionAuthentication
 
     public void AddSaslUser(string user)
     {
-        Add(new Identity(AuthenticationScheme.Sasl, user));
-        if (_options.SuperUsers.Contains(user))
-            Add(_super);
+        foreach (var identity in _options.SaslRights.IdentitiesOf(user))
+            Add(identity);
     }
 
     public void AnswerWhoAmI(JuteBuffer buffer, int xid, long zxid)
     {
         int start = ResponseFrame.Begin(buffer, xid, zxid, ErrorCode.Ok);
-        buffer.WriteInt(Caller.Identities.Length);
-        foreach (var identity in Caller.Identities)
+        var identities = Array.FindAll(Caller.Identities, static identity => identity.Scheme != AuthenticationScheme.AnySasl);
+        buffer.WriteInt(identities.Length);
+        foreach (var identity in identities)
         {
             buffer.WriteString(identity.Scheme);
             // The name of a digest, without the hash of its password.

@@ -75,7 +75,7 @@ public sealed class WriteLimitTests : IDisposable
     {
         Identity[] ids =
         [
-            new("digest", "a:x"), new("digest", "a:y"), new("x509", "CN=a"), new("sasl", "CN=a"), new("sasl", "super"),
+            new("digest", "a:x"), new("digest", "a:y"), new("x509", "CN=a"), new("sasl", "CN=a"), new("any-sasl", "*"),
             new("ip", "10.0.0.1"), new("ip", "10.0.0.0/8"), new("ip", "11.0.0.1"), new("other", "a"), Identity.Anyone,
         ];
         Acl[] entries = [.. Enumerable.Range(0, 20).Select(static i => new Acl(Permissions.All, new("digest", $"other{i}:x")))];

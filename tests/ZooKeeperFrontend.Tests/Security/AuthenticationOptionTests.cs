@@ -89,6 +89,30 @@ public sealed class AuthenticationOptionTests
         Assert.Equal(ErrorCode.NoAuth, (await client.GetDataAsync("/locked")).Error);
     }
 
+    [SiloTheory(Timeout = 180_000)]
+    [InlineData("", ErrorCode.NoAuth, ErrorCode.NoAuth)]
+    [InlineData("--zoo-cfg", ErrorCode.Ok, ErrorCode.NoAuth)]
+    [InlineData("--super-user", ErrorCode.Ok, ErrorCode.Ok)]
+    public async Task Sasl_user_super_is_ordinary_by_default(string option, ErrorCode ofSaslUser, ErrorCode ofDigestUser)
+    {
+        using var directory = new TemporaryDirectory();
+        await File.WriteAllTextAsync(directory.Combine("users"), "super:secret");
+        await File.WriteAllTextAsync(directory.Combine("zoo.cfg"), "clientPortAddress=127.0.0.1\nadmin.enableServer=false");
+        string[] arguments = option == "" ? [] : [option, option == "--zoo-cfg" ? directory.Combine("zoo.cfg") : "super"];
+        await using var silo = await StartAsync(["--sasl-users-file", directory.Combine("users"), .. arguments]);
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        await client.CreateAsync("/own", [7], acl: [new AclEntry(Permissions.Read, "sasl", "super")]);
+        await client.CreateAsync("/sasl", [7], acl: [new AclEntry(Permissions.All, "sasl", "anna")]);
+        await client.CreateAsync("/digest", [7], acl: [new AclEntry(Permissions.All, "digest", "anna:x")]);
+
+        await LogInAsync(client, "super", "secret");
+
+        Assert.True((await client.GetDataAsync("/own")).IsOk);
+        Assert.Equal(ofSaslUser, (await client.GetDataAsync("/sasl")).Error);
+        Assert.Equal(ofSaslUser, (await client.SetDataAsync("/sasl", [8])).Error);
+        Assert.Equal(ofDigestUser, (await client.GetDataAsync("/digest")).Error);
+    }
+
     [SiloFact(Timeout = 180_000)]
     public async Task Skip_acl_stores_acls_but_ignores_them()
     {
@@ -162,10 +186,7 @@ public sealed class AuthenticationOptionTests
             await wire.ExpectCloseAsync();
         }
         await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
-        string challenge = System.Text.Encoding.ASCII.GetString((await client.SaslAsync([])).Value!);
-        string nonce = challenge.Split("nonce=\"")[1].Split('"')[0];
-        var login = new DigestMd5Client("bob", "bob secret", "x");
-        Assert.True((await client.SaslAsync(System.Text.Encoding.ASCII.GetBytes(login.Token(nonce)))).IsOk);
+        await LogInAsync(client, "bob", "bob secret");
         Assert.True((await client.GetDataAsync("/")).IsOk);
     }
 
@@ -181,6 +202,14 @@ public sealed class AuthenticationOptionTests
 
     private static Task<SiloProcess> StartAsync(params string[] arguments) =>
         SiloProcess.StartAsync(new SiloOptions { Arguments = arguments });
+
+    private static async Task LogInAsync(RawZooKeeperClient client, string user, string password)
+    {
+        string challenge = System.Text.Encoding.ASCII.GetString((await client.SaslAsync([])).Value!);
+        string nonce = challenge.Split("nonce=\"")[1].Split('"')[0];
+        var login = new DigestMd5Client(user, password, "x");
+        Assert.True((await client.SaslAsync(System.Text.Encoding.ASCII.GetBytes(login.Token(nonce)))).IsOk);
+    }
 
     private static async Task<WireConnection> OpenAsync(SiloProcess silo)
     {

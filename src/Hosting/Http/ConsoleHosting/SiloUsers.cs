@@ -35,8 +35,7 @@ internal sealed class SiloUsers(SiloOptions options) : IUserDirectory
         AuthenticationScheme.Digest when options.Console.Passwords.TryGetValue(name, out string? password) =>
             [Create(scheme, name, password, [DigestOf(name, password)])],
         AuthenticationScheme.Sasl => options.SaslPasswords[name].Select(password => Create(
-            scheme, name, password,
-            options[KnownOptions.SuperUser].Contains(name) ? [new(scheme, name), _super] : [new(scheme, name)])),
+            scheme, name, password, SecurityOptionsReader.SaslRights(options).IdentitiesOf(name))),
         _ => [],
     };
 
