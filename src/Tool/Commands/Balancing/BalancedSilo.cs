@@ -17,7 +17,8 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
     public int Before { get; private set; }
 
     /// <exception cref="ToolException">The server is no silo, or one of an earlier version.</exception>
-    public static async Task<BalancedSilo> ConnectAsync(CommandScope scope, ServerAddress address, CoordinationClientOptions options)
+    public static async Task<BalancedSilo> ConnectAsync(
+        CommandScope scope, ServerAddress address, CoordinationClientOptions options)
     {
         var client = options.Tls is null
             ? await CoordinationClient.ConnectAsync(options, scope.CancellationToken)
