@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Coordination.Client.Transactions;
 using Coordination.Protocol;
 
@@ -41,7 +42,7 @@ internal sealed class AclDefaults(IReadOnlyList<Acl>? acl)
         options ??= CreateOptions.Persistent;
         if (_acl is null)
             return options;
-        if (ReferenceEquals(options.Acl, Unset))
+        if (ReferenceEquals(options.Acl, Unset) || options.Acl is Fallback)
             return options with { Acl = _acl };
         return ReferenceEquals(options.Acl, UnsetReadOnly) ? options with { Acl = ReadersOf(_acl) } : options;
     }
@@ -50,4 +51,7 @@ internal sealed class AclDefaults(IReadOnlyList<Acl>? acl)
     internal TransactionOperation[] OperationsOf(Transaction transaction) => _acl is null
         ? [.. transaction.Operations]
         : [.. transaction.Operations.Select(one => one.Options is null ? one : one with { Options = Apply(one.Options) })];
+
+    /// <summary>An ACL that the default ACL replaces. A recipe cannot see the default of a client inside a wrapper.</summary>
+    internal sealed class Fallback(Acl[] entries) : ReadOnlyCollection<Acl>(entries);
 }

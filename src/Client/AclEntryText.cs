@@ -43,4 +43,24 @@ internal static class AclEntryText
         entry = new Acl(permissions, new Identity(text[..first], text[(first + 1)..last]));
         return permissions != Permissions.None;
     }
+
+    /// <summary>Splits a list of entries at its commas. The subject of a certificate has commas of its own, as in
+    /// <c>x509:CN=billing,O=Example\, Inc.:cdrwa</c>.</summary>
+    public static List<string> Split(string text)
+    {
+        var entries = new List<string>();
+        foreach (string part in text.Split(','))
+        {
+            if (entries is [.., var last] && ContinuesSubject(last, part))
+                entries[^1] = $"{last},{part}";
+            else
+                entries.Add(part);
+        }
+        return entries;
+    }
+
+    private static bool ContinuesSubject(string entry, string part) =>
+        entry.StartsWith("x509:", StringComparison.Ordinal)
+        && !TryParse(entry, out _)
+        && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
 }

@@ -2,6 +2,7 @@ using Coordination.Client.Connecting;
 using Coordination.Client.Diagnostics;
 using Coordination.Client.Following;
 using Coordination.Client.Reading;
+using Coordination.Client.Recipes;
 using Coordination.Client.Requests;
 using Coordination.Client.Watching;
 using Coordination.Protocol;
@@ -209,7 +210,9 @@ public sealed class CoordinationClient : ICoordinationClient
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(acl);
-        return _requests.SendAsync(new SetAclRequest(_chroot, path, acl, version), cancellationToken);
+        var setting = _requests.SendAsync(new SetAclRequest(_chroot, path, acl, version), cancellationToken);
+        ParentAcls.Forget(this, path);
+        return setting;
     }
 
     /// <inheritdoc/>
@@ -305,7 +308,9 @@ public sealed class CoordinationClient : ICoordinationClient
     public ValueTask AddCredentialAsync(Credential credential, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(credential);
-        return _sessions.AddCredentialAsync(credential, cancellationToken);
+        var adding = _sessions.AddCredentialAsync(credential, cancellationToken);
+        ParentAcls.ForgetAll(this);
+        return adding;
     }
 
     /// <summary>Closes the session, which deletes its ephemeral znodes, and stops the client. If a server is connected, it answers
@@ -380,8 +385,12 @@ public sealed class CoordinationClient : ICoordinationClient
         await _sessions.HasAsync(extension, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc cref="RootCreation.EnsureAsync"/>
-    internal ValueTask EnsureRootAsync(CreateOptions? options, CancellationToken cancellationToken) =>
-        new RootCreation(this, _watches).EnsureAsync(options ?? CreateOptions.Persistent, cancellationToken);
+    internal ValueTask EnsureRootAsync(CreateOptions? options, CancellationToken cancellationToken, bool inherits = false) =>
+        new RootCreation(this, _watches).EnsureAsync(options ?? CreateOptions.Persistent, inherits, cancellationToken);
+
+    /// <summary>Reads the ACL of a znode whose path is not relative to the root of the connection string.</summary>
+    internal ValueTask<ZnodeAcl> GetServerAclAsync(string path, CancellationToken cancellationToken) =>
+        _requests.SendAsync(new GetAclRequest(string.Empty, path), cancellationToken);
 
     private async Task CloseAsync()
     {

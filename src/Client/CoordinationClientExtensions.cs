@@ -112,6 +112,14 @@ public static class CoordinationClientExtensions
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
+        await client.CreateOrSetAsync(path, data, () => client.CreateAsync(path, data, options, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    internal static async ValueTask CreateOrSetAsync(
+        this ICoordinationClient client, string path, ReadOnlyMemory<byte> data, Func<ValueTask<CreatedZnode>> create,
+        CancellationToken cancellationToken)
+    {
         for (int failures = 0; ; failures++)
         {
             await Retry.DelayAsync(client, failures, cancellationToken).ConfigureAwait(false);
@@ -126,7 +134,7 @@ public static class CoordinationClientExtensions
             }
             try
             {
-                await client.CreateAsync(path, data, options, cancellationToken).ConfigureAwait(false);
+                await create().ConfigureAwait(false);
                 return;
             }
             catch (NodeExistsException) when (failures < Retry.MaxContradictions)

@@ -9,7 +9,10 @@ namespace Coordination.Client;
 internal sealed class RootCreation(CoordinationClient client, WatchTable watches)
 {
     /// <summary>Creates the root of the connection string and its parents, if they do not exist.</summary>
-    internal async ValueTask EnsureAsync(CreateOptions options, CancellationToken cancellationToken)
+    /// <param name="options">The options of the root and its parents.</param>
+    /// <param name="inherits">Whether a recipe creates the root, which then takes its ACL from its parent.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    internal async ValueTask EnsureAsync(CreateOptions options, bool inherits, CancellationToken cancellationToken)
     {
         string root = client.Chroot;
         if (root.Length == 0 || await client.ExistsAsync("/", cancellationToken).ConfigureAwait(false) is not null)
@@ -17,10 +20,24 @@ internal sealed class RootCreation(CoordinationClient client, WatchTable watches
         // The parents do not get the default ACL, because other applications create their roots there.
         for (int slash = root.IndexOf('/', 1); slash > 0; slash = root.IndexOf('/', slash + 1))
             await EnsureServerPathAsync(root[..slash], options, cancellationToken).ConfigureAwait(false);
+        if (inherits)
+        {
+            await InheritAsync(root, options, cancellationToken).ConfigureAwait(false);
+            return;
+        }
         var own = client.DefaultAcl.Apply(options);
         if (!ReferenceEquals(own.Acl, options.Acl))
             await RequireUsableAsync(root, own.Acl, cancellationToken).ConfigureAwait(false);
         await EnsureServerPathAsync(root, own, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task InheritAsync(string root, CreateOptions options, CancellationToken cancellationToken)
+    {
+        var parents = ParentAcls.Of(client);
+        string parent = RecipeCreate.ParentOf(root);
+        var acl = await parents.Chooser.ChooseAsync(parent, isServerPath: true).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await EnsureServerPathAsync(root, acl.ApplyTo(options), cancellationToken).ConfigureAwait(false);
+        parents.WarnIfExposed(parent, acl);
     }
 
     // A root with a mistyped default ACL would exclude the application even after the correction. Only the server knows whether an

@@ -29,7 +29,7 @@ public sealed class DataAclTests(Servers servers) : IClassFixture<Servers>, IDis
             return Task.CompletedTask;
         });
         Expect(0, await ToolRun.RunAsync(relay.Address, ["import", file, .. options]));
-        Assert.Equal($"{path} x world:anyone:Read\n{path}/a y\n", await ReadAsync(servers[server], path));
+        Assert.Equal($"{path} x world:anyone:Read\n{path}/a y world:anyone:Read\n", await ReadAsync(servers[server], path));
     }
 
     [Theory]
@@ -47,6 +47,6 @@ public sealed class DataAclTests(Servers servers) : IClassFixture<Servers>, IDis
         Assert.Contains("have an additional entry", failed.Error);
         Assert.True((await client.DeleteAsync("/taken")).IsOk);
         Expect(0, await ToolRun.RunAsync(servers[server], "import", file));
-        Assert.Equal("/stopped x world:anyone:Read\n/stopped/a y\n", await ReadAsync(servers[server], "/stopped"));
+        Assert.Equal("/stopped x world:anyone:Read\n/stopped/a y world:anyone:Read\n", await ReadAsync(servers[server], "/stopped"));
     }
 }

@@ -52,12 +52,13 @@ public sealed class DataFileTests(Servers servers) : IClassFixture<Servers>, IDi
         Assert.Equal(5, exported.ExitCode);
         string text = await File.ReadAllTextAsync(file);
         await File.WriteAllTextAsync(file, text.Replace("digest:ann:x:", "digest:ann:hash=:"));
-        Assert.Contains(format == "json" ? $"\"{root}/null\": null," : $"{root}/null: null\n", text);
+        Assert.Contains(format == "json" ? $"\"{root}/null\": {{\n    \"text\": null," : $"{root}/null:\n  text: null\n", text);
 
         Expect(0, await ToolRun.RunAsync($"{servers[server]}/copy", "import", file));
         var copies = await Task.WhenAll(znodes.Keys.Select(path => client.GetDataAsync($"/copy{path}")));
         foreach (var (data, copy) in znodes.Values.Zip(copies))
             Assert.Equal(data ?? [], copy.Value.Data ?? []);
+        Assert.Equal(AclEntry.OpenUnsafe, (await client.GetAclAsync($"/copy{root}/empty")).Value.Entries);
         Assert.Equal(ErrorCode.NoAuth, (await client.SetAclAsync($"/copy{root}/restricted", AclEntry.OpenUnsafe)).Error);
         Assert.Equal([new(Permissions.Read, "world", "anyone")], (await client.GetAclAsync($"/copy{root}")).Value.Entries);
     }

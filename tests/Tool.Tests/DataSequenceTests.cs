@@ -60,7 +60,7 @@ public sealed class DataSequenceTests(Servers servers) : IClassFixture<Servers>
         await CreateAsync(servers[server], "/append-only", [], Permissions.Read | Permissions.Create);
         var run = await ImportAsync(server, "/append-only/a-0000000005: x\n");
         Assert.Contains("/append-only is too low: its ACL does not allow", run.Error);
-        Assert.Equal("/append-only  world:anyone:Read, Create\n/append-only/a-0000000005 x\n",
+        Assert.Equal("/append-only  world:anyone:Read, Create\n/append-only/a-0000000005 x world:anyone:Read, Create\n",
             await ReadAsync(servers[server], "/append-only"));
     }
 

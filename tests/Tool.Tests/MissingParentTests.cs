@@ -23,31 +23,36 @@ public sealed class MissingParentTests(Servers servers) : IClassFixture<Servers>
         await Assert.ThrowsAsync<AccessDeniedException>(async () => await stranger.CreateAsync($"{_root}/conf/job/table", "x"));
     }
 
-    [Theory]
-    [InlineData(null, "--acl", "world:anyone:r")]
-    [InlineData(Permissions.Create, "--acl", "sasl:ann:cdrwa")]
-    [InlineData(Permissions.All)]
-    public async Task Open_parents_beside_an_ACL_cause_a_warning(Permissions? ofRoot, params string[] options)
+    [Fact]
+    public async Task Open_parents_beside_an_ACL_cause_a_warning()
     {
         await using var stranger = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
-        if (ofRoot is { } permissions)
-            await ProtectRootAsync(stranger, permissions);
-        var run = await RunAsync(servers[ServerKind.Silo], ["create", $"{_root}/job/cron", "--parents", .. options]);
+        var run = await RunAsync(servers[ServerKind.Silo], "create", $"{_root}/job/cron", "--parents", "--acl", "world:anyone:r");
         Assert.Matches($"every client may change the new parents .*{_root}/job;", run.Error);
         Assert.Equal(Acl.Open, Assert.Single((await stranger.GetAclAsync($"{_root}/job")).Entries));
     }
 
+    [Theory]
+    [InlineData(Permissions.Create, "--acl", "sasl:ann:cdrwa")]
+    [InlineData(Permissions.All, "--acl", "world:anyone:cdrwa")]
+    [InlineData(Permissions.All)]
+    public async Task Parents_are_never_open_below_a_protected_znode(Permissions ofRoot, params string[] options)
+    {
+        await using var stranger = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
+        await ProtectRootAsync(stranger, ofRoot);
+        Assert.Equal("", (await RunAsync(servers[ServerKind.Silo], ["create", $"{_root}/job/cron", "--parents", .. options])).Error);
+        Assert.Equal("sasl:ann:cdrwa\n", (await RunAsync(servers[ServerKind.Silo], "acl", $"{_root}/job")).Text);
+    }
+
     [Fact]
-    public async Task Job_entry_of_the_manual_is_protected()
+    public async Task Missing_root_gets_the_ACL_of_the_znode_above_it()
     {
         await using var stranger = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
         await ProtectRootAsync(stranger, Permissions.All);
-        string script = (await DocumentationPage.ReadBlockAsync("docs/develop/protecting.md", "--parents"))
-            .Replace("silo1:2181/billing", servers[ServerKind.Silo] + _root).Replace("billing:secret", "'ann:the secret'");
-        Expect(0, await ToolRun.RunShellAsync(servers[ServerKind.Silo], $"set -e\n{script}"));
-        string[] names = ["", "/table", "/cron"];
-        foreach (string path in names.Select(name => $"{_root}/conf/exports/orders{name}"))
-            await Assert.ThrowsAsync<AccessDeniedException>(async () => await stranger.GetDataAsync(path));
+        await RunAsync($"{servers[ServerKind.Silo]}{_root}/team/app", "create", "/job", "--parents");
+        string[] paths = ["/team", "/team/app", "/team/app/job"];
+        foreach (string path in paths)
+            Assert.Equal("sasl:ann:cdrwa\n", (await RunAsync(servers[ServerKind.Silo], "acl", _root + path)).Text);
     }
 
     [Fact]

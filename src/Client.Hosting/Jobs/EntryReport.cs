@@ -91,7 +91,8 @@ internal sealed class EntryReport(ICoordinationClient client, SchedulingLog log,
             report.HasCreatedJob |= job is null;
             try
             {
-                await client.EnsurePathAsync(report.Job, cancellationToken: cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(client, report.Job, CreateOptions.Persistent, cancellationToken)
+                    .ConfigureAwait(false);
                 var readOnly = await DerivedAcl.ForInstanceAsync(client, report.Job, cancellationToken).ConfigureAwait(false);
                 var options = CreateOptions.Ephemeral with { Acl = readOnly.Acl };
                 await client.CreateAsync(report.Path, report.Data, options, cancellationToken).ConfigureAwait(false);

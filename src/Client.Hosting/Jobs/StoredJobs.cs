@@ -79,7 +79,7 @@ internal sealed class StoredJobs(RecurringJobService service, string parent)
         string path = PathOf(job.Name);
         try
         {
-            await Client.EnsurePathAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await RecipeCreate.EnsurePathAsync(Client, path, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
             var readOnly = await DerivedAcl.ForInstanceAsync(Client, path, cancellationToken).ConfigureAwait(false);
             var transaction = Client.BeginTransaction();
             if (job.Section is not null)

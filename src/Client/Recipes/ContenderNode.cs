@@ -58,9 +58,7 @@ internal sealed class ContenderNode
             await Retry.DelayAsync(client, missing, cancellationToken).ConfigureAwait(false);
             try
             {
-                var own = await Attempts.RunAsync(client, () => AttemptAsync(missing > 0), cancellationToken).ConfigureAwait(false);
-                OpenZnodeWarning.Check(client, parent);
-                return own;
+                return await Attempts.RunAsync(client, () => AttemptAsync(missing > 0), cancellationToken).ConfigureAwait(false);
             }
             catch (NoNodeException) when (missing < Retry.MaxMissing)
             {
@@ -72,7 +70,7 @@ internal sealed class ContenderNode
         {
             await client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
             if (isParentMissing)
-                await client.EnsurePathAsync(parent, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(client, parent, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
             return await EphemeralNode.WaitOrReleaseAsync(
                 CreateAsync(client, parent, prefix, data), static node => node.LeaveAsync(), cancellationToken)
                 .ConfigureAwait(false);
@@ -93,7 +91,7 @@ internal sealed class ContenderNode
         var transaction = _client.BeginTransaction().In(Session).Check(Path).Create(marker);
         try
         {
-            await Attempts.RunAsync(_client, () => transaction.CommitAsync(cancellationToken).AsTask(), cancellationToken)
+            await Attempts.RunAsync(_client, () => RecipeCreate.CommitAsync(transaction, cancellationToken).AsTask(), cancellationToken)
                 .ConfigureAwait(false);
             return true;
         }
@@ -135,17 +133,15 @@ internal sealed class ContenderNode
         ICoordinationClient client, string parent, string prefix, ReadOnlyMemory<byte> data)
     {
         string protection = SequentialName.NewProtectedPrefix();
-        // Requests keep their order, so the list contains the new znode. Sending both at once saves a round trip.
-        var creating = client.CreateAsync($"{parent}/{protection}{prefix}", data, CreateOptions.EphemeralSequential).AsTask();
-        var listing = client.GetChildrenAsync(parent).AsTask();
-        await ((Task)listing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task<ZnodeChildren>? listing = null;
         CreatedZnode created;
         bool isListed = true;
         try
         {
-            created = await creating.ConfigureAwait(false);
+            created = await RecipeCreate.SendAsync(client, parent, CreateOptions.EphemeralSequential, SendAsync, default)
+                .ConfigureAwait(false);
         }
-        catch (CoordinationException exception) when (Retry.IsUnknown(exception))
+        catch (CoordinationException exception) when (listing is not null && Retry.IsUnknown(exception))
         {
             var finding = EphemeralNode.FindAsync(
                 client, parent, () => ProtectedCreate.FindAsync(client, parent, protection, CancellationToken.None));
@@ -156,7 +152,7 @@ internal sealed class ContenderNode
         var session = EphemeralNode.SessionOf(client, created.Path, created.Stat);
         try
         {
-            isListed &= !(listing.Exception?.InnerException is CoordinationException failure && Retry.IsTransient(failure));
+            isListed &= !(listing!.Exception?.InnerException is CoordinationException failure && Retry.IsTransient(failure));
             if (!isListed)
                 listing = Attempts.RunAsync(client, () => client.GetChildrenAsync(parent).AsTask(), CancellationToken.None);
             var names = (await listing.ConfigureAwait(false)).Names;
@@ -168,6 +164,15 @@ internal sealed class ContenderNode
             // Without the permission to list the queue, the client cannot acquire the lock.
             await EphemeralNode.ReleaseAsync(client, created.Path, session).ConfigureAwait(false);
             throw;
+        }
+
+        // Requests keep their order, so the list contains the new znode. Sending both at once saves a round trip.
+        async ValueTask<CreatedZnode> SendAsync(CreateOptions options)
+        {
+            var creating = client.CreateAsync($"{parent}/{protection}{prefix}", data, options).AsTask();
+            listing = client.GetChildrenAsync(parent).AsTask();
+            await ((Task)listing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return await creating.ConfigureAwait(false);
         }
     }
 }

@@ -40,7 +40,15 @@ internal static class DerivedAcl
         ICoordinationClient client, string path, CancellationToken cancellationToken) =>
         Unmask(client, path, (await client.GetAclAsync(path, cancellationToken).ConfigureAwait(false)).Entries);
 
-    private static bool HasDefault(ICoordinationClient client) => client is CoordinationClient { DefaultAcl.IsSet: true };
+    internal static bool HasDefault(ICoordinationClient client) => client is CoordinationClient { DefaultAcl.IsSet: true };
+
+    /// <summary>Whether an ACL allows everyone everything. Servers treat an ACL without entries in this way, too.</summary>
+    internal static bool IsOpen(IReadOnlyList<Acl> acl) => acl.Count == 0 || acl.Contains(Acl.Open);
+
+    /// <summary>Whether a server has replaced the hash of a digest by x, as it does for a client without ADMIN. No client could use
+    /// a znode with such an entry.</summary>
+    internal static bool IsMasked(Acl entry) =>
+        entry.Identity.Scheme == "digest" && entry.Identity.Id.EndsWith(":x", StringComparison.Ordinal);
 
     private static async Task<Acl[]> ReadReadersAsync(
         ICoordinationClient client, string path, CancellationToken cancellationToken) =>
@@ -57,10 +65,6 @@ internal static class DerivedAcl
             return true;
         }
     }
-
-    // Servers replace the hash of a digest by x for a client without ADMIN. No client could use a znode with such an entry.
-    private static bool IsMasked(Acl entry) =>
-        entry.Identity.Scheme == "digest" && entry.Identity.Id.EndsWith(":x", StringComparison.Ordinal);
 
     // The client's own default ACL can have the hash.
     private static Acl[] Unmask(ICoordinationClient client, string path, IReadOnlyList<Acl> acl)

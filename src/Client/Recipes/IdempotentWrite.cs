@@ -11,12 +11,12 @@ internal static class IdempotentWrite
         client, async () => await client.CreateAsync(path, ReadOnlyMemory<byte>.Empty, options, cancellationToken).ConfigureAwait(false),
         cancellationToken);
 
-    /// <summary>Creates an ephemeral znode in a certain session, unless it exists.</summary>
+    /// <summary>Creates an ephemeral znode of a recipe in a certain session, unless it exists.</summary>
     internal static Task CreateAsync(
         ICoordinationClient client, string path, ClientSession session, CancellationToken cancellationToken) => RepeatAsync(
         client,
-        async () => await client.BeginTransaction().In(session).Create(path, options: CreateOptions.Ephemeral)
-            .CommitAsync(cancellationToken).ConfigureAwait(false),
+        () => RecipeCreate.CommitAsync(
+            client.BeginTransaction().In(session).Create(path, options: CreateOptions.Ephemeral), cancellationToken).AsTask(),
         cancellationToken);
 
     /// <summary>Deletes a znode with a unique path, if it exists.</summary>

@@ -11,7 +11,7 @@ public static class ProtectedCreate
     /// <param name="parent">The path of the parent.</param>
     /// <param name="name">The name between the GUID and the counter.</param>
     /// <param name="data">The data.</param>
-    /// <param name="options">The options, with a sequential mode.</param>
+    /// <param name="options">The options, with a sequential mode. Without an ACL, the znode gets the ACL of a recipe.</param>
     /// <param name="cancellationToken">Cancels the wait. The znode may be created nevertheless.</param>
     /// <exception cref="NoNodeException">The parent does not exist.</exception>
     /// <exception cref="ConnectionLossException">The connection was lost repeatedly. The znode may have been created.</exception>
@@ -35,7 +35,8 @@ public static class ProtectedCreate
             await Retry.DelayAsync(client, losses, cancellationToken).ConfigureAwait(false);
             try
             {
-                return await client.CreateAsync(prefix + mark + name, data, options, cancellationToken).ConfigureAwait(false);
+                return await RecipeCreate.CreateAsync(client, prefix + mark + name, data, options, cancellationToken)
+                    .ConfigureAwait(false);
             }
             catch (CoordinationException exception) when (losses < Retry.MaxFailures && Retry.IsUnknown(exception))
             {

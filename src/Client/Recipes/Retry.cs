@@ -20,7 +20,6 @@ internal enum ErrorClass
 }
 
 /// <summary>The classes of errors, and the delays and limits of retries.</summary>
-/// <remarks>Coordination.Orleans compiles this file, too, so it uses only public API.</remarks>
 internal static class Retry
 {
     /// <summary>How often in a row a request may fail while a caller waits for it, because the connection was lost or the server

@@ -21,6 +21,8 @@ public sealed class Transaction
     /// <summary>The number of operations.</summary>
     public int Count => _operations.Count;
 
+    internal ICoordinationClient Client => _client;
+
     internal IReadOnlyList<TransactionOperation> Operations => _operations;
 
     internal ClientSession? RequiredSession { get; private set; }
@@ -93,6 +95,14 @@ public sealed class Transaction
     /// <see cref="SessionExpiredException.Outcome"/>.</exception>
     public ValueTask<IReadOnlyList<TransactionResult>> CommitAsync(CancellationToken cancellationToken = default) =>
         _client.CommitAsync(this, cancellationToken);
+
+    /// <summary>Returns a transaction of the same client and session with other operations.</summary>
+    internal Transaction With(IEnumerable<TransactionOperation> operations)
+    {
+        var copy = new Transaction(_client) { RequiredSession = RequiredSession };
+        copy._operations.AddRange(operations);
+        return copy;
+    }
 
     private Transaction Add(TransactionOperation operation)
     {

@@ -27,7 +27,7 @@ internal sealed class RecordChange(
     /// <summary>Matches each znode, and also a missing one.</summary>
     public const string AnyETag = "\0any";
 
-    private readonly string _parent = ParentOf(path);
+    private readonly string _parent = RecipeCreate.ParentOf(path);
     private bool _isRetry;
     private (string? ETag, int ParentVersion)? _beforeUnconfirmed;
 
@@ -40,8 +40,6 @@ internal sealed class RecordChange(
                 return result;
         }
     }
-
-    private static string ParentOf(string path) => path[..Math.Max(1, path.LastIndexOf('/'))];
 
     private static string? ETagOf(Stat? znode) => znode is null ? null : Record.ETagOf(znode.Value);
 
@@ -75,7 +73,7 @@ internal sealed class RecordChange(
             if (data is null && znode is null)
                 return isSynced ? new ChangeResult(IsApplied: true, null) : null;
             if (parent is null)
-                await CreateParentAsync(_parent, cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(client, _parent, creation, cancellationToken).ConfigureAwait(false);
             if (parent is null && znode is not null)
                 return null;
             return await CommitAsync(parentVersion, znode, cancellationToken).ConfigureAwait(false);
@@ -101,7 +99,7 @@ internal sealed class RecordChange(
         {
             if (znode is not { Version: var version })
             {
-                var created = await client.CreateAsync(path, data, creation, cancellationToken).ConfigureAwait(false);
+                var created = await RecipeCreate.CreateAsync(client, path, data, creation, cancellationToken).ConfigureAwait(false);
                 return new ChangeResult(IsApplied: true, Record.ETagOf(created.Stat));
             }
             var transaction = data is null
@@ -114,26 +112,6 @@ internal sealed class RecordChange(
         {
             _beforeUnconfirmed = (ETagOf(znode), parentVersion);
             throw;
-        }
-    }
-
-    // From the bottom up, because the client may lack the permission to create znodes above the provider's root.
-    private async Task CreateParentAsync(string parent, CancellationToken cancellationToken)
-    {
-        if (parent == "/")
-        {
-            await client.EnsurePathAsync(parent, creation, cancellationToken).ConfigureAwait(false);
-            return;
-        }
-        if (await client.ExistsAsync(ParentOf(parent), cancellationToken).ConfigureAwait(false) is null)
-            await CreateParentAsync(ParentOf(parent), cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await client.CreateAsync(parent, creation, cancellationToken).ConfigureAwait(false);
-        }
-        catch (NodeExistsException)
-        {
-            // Another change was faster.
         }
     }
 }

@@ -16,7 +16,7 @@ internal static class AclText
     public static Acl[] Parse(ArgumentResult result)
     {
         var entries = new List<Acl>();
-        foreach (string text in result.Tokens.SelectMany(static token => Split(token.Value)))
+        foreach (string text in result.Tokens.SelectMany(static token => AclEntryText.Split(token.Value)))
         {
             string shown = Secrets.HideInAcl(text);
             if (TryParse(text, out var entry) && AclEntryText.HasPassword(entry.Identity))
@@ -28,25 +28,6 @@ internal static class AclText
         }
         return [.. entries];
     }
-
-    // The subject of a certificate has commas of its own, as in x509:CN=billing,O=Example\, Inc.:cdrwa.
-    private static List<string> Split(string text)
-    {
-        var entries = new List<string>();
-        foreach (string part in text.Split(','))
-        {
-            if (entries is [.., var last] && ContinuesSubject(last, part))
-                entries[^1] = $"{last},{part}";
-            else
-                entries.Add(part);
-        }
-        return entries;
-    }
-
-    private static bool ContinuesSubject(string entry, string part) =>
-        entry.StartsWith("x509:", StringComparison.Ordinal)
-        && !TryParse(entry, out _)
-        && (entry.EndsWith('\\') || part.Split(':')[0].Contains('='));
 
     public static bool TryParse(string text, out Acl entry) => AclEntryText.TryParse(text, out entry);
 }

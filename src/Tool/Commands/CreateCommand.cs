@@ -38,15 +38,17 @@ internal sealed class CreateCommand
     private async Task RunAsync(CommandScope scope)
     {
         string path = scope.Arguments.GetValue(_path)!;
-        var options = _options.Read(scope.Arguments, scope.Arguments.GetValue(_isEphemeral));
+        var options = _options.ReadMode(scope.Arguments, scope.Arguments.GetValue(_isEphemeral));
+        var acl = _options.ReadAcl(scope.Arguments);
         byte[] data = await _data.ReadAsync(scope.Arguments, scope.MaxRequestLength, scope.CancellationToken) ?? [];
         var client = await scope.ConnectAsync();
         if (scope.Arguments.GetValue(_withParents))
-            await MissingParents.CreateAsync(client, path, options.Acl, scope.CancellationToken);
+            await MissingParents.CreateAsync(client, path, acl, InheritedAcl.PassOption, scope.CancellationToken);
         var session = await client.ConnectedAsync(scope.CancellationToken);
         try
         {
-            Print(scope, await client.CreateAsync(path, data, options, scope.CancellationToken));
+            acl ??= (await ParentAcl.ReadAsync(client, path, scope.CancellationToken)).Copy(InheritedAcl.PassOption);
+            Print(scope, await client.CreateAsync(path, data, options with { Acl = acl }, scope.CancellationToken));
         }
         catch (NoNodeException)
         {

@@ -23,7 +23,7 @@ internal sealed class ZnodeOptions
 
     private readonly Option<Acl[]> _acl = new("--acl")
     {
-        Description = "who may do what, such as world:anyone:r,auth::cdrwa; everyone may do everything if omitted",
+        Description = "who may do what, such as world:anyone:r,auth::cdrwa; the ACL of the parent if omitted",
         HelpName = "ACL",
         CustomParser = AclText.Parse,
     };
@@ -48,11 +48,15 @@ internal sealed class ZnodeOptions
     public bool AreForExpiry(CommandResult result) =>
         result.GetResult(_isContainer) is not null || result.GetResult(_timeToLive) is not null;
 
-    public CreateOptions Read(ParseResult arguments, bool isEphemeral = false)
+    /// <summary>The ACL that the user has named; null for that of the parent.</summary>
+    public IReadOnlyList<Acl>? ReadAcl(ParseResult arguments) => arguments.GetValue(_acl) is { Length: > 0 } acl ? acl : null;
+
+    /// <summary>The options without the ACL.</summary>
+    public CreateOptions ReadMode(ParseResult arguments, bool isEphemeral = false)
     {
         bool isSequential = arguments.GetValue(_isSequential);
         var timeToLive = arguments.GetValue(_timeToLive) is { } seconds ? TimeSpan.FromSeconds(seconds) : (TimeSpan?)null;
-        var options = new CreateOptions
+        return new CreateOptions
         {
             Mode = arguments.GetValue(_isContainer) ? CreateMode.Container
                 : isEphemeral ? isSequential ? CreateMode.EphemeralSequential : CreateMode.Ephemeral
@@ -60,6 +64,5 @@ internal sealed class ZnodeOptions
                 : isSequential ? CreateMode.PersistentSequentialWithTimeToLive : CreateMode.PersistentWithTimeToLive,
             TimeToLive = timeToLive,
         };
-        return arguments.GetValue(_acl) is { Length: > 0 } acl ? options with { Acl = acl } : options;
     }
 }

@@ -1,5 +1,6 @@
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Tool.Commands;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
 
@@ -44,10 +45,13 @@ internal sealed class QuotaStore(ICoordinationClient client)
             throw new ToolException(ExitCode.ConditionFailed, $"{other.Path} has a quota, and ZooKeeper allows only one on a path");
         if (await client.ExistsAsync(path, cancellationToken) is null)
             throw new NoNodeException("exists", path);
-        await client.EnsurePathAsync(Folder + path, cancellationToken: cancellationToken);
+        const string Remedy = "log in with all permissions for it";
+        await MissingParents.CreateAsync(client, Folder + path + LimitsName, null, Remedy, cancellationToken);
+        var parent = await ParentAcl.ReadAsync(client, Folder + path + LimitsName, cancellationToken);
+        var options = new CreateOptions { Acl = parent.Copy(Remedy) };
         await client.BeginTransaction()
-            .Create(Folder + path + LimitsName, limits.Format())
-            .Create(Folder + path + StatsName, "count=0,bytes=0"u8.ToArray())
+            .Create(Folder + path + LimitsName, limits.Format(), options)
+            .Create(Folder + path + StatsName, "count=0,bytes=0"u8.ToArray(), options)
             .CommitAsync(cancellationToken);
     }
 

@@ -66,7 +66,8 @@ internal sealed class TreeComparison(ICoordinationClient client, string? newRoot
                     ExitCode.ConditionFailed, $"{copy.Path} is an ephemeral znode of a client, so it cannot be replaced");
             }
             var acl = await client.GetAclAsync(copy.Path, cancellationToken);
-            var after = copy with { Data = copy.KeepsData ? znode.Data : copy.Data, Acl = copy.KeepsAcl ? acl.Entries : copy.Acl };
+            bool keepsAcl = copy.KeepsAcl || copy.InheritsAcl;
+            var after = copy with { Data = copy.KeepsData ? znode.Data : copy.Data, Acl = keepsAcl ? acl.Entries : copy.Acl };
             var change = new TreeChange(ChangeKind.Update, copy.Path, new ZnodeContent(copy.Path, znode.Data, acl.Entries), after)
             {
                 Stat = znode.Stat,

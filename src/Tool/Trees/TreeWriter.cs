@@ -1,8 +1,8 @@
 using Coordination.Client;
 using Coordination.Client.Recipes;
-using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
+using Coordination.Tool.Commands;
 
 namespace Coordination.Tool.Trees;
 
@@ -59,7 +59,8 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
         if (isCreated && Created + Updated == 0 && !IsConditional)
             await CreateParentAsync(content.Path, cancellationToken);
         bool isSet = !isCreated || content.NeedsSeparateSet(maxRequestLength);
-        var acl = change.ChangesAcl && (content.HasChildren || content.Counter > 0 || isSet)
+        bool needsPermissions = (content.HasChildren && !content.HasAclOfServer) || content.Counter > 0 || isSet;
+        var acl = change.ChangesAcl && needsPermissions
             ? await TemporaryAclAsync(content, IsConditional ? expected?.Aversion + 1 ?? 0 : AnyVersion, cancellationToken)
             : content.Acl;
         // The client sends requests in the order of the calls, so a parent exists before its children without waiting for it.
@@ -140,14 +141,14 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
             catch (NodeExistsException) when (!IsConditional && (content.Path != newRoot || content.Path == "/"))
             {
                 // It was created as the parent of another znode, by another client, or as the root of the connection string.
-                await UpdateAsync(content, acl, isDataChanged: true, expected: null, cancellationToken);
+                await UpdateAsync(content, content.InheritsAcl ? null : acl, isDataChanged: true, expected: null, cancellationToken);
                 return;
             }
         }
     }
 
-    private ValueTask CreateParentAsync(string path, CancellationToken cancellationToken) =>
-        client.EnsurePathAsync(Paths.Parent(path) ?? path, cancellationToken: cancellationToken);
+    private Task CreateParentAsync(string path, CancellationToken cancellationToken) => MissingParents.CreateAsync(
+        client, path, null, $"create the parent of {path} first, with 'create --parents --acl'", cancellationToken);
 
     // The ACL comes first, so that clients without permission never read the new data.
     private async Task UpdateAsync(

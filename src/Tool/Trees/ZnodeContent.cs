@@ -31,6 +31,14 @@ internal sealed record ZnodeContent(string Path, ReadOnlyMemory<byte> Data, IRea
     /// <summary>Whether the ACL is that of the existing znode, instead of <see cref="Acl"/>.</summary>
     public bool KeepsAcl { get; init; }
 
+    /// <summary>Whether a file names no ACL for it. An existing znode then keeps its ACL, and a new one gets that of its
+    /// parent.</summary>
+    public bool InheritsAcl { get; init; }
+
+    /// <summary>Whether its ACL is that of an existing parent, and so lets the client create children if it can create this
+    /// znode.</summary>
+    public bool HasAclOfServer { get; init; }
+
     /// <summary>Whether the data is null. ZooKeeper distinguishes that from empty data.</summary>
     public bool HasNullData => Data.Equals(default);
 

@@ -110,18 +110,20 @@ internal static class ZnodeResource
     {
         var client = await request.GetClientAsync();
         var parents = request.Flag("parents") ? await new ZnodePlans(request, client).FindMissingParentsAsync(request.Path) : [];
+        var acl = new NewZnodeAcl(request, client);
+        var ofParents = parents.Count == 0 ? null : new CreateOptions { Acl = await acl.ForParentsAsync(parents[0]) };
         foreach (string parent in parents)
         {
             try
             {
-                await CreateOneAsync(parent, [], CreateOptions.Persistent);
+                await CreateOneAsync(parent, [], ofParents!);
             }
             catch (NodeExistsException)
             {
                 // Another client needs the same parent.
             }
         }
-        var created = await CreateOneAsync(request.Path, data, options);
+        var created = await CreateOneAsync(request.Path, data, options with { Acl = await acl.ForZnodeAsync() });
         request.Http.Response.Headers.Location = Urls.Of("api/v1/znodes", created.Path);
         await WriteAsync(request, created.Path, new Znode(data, created.Stat), Status201Created);
 

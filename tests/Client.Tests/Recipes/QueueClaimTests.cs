@@ -18,8 +18,10 @@ public sealed class QueueClaimTests(Servers servers) : ClientTest(servers)
     public async Task Claims_follow_a_model_of_the_queue(int seed)
     {
         await using var client = await ConnectAsync(ServerKind.Silo);
-        var (queue, random) = (Queue(client), new Random(seed));
+        // The model needs each claim in the order of the other requests, so none may wait for the ACL of its parent.
+        var (queue, random) = (Queue(FaultyClient.Around(client, new ManualTimeProvider()).Client), new Random(seed));
         await queue.EnsureAsync(default);
+        await ParentAcls.Of(queue.Client).ReadAsync(queue.ClaimPath);
         SortedSet<string> elements = new(StringComparer.Ordinal), claims = new(StringComparer.Ordinal);
         var requests = new List<Task>();
         for (int step = 0; step < 6000; step++)
@@ -80,7 +82,9 @@ public sealed class QueueClaimTests(Servers servers) : ClientTest(servers)
         // As a container, the silo could remove it between two takes, and the next take would create it again.
         await client.EnsurePathAsync($"{_path}/claims");
         await Queue(client).PutAllAsync(new ReadOnlyMemory<byte>[2 * Taken], client.BeginTransaction());
-        var (counted, requests) = (FaultyClient.Around(client), 0);
+        // The ACL of the claims is read once a second, however many elements are taken.
+        var (counted, requests) = (FaultyClient.Around(client, new ManualTimeProvider()), 0);
+        await ParentAcls.Of(counted.Client).ReadAsync($"{_path}/claims");
         counted.Choose = request =>
         {
             Interlocked.Increment(ref requests);
@@ -125,19 +129,6 @@ public sealed class QueueClaimTests(Servers servers) : ClientTest(servers)
         Assert.Equal(4, (await queue.TakeAsync().WaitAsync(Soon)).Data.Span[0]);
         using var limit = new CancellationTokenSource(Wait.Short);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queue.TakeAsync(limit.Token));
-    }
-
-    [Fact]
-    public async Task Silo_without_the_extension_is_listed_with_one_warning()
-    {
-        await using var client = await ConnectAsync(ServerKind.Silo);
-        var (older, log) = (FaultyClient.Around(client), new RecordedLog());
-        await Queue(client).PutAllAsync(new ReadOnlyMemory<byte>[2], client.BeginTransaction());
-        older.Choose = request => request.IsCreate && request.Path == $"{_path}/claims" ? RequestFault.Permanent : null;
-        var queue = new DistributedQueue(older.Client, $"{_path}/queue", $"{_path}/claims", new() { Logger = log });
-        await queue.TakeAsync().WaitAsync(Soon);
-        await queue.TakeAsync().WaitAsync(Soon);
-        Assert.Contains("Upgrade all silos", Assert.Single(log.Warnings));
     }
 
     private DistributedQueue Queue(ICoordinationClient client) => new(client, $"{_path}/queue", $"{_path}/claims");

@@ -106,33 +106,6 @@ public sealed class DefaultAclTests(SiloWithUsers server) : IClassFixture<SiloWi
         await (await Wait.ForAsync(queue.TakeAsync())).CompleteAsync();
     }
 
-    [Theory]
-    [InlineData("lock")]
-    [InlineData("value")]
-    [InlineData("queue")]
-    [InlineData("job")]
-    public async Task Recipe_warns_once_of_open_znodes_below_a_protected_one(string recipe)
-    {
-        var log = new RecordedLog();
-        await using var client = new CoordinationClient(server.Billing(_root) with { DefaultAcl = null, LoggerFactory = log });
-        await UseAsync("/open/a");
-        await client.CreateAsync("/closed", new CreateOptions { Acl = Protection });
-        await client.CreateAsync("/other", new CreateOptions { Acl = Protection });
-        await UseAsync("/closed/a/b");
-        await Wait.UntilAsync(() => log.Warnings.Count > 0);
-        await UseAsync("/other/a");
-        await ExpectAsync([Acl.Open], "/closed/a/b");
-        Assert.Contains("although /closed is protected", Assert.Single(log.Warnings));
-
-        Task UseAsync(string path) => recipe switch
-        {
-            "lock" => new DistributedLock(client, path).AcquireAsync(),
-            "value" => new AtomicValue(client, path).SetAsync(default).AsTask(),
-            "queue" => new DistributedQueue(client, path, $"{path}-claims").PutAsync(default).AsTask(),
-            _ => RunJobAsync(client, path),
-        };
-    }
-
     [Fact]
     public async Task Example_protects_existing_znodes()
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Networks;
 using Coordination.Protocol;
 
@@ -120,6 +121,11 @@ public sealed class LoginTests(Servers servers) : ClientTest(servers)
         var options = Options($"silos.test:{proxy.EndPoint.Port}") with { Resolver = _ => addresses };
         await using var client = await ConnectAsync(options with { Tls = tls });
         Assert.Contains(await client.WhoAmIAsync(), static identity => identity is { Scheme: "x509", Id: "CN=ann" });
+
+        // A certificate is a login for recipes.
+        await client.CreateAsync("/shared", new CreateOptions { Acl = [new(Permissions.Read | Permissions.Create, Identity.Anyone)] });
+        await new AtomicValue(client, "/shared/value").SetAsync(default);
+        Assert.Contains(new Acl(Permissions.All, new("x509", "CN=ann")), (await client.GetAclAsync("/shared/value")).Entries);
 
         // The certificate of the server is not trusted.
         await using var untrusting = new CoordinationClient(options with

@@ -26,6 +26,36 @@ public sealed class ZnodeApiTests(SharedServers servers)
     }
 
     [Fact]
+    public async Task New_znodes_get_the_ACL_of_their_parent_unless_the_request_names_one()
+    {
+        var (api, root, client) = await BeginAsync();
+        Acl[] acl = [new(Permissions.All, new("sasl", "ann")), new(Permissions.Read | Permissions.Create, Identity.Anyone)];
+        await client.SetAclAsync(root, acl);
+        (await api.PutAsync($"znodes{root}/a", "x")).Expect(201);
+        (await api.SendAsync("POST", $"znodes{root}/b/c/?sequential=true&parents=true", new ByteArrayContent([]))).Expect(201);
+        (await api.PutAsync($"znodes{root}/d?acl=world:anyone:r", "x")).Expect(201);
+        string[] paths = ["a", "b", "b/c", "b/c/0000000000"];
+        foreach (string path in paths)
+            Assert.Equal(acl, (await client.GetAclAsync($"{root}/{path}")).Entries);
+        Assert.Equal([Acl.ReadOnly], (await client.GetAclAsync($"{root}/d")).Entries);
+        (await api.PutAsync($"znodes{root}/e?acl=world:anyone", "x")).Expect(400);
+        (await api.PutAsync($"znodes{root}/e?acl=", "x")).Expect(400);
+        (await api.PutAsync($"znodes{root}/e?acl=unknown:ann:r", "x")).Expect(400);
+        Assert.DoesNotContain("hunter2", (await api.PutAsync($"znodes{root}/e?acl=digest:ann:hunter2:r", "x")).Expect(400).Text);
+    }
+
+    [Theory]
+    [InlineData(Permissions.Create, "does not allow reading")]
+    [InlineData(Permissions.Create | Permissions.Read, "password hash")]
+    public async Task ACL_that_cannot_be_copied_must_be_named(Permissions ofVisitor, string cause)
+    {
+        var (api, root, client) = await BeginAsync();
+        await client.SetAclAsync(root, [new(ofVisitor, Identity.Anyone), new(Permissions.All, ConsoleUnderTest.DigestOf("other"))]);
+        Assert.Matches($"{cause}.*parameter acl", (await api.PutAsync($"znodes{root}/a", "x")).Expect(403)["detail"]);
+        (await api.PutAsync($"znodes{root}/a?acl=auth::cdrwa", "x")).Expect(201);
+    }
+
+    [Fact]
     public async Task Response_sent_back_has_its_version_as_condition()
     {
         var (api, root, _) = await BeginAsync();

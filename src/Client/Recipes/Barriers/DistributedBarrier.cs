@@ -20,11 +20,8 @@ public sealed class DistributedBarrier
     }
 
     /// <summary>Sets the barrier, if it is not set.</summary>
-    public async ValueTask SetAsync(CancellationToken cancellationToken = default)
-    {
-        await _client.EnsurePathAsync(_path, null, cancellationToken).ConfigureAwait(false);
-        OpenZnodeWarning.CheckParentOf(_client, _path);
-    }
+    public ValueTask SetAsync(CancellationToken cancellationToken = default) =>
+        RecipeCreate.EnsurePathAsync(_client, _path, CreateOptions.Persistent, cancellationToken);
 
     /// <summary>Removes the barrier, if it is set. A barrier that is set again after that stays, even if a response is
     /// lost.</summary>

@@ -102,15 +102,14 @@ public sealed class DoubleBarrier
     /// <returns>Whether all members have entered.</returns>
     private async Task<bool> TryPassAsync(ClientSession session, OneShotWatch ready, CancellationToken cancellationToken)
     {
-        await _client.EnsurePathAsync(_path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
-        OpenZnodeWarning.Check(_client, _path);
+        await RecipeCreate.EnsurePathAsync(_client, _path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
         bool isReady = await _client.ExistsAsync(ReadyPath, ready.Notify, cancellationToken).ConfigureAwait(false) is not null;
         await IdempotentWrite.CreateAsync(_client, OwnPath, session, cancellationToken).ConfigureAwait(false);
         if (isReady)
             return true;
         if ((await MembersAsync(cancellationToken).ConfigureAwait(false)).Count < _count)
             return false;
-        await IdempotentWrite.CreateAsync(_client, ReadyPath, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
+        await RecipeCreate.EnsureAsync(_client, ReadyPath, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
         return true;
     }
 

@@ -81,15 +81,16 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
     private async Task CreateAsync(CancellationToken cancellationToken)
     {
         var client = job.Client;
-        await client.EnsurePathAsync(path[..Math.Max(1, path.LastIndexOf('/'))], null, cancellationToken).ConfigureAwait(false);
-        string count = job.Options.InitialSlots.ToString(CultureInfo.InvariantCulture);
+        var options = CreateOptions.Persistent;
+        await RecipeCreate.EnsurePathAsync(client, RecipeCreate.ParentOf(path), options, cancellationToken).ConfigureAwait(false);
+        byte[] count = Encoding.UTF8.GetBytes(job.Options.InitialSlots.ToString(CultureInfo.InvariantCulture));
         if (await client.ExistsAsync(path, cancellationToken).ConfigureAwait(false) is null)
         {
             await IdempotentWrite.RepeatAsync(
-                client, () => client.CreateAsync(path, count, null, cancellationToken).AsTask(), cancellationToken)
+                client, () => RecipeCreate.CreateAsync(client, path, count, options, cancellationToken).AsTask(), cancellationToken)
                 .ConfigureAwait(false);
         }
-        await IdempotentWrite.CreateAsync(client, $"{path}/{Leases}", options: null, cancellationToken).ConfigureAwait(false);
+        await RecipeCreate.EnsureAsync(client, $"{path}/{Leases}", options, cancellationToken).ConfigureAwait(false);
     }
 
     private sealed class Line : LinkedList<Action<WatchEvent>>;

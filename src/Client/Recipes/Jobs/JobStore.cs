@@ -17,13 +17,11 @@ internal sealed class JobStore(DistributedJob job)
     {
         try
         {
-            var snapshot = await job.Znodes.ReadAsync(watcher, cancellationToken).ConfigureAwait(false);
-            OpenZnodeWarning.Check(job.Client, job.Path);
-            return snapshot;
+            return await job.Znodes.ReadAsync(watcher, cancellationToken).ConfigureAwait(false);
         }
         catch (NoNodeException)
         {
-            await job.Client.EnsurePathAsync(job.Path, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await RecipeCreate.EnsurePathAsync(job.Client, job.Path, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
             return null;
         }
     }

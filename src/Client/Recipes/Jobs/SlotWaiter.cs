@@ -26,8 +26,9 @@ internal sealed class SlotWaiter(ICoordinationClient client, string path)
         try
         {
             // A place that the client could not delete would block a slot, so the transaction also needs that permission.
-            var results = await client.BeginTransaction().Create(_place).Delete(_place)
-                .Create(_place, options: CreateOptions.EphemeralSequential).CommitAsync(cancellationToken).ConfigureAwait(false);
+            var transaction = client.BeginTransaction().Create(_place).Delete(_place)
+                .Create(_place, options: CreateOptions.EphemeralSequential);
+            var results = await RecipeCreate.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
             _place = ((CreateResult)results[^1]).Path;
             return false;
         }

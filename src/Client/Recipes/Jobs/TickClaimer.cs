@@ -202,8 +202,8 @@ internal sealed class TickClaimer : IDisposable
         Stat stat;
         try
         {
-            var results = await transaction.In(session).Create(path, options: CreateOptions.Ephemeral).CommitAsync()
-                .ConfigureAwait(false);
+            transaction.In(session).Create(path, options: CreateOptions.Ephemeral);
+            var results = await RecipeCreate.CommitAsync(transaction, CancellationToken.None).ConfigureAwait(false);
             // Servers return no Stat for a creation in a transaction, but all its operations have the same zxid.
             stat = default(Stat) with { Czxid = ((SetDataResult)results[0]).Stat.Mzxid };
         }

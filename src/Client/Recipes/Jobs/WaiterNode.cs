@@ -47,8 +47,8 @@ internal sealed class WaiterNode(ICoordinationClient client, string job)
         string path = $"{job}/{Prefix}{Guid.NewGuid():n}";
         // If the outcome is unknown, the next call deletes the znode.
         _node = (path, session);
-        await client.BeginTransaction().In(session).Create(path, options: CreateOptions.Ephemeral).CommitAsync(cancellationToken)
-            .ConfigureAwait(false);
+        var transaction = client.BeginTransaction().In(session).Create(path, options: CreateOptions.Ephemeral);
+        await RecipeCreate.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
         Volatile.Write(ref _renewedAt, Now);
         _renewing = new CancellationTokenSource();
         EphemeralNode.Abandon(RenewAsync(path, _renewing.Token));

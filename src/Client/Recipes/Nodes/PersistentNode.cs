@@ -191,9 +191,7 @@ public sealed class PersistentNode : IAsyncDisposable
         bool isRejected = false;
         try
         {
-            await _client.CreateAsync(Path, data, _options, _closing.Token).ConfigureAwait(false);
-            if (ReferenceEquals(_options.Acl, AclDefaults.Unset))
-                OpenZnodeWarning.CheckParentOf(_client, Path);
+            await RecipeCreate.CreateAsync(_client, Path, data, _options, _closing.Token).ConfigureAwait(false);
         }
         catch (CoordinationException exception)
         {
@@ -229,9 +227,6 @@ public sealed class PersistentNode : IAsyncDisposable
         await linked.CancelAsync().ConfigureAwait(false);
     }
 
-    private ValueTask EnsureParentAsync()
-    {
-        int slash = Path.LastIndexOf('/');
-        return _client.EnsurePathAsync(slash == 0 ? "/" : Path[..slash], CreateOptions.Container, _closing.Token);
-    }
+    private ValueTask EnsureParentAsync() =>
+        RecipeCreate.EnsurePathAsync(_client, RecipeCreate.ParentOf(Path), CreateOptions.Container, _closing.Token);
 }

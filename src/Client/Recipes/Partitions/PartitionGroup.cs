@@ -139,10 +139,10 @@ public sealed class PartitionGroup
             try
             {
                 // The first member or lock would create these as containers, which disappear with their last child.
-                await Client.EnsurePathAsync(Path, cancellationToken: cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(Client, Path, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
                 Parse(await Client.GetDataAsync(Path, cancellationToken).ConfigureAwait(false));
-                await Client.EnsurePathAsync(PartitionAssignment.OwnersPath(Path), cancellationToken: cancellationToken)
-                    .ConfigureAwait(false);
+                string owners = PartitionAssignment.OwnersPath(Path);
+                await RecipeCreate.EnsurePathAsync(Client, owners, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
                 byte[] data = JsonSerializer.SerializeToUtf8Bytes(
                     new MemberData(Options.InstanceName, Options.Weight, Count) { Hanging = workers.FindRunning() },
                     SchedulingJson.Default.MemberData);

@@ -114,9 +114,27 @@ internal sealed class ClaimedElement(DistributedQueue queue, QueueClaim claim, Z
                 && missing.Count(other => other == path) < Retry.MaxMissing)
             {
                 missing.Add(path);
-                await _client.EnsurePathAsync(path[..path.LastIndexOf('/')], CreateOptions.Container, cancellationToken)
-                    .ConfigureAwait(false);
+                await EnsureParentAsync(RecipeCreate.ParentOf(path), cancellationToken).ConfigureAwait(false);
             }
         }
+    }
+
+    // The dead letters are beside their queue, and have its elements. So they are protected if the queue is, whatever its parent.
+    private async Task EnsureParentAsync(string parent, CancellationToken cancellationToken)
+    {
+        var options = CreateOptions.Container;
+        if (parent == queue.DeadLetters.Path)
+        {
+            try
+            {
+                options = await RecipeCreate.SendAsync(_client, queue.Path, options, ValueTask.FromResult, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (NoNodeException)
+            {
+                throw new LockLostException(claim.ElementPath, claim.ElementCzxid);
+            }
+        }
+        await RecipeCreate.EnsurePathAsync(_client, parent, options, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -53,6 +53,9 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
         try
         {
             var acl = await DerivedAcl.CopyAsync(client, path, cancellationToken).ConfigureAwait(false);
+            // An open letter can be older than the protection of its queue. The operator's default would exclude the application.
+            if (DerivedAcl.IsOpen(acl) && !DerivedAcl.HasDefault(client))
+                acl = AclDefaults.Unset;
             return new Letter(name, path, znode.Data, znode.Stat, cause, acl);
         }
         catch (NoNodeException)
@@ -78,7 +81,7 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
             }
             try
             {
-                await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (TransactionFailedException failure) when (failure.Reason is NoNodeException && failure.Index >= firstDeletion)
@@ -91,7 +94,7 @@ internal sealed class DeadLetterRemoval(ICoordinationClient client, DeadLetters 
             {
                 missing++;
                 var container = CreateOptions.Container with { Acl = batch[0].Acl };
-                await client.EnsurePathAsync(letters.QueuePath, container, cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(client, letters.QueuePath, container, cancellationToken).ConfigureAwait(false);
             }
         }
     }

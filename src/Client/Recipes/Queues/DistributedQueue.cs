@@ -69,10 +69,14 @@ public sealed class DistributedQueue
         ArgumentNullException.ThrowIfNull(elements);
         ArgumentNullException.ThrowIfNull(along);
         int first = along.Count;
+        // If the other operations create the queue, its ACL cannot be read yet.
+        var ofQueue = along.Operations.LastOrDefault(operation => operation.Path == Path && operation.Options is not null)?.Options;
+        var options = CreateOptions.PersistentSequential with { Acl = ofQueue?.Acl ?? AclDefaults.Unset };
         foreach (var element in elements)
-            along.Create($"{Path}/{ElementName.Prefix}", Encode(element), CreateOptions.PersistentSequential);
+            along.Create($"{Path}/{ElementName.Prefix}", Encode(element), options);
+        int firstInheriting = ofQueue is null ? first : along.Count;
         await AddAsync(
-            along.Count - first, () => along.CommitAsync(cancellationToken).AsTask(),
+            along.Count - first, () => RecipeCreate.CommitAsync(along, cancellationToken, firstInheriting).AsTask(),
             failure => failure is TransactionFailedException { Reason: NoNodeException } failed && failed.Index >= first,
             cancellationToken).ConfigureAwait(false);
     }
@@ -138,8 +142,8 @@ public sealed class DistributedQueue
 
     internal async Task EnsureAsync(CancellationToken cancellationToken)
     {
-        await Client.EnsurePathAsync(Path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
-        await Client.EnsurePathAsync(ClaimPath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+        await RecipeCreate.EnsurePathAsync(Client, Path, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+        await RecipeCreate.EnsurePathAsync(Client, ClaimPath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)
@@ -147,7 +151,8 @@ public sealed class DistributedQueue
         byte[] encoded = Encode(element);
         await AddAsync(
             1,
-            () => Client.CreateAsync($"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).AsTask(),
+            () => RecipeCreate.CreateAsync(Client, $"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken)
+                .AsTask(),
             static failure => failure is NoNodeException, cancellationToken).ConfigureAwait(false);
     }
 
@@ -164,7 +169,6 @@ public sealed class DistributedQueue
                 try
                 {
                     await add().ConfigureAwait(false);
-                    OpenZnodeWarning.Check(Client, Path);
                     return;
                 }
                 catch (CoordinationException failure) when (missing < Retry.MaxMissing && isQueueMissing(failure))

@@ -36,7 +36,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         byte[] id = ClaimData.Create(queue.Options.TimeLimit);
         string path = $"{queue.ClaimPath}/{name}";
         return TryCreateAsync(
-            queue, id, queue.Client.CreateAsync(path, id, CreateOptions.Ephemeral),
+            queue, id, RecipeCreate.CreateAsync(queue.Client, path, id, CreateOptions.Ephemeral, CancellationToken.None),
             () => new ValueTask<IReadOnlyList<string>>([path]));
     }
 
@@ -54,9 +54,10 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         record.WriteString(after);
         record.WriteString(before);
         record.WriteBuffer(id);
-        return TryCreateAsync(
-            queue, id, queue.Client.CreateAsync(queue.ClaimPath, record.WrittenSpan.ToArray(), _first),
-            () => queue.Client.GetEphemeralsAsync(queue.ClaimPath));
+        byte[] data = record.WrittenSpan.ToArray();
+        var creating = RecipeCreate.SendAsync(
+            queue.Client, queue.ClaimPath, _first, options => queue.Client.CreateAsync(queue.ClaimPath, data, options), default);
+        return TryCreateAsync(queue, id, creating, () => queue.Client.GetEphemeralsAsync(queue.ClaimPath));
     }
 
     /// <summary>Raises the version of the element, which counts its attempts even if the consumer dies.</summary>
@@ -113,7 +114,7 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         MayBeDeleted = true;
         try
         {
-            await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+            await RecipeCreate.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (CoordinationException exception) when (!Retry.MayBeApplied(exception))

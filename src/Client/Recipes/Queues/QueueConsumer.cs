@@ -63,7 +63,6 @@ internal sealed class QueueConsumer(DistributedQueue queue)
                 await queue.EnsureAsync(cancellationToken).ConfigureAwait(false);
             while (await _finder.ClaimAsync(wait, cancellationToken).ConfigureAwait(false) is { } claim)
             {
-                OpenZnodeWarning.Check(_client, queue.Path);
                 var opening = EphemeralNode.WaitOrReleaseAsync(
                     OpenAsync(claim), static item => item?.ReleaseAsync().AsTask() ?? Task.CompletedTask, cancellationToken);
                 if (await opening.ConfigureAwait(false) is { } item)

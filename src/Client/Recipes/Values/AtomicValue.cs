@@ -34,7 +34,8 @@ public sealed class AtomicValue
     public async ValueTask SetAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
     {
         await EnsureParentAsync(cancellationToken).ConfigureAwait(false);
-        await _client.CreateOrSetAsync(Path, value, cancellationToken: cancellationToken).ConfigureAwait(false);
+        await _client.CreateOrSetAsync(Path, value, () => CreateAsync(value, cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Sets the value if it has not changed since it was read.</summary>
@@ -61,7 +62,7 @@ public sealed class AtomicValue
                     .ConfigureAwait(false);
             }
             await EnsureParentAsync(cancellationToken).ConfigureAwait(false);
-            return (await _client.CreateAsync(Path, value, cancellationToken: cancellationToken).ConfigureAwait(false)).Stat;
+            return (await CreateAsync(value, cancellationToken).ConfigureAwait(false)).Stat;
         }
         catch (CoordinationException exception) when (exception is BadVersionException or NodeExistsException or NoNodeException
             or WriteRefusedException)
@@ -93,10 +94,9 @@ public sealed class AtomicValue
         }
     }
 
-    private async ValueTask EnsureParentAsync(CancellationToken cancellationToken)
-    {
-        int slash = Path.LastIndexOf('/');
-        await _client.EnsurePathAsync(slash == 0 ? "/" : Path[..slash], null, cancellationToken).ConfigureAwait(false);
-        OpenZnodeWarning.CheckParentOf(_client, Path);
-    }
+    private ValueTask EnsureParentAsync(CancellationToken cancellationToken) =>
+        RecipeCreate.EnsurePathAsync(_client, RecipeCreate.ParentOf(Path), CreateOptions.Persistent, cancellationToken);
+
+    private ValueTask<CreatedZnode> CreateAsync(ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        RecipeCreate.CreateAsync(_client, Path, value, CreateOptions.Persistent, cancellationToken);
 }

@@ -46,7 +46,9 @@ internal sealed class CronCommand
         string path = arguments.GetValue(_path)!;
         if (options.DependsOn.Any(name => name == path || name == path[(path.LastIndexOf('/') + 1)..]))
             throw new ToolException(ExitCode.Usage, $"the job {path} depends on itself");
-        var job = new DistributedJob(await WaitForServerAsync(scope), path, schedule, options);
+        var client = await WaitForServerAsync(scope);
+        InheritedAcl.WarnOfOpenZnodes(client);
+        var job = new DistributedJob(client, path, schedule, options);
         try
         {
             await job.RunAsync((tick, _) => RunTickAsync(tick, program, grace, scope.CancellationToken), scope.CancellationToken);

@@ -46,16 +46,20 @@ internal sealed class OperationParser
         {
             case "create":
                 byte[] data = await _createdData.ReadAsync(arguments, maxLength, cancellationToken) ?? [];
-                var options = _znode.Read(arguments);
-                return new TransactionStep(name, path, transaction => transaction.Create(path, data, options));
+                var options = _znode.ReadMode(arguments);
+                return new TransactionStep(
+                    name, path, (transaction, acl) => transaction.Create(path, data, options with { Acl = acl! }))
+                {
+                    Acl = _znode.ReadAcl(arguments),
+                };
             case "set":
                 byte[] newData = await _newData.ReadAsync(arguments, maxLength, cancellationToken)
                     ?? throw Invalid("DATA or --file FILE is missing");
-                return new TransactionStep(name, path, transaction => transaction.SetData(path, newData, version));
+                return new TransactionStep(name, path, (transaction, _) => transaction.SetData(path, newData, version));
             case "rm":
-                return new TransactionStep(name, path, transaction => transaction.Delete(path, version));
+                return new TransactionStep(name, path, (transaction, _) => transaction.Delete(path, version));
             default:
-                return new TransactionStep(name, path, transaction => transaction.Check(path, version));
+                return new TransactionStep(name, path, (transaction, _) => transaction.Check(path, version));
         }
 
         ToolException Invalid(string problem) => new(ExitCode.Usage, $"in '{Secrets.HideInAcl(text)}': {problem}");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Coordination.Client;
 using Coordination.Inspection;
+using Coordination.Protocol;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Transactions;
@@ -32,16 +33,47 @@ internal static class TransactionCommand
         foreach (string text in texts)
             operations.Add(await parser.ParseAsync(text, scope.MaxRequestLength, scope.CancellationToken));
         var client = await scope.ConnectAsync();
-        var transaction = new Transaction(client);
-        foreach (var operation in operations)
-            operation.AddTo(transaction);
         try
         {
+            var transaction = await BuildAsync(client, operations, scope.CancellationToken);
             Print(scope, operations, await transaction.CommitAsync(scope.CancellationToken));
         }
         catch (TransactionFailedException exception) when (FailureMessage.Of(exception.Reason) is { } failure)
         {
             throw new ToolException(failure.ExitCode, $"{failure.Message}, so '{texts[exception.Index]}' failed, and nothing was changed");
+        }
+    }
+
+    /// <exception cref="TransactionFailedException">The parent of a new znode does not exist.</exception>
+    private static async Task<Transaction> BuildAsync(
+        ICoordinationClient client, List<TransactionStep> operations, CancellationToken cancellationToken)
+    {
+        var transaction = new Transaction(client);
+        // The ACLs of the parents that were read, and of the znodes that the transaction creates.
+        var known = new Dictionary<string, IReadOnlyList<Acl>>();
+        foreach (var operation in operations)
+        {
+            if (operation.IsCreate)
+                known[operation.Path] = operation.Acl ?? await InheritAsync(operation.Path);
+            operation.AddTo(transaction, known.GetValueOrDefault(operation.Path));
+        }
+        return transaction;
+
+        async Task<IReadOnlyList<Acl>> InheritAsync(string path)
+        {
+            string? parent = Paths.Parent(path);
+            if (parent is not null && known.TryGetValue(parent, out var acl))
+                return acl;
+            try
+            {
+                acl = (await ParentAcl.ReadAsync(client, path, cancellationToken)).Copy(InheritedAcl.PassOption);
+            }
+            catch (NoNodeException missing)
+            {
+                throw new TransactionFailedException(transaction.Count, missing);
+            }
+            known[parent ?? path] = acl;
+            return acl;
         }
     }
 

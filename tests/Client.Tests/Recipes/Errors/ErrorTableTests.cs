@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Coordination.Client.Tests.Sessions;
+using Coordination.Protocol;
 
 namespace Coordination.Client.Tests.Recipes.Errors;
 
@@ -67,6 +69,24 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
     [Fact]
     [Trait("Length", "long")]
     public Task Consumers_survive_each_fault_on_ZooKeeper() => RunAsync(_rows["take"], ServerKind.ZooKeeper, callers: 2);
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public async Task No_znode_is_open_below_a_protected_root(string row)
+    {
+        var options = Options(ServerKind.Silo, NewPath()) with { Credentials = [Credential.Digest("shop", "secret")] };
+        await using var observer = await ConnectAsync(options with { DefaultAcl = [new(Permissions.All, new("auth", ""))] });
+        await observer.EnsurePathAsync("/");
+        await using var client = await ConnectAsync(options);
+        var (faulty, open) = (FaultyClient.Around(client), new ConcurrentQueue<string>());
+        faulty.Creating = (path, acl) =>
+        {
+            if (acl.Contains(Acl.Open))
+                open.Enqueue(path);
+        };
+        await new Trial(faulty, observer, RequestFault.NotSent, callers: 1).RunAsync(_rows[row], index: -1, () => Task.CompletedTask);
+        Assert.Empty(open);
+    }
 
     private async Task RunAsync(RecipeRow row, ServerKind kind, int callers)
     {

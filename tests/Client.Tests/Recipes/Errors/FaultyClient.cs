@@ -1,4 +1,5 @@
 using System.Reflection;
+using Coordination.Protocol;
 
 namespace Coordination.Client.Tests.Recipes.Errors;
 
@@ -15,6 +16,9 @@ public class FaultyClient : DispatchProxy
 
     /// <summary>Runs before a recipe receives its error, so that other callers can act in between.</summary>
     internal Func<Task> BeforeError { get; set; } = static () => Task.CompletedTask;
+
+    /// <summary>Receives the path and the ACL of each create whose znode outlasts its request.</summary>
+    internal Action<string, IReadOnlyList<Acl>> Creating { get; set; } = static (_, _) => { };
 
     /// <param name="inner">The real client.</param>
     /// <param name="time">The clock of the recipes; null for that of the real client.</param>
@@ -47,6 +51,7 @@ public class FaultyClient : DispatchProxy
         if (path is null || !method.ReturnType.Name.StartsWith(nameof(ValueTask), StringComparison.Ordinal))
             return Send();
         var request = new SentRequest(method.Name, path);
+        ReportCreates(request, args!);
         if (Choose(request) is not { } fault)
             return Send();
         // The request is sent at once, so that it keeps its place among the others.
@@ -63,6 +68,19 @@ public class FaultyClient : DispatchProxy
     {
         await failing;
         return default!;
+    }
+
+    private void ReportCreates(SentRequest request, object?[] args)
+    {
+        if (request.IsCreate)
+            Creating(request.Path, ((CreateOptions?)args[2] ?? CreateOptions.Persistent).Acl);
+        var operations = (args[0] as Transaction)?.Operations ?? [];
+        foreach (var (index, operation) in operations.Index())
+        {
+            bool isDeleted = operations.Skip(index).Any(later => later.Name == "delete" && later.Path == operation.Path);
+            if (operation.Options is not null && !isDeleted)
+                Creating(operation.Path, operation.Options.Acl);
+        }
     }
 
     private async Task FailAsync(Task? sent, CoordinationException error)

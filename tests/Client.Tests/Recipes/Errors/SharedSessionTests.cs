@@ -20,17 +20,20 @@ public sealed class SharedSessionTests(Servers servers) : ClientTest(servers)
             Enumerable.Range(0, Consumers).Select(static i => (ReadOnlyMemory<byte>)new[] { (byte)i }),
             observer.BeginTransaction());
         // All consumers claim at once, on ZooKeeper the same element.
-        var faulty = FaultyClient.Around(client);
         using var together = new Barrier(Consumers, _ => network.SilenceAnswers());
         int creates = 0;
-        faulty.Choose = request =>
+        var taking = Task.WhenAll(Enumerable.Range(0, Consumers).Select(_ => Task.Run(() =>
         {
-            if (request.IsCreate && Interlocked.Increment(ref creates) <= Consumers)
-                Assert.True(together.SignalAndWait(Soon));
-            return null;
-        };
-        var taking = Task.WhenAll(
-            Enumerable.Range(0, Consumers).Select(_ => Task.Run(() => Queue(faulty.Client, path).TakeAsync())));
+            // The recipes of one client object send their creates one after the other, so each consumer has its own wrapper.
+            var faulty = FaultyClient.Around(client);
+            faulty.Choose = request =>
+            {
+                if (request.IsCreate && Interlocked.Increment(ref creates) <= Consumers)
+                    Assert.True(together.SignalAndWait(Soon));
+                return null;
+            };
+            return Queue(faulty.Client, path).TakeAsync();
+        })));
         await Wait.UntilAsync(async () => (await observer.GetChildrenAsync(path + "/claims")).Names.Count > 0);
         await Task.Delay(Wait.Short);
         network.Refuse();

@@ -31,7 +31,8 @@ internal static class ExportCommand
             scope.InterruptionMessage = output.InterruptionMessage;
             bool isJson = isStandardOutput ? scope.IsJson : ZnodeFile.IsJson(file);
             var writer = ZnodeFileWriter.Create(output.Stream, isJson, isStandardOutput && StandardOutput.IsTerminal);
-            await foreach (var znode in tree.ReadAsync(path, scope.CancellationToken))
+            var znodes = tree.ReadAsync(path, scope.CancellationToken);
+            await foreach (var znode in FileAcls.OmitAsync(client, znodes, scope.CancellationToken))
             {
                 writer.Write(znode);
                 progress.Add();

@@ -34,19 +34,20 @@ internal sealed class ImportCommand
         using var file = await ZnodeFile.OpenAsync(name, scope);
         var client = await scope.ConnectAsync(isReadOnly: isDryRun);
         await file.ValidateAsync(client, scope.CancellationToken);
+        var znodes = await FileAcls.CompleteAsync(client, file, scope.CancellationToken);
         var surplus = new SurplusZnodes(client);
         if (withDeletion)
             await file.FindSurplusAsync(surplus, scope.CancellationToken);
         if (isDryRun)
         {
-            var changes = new TreeComparison(client, newRoot: null).CompareAsync(file.ReadAsync(), scope.CancellationToken);
+            var changes = new TreeComparison(client, newRoot: null).CompareAsync(znodes, scope.CancellationToken);
             await ChangeList.WriteAsync(scope, changes, surplus.Paths);
             return;
         }
         if (asks)
             await surplus.ConfirmAsync(name, scope.CancellationToken);
         var update = new TreeUpdate(scope, client, "Some znodes were written. The same command completes the import.");
-        await update.WriteAsync(file.ReadAsync(), scope.CancellationToken);
+        await update.WriteAsync(znodes, scope.CancellationToken);
         await update.DeleteAsync(surplus, scope.CancellationToken);
         update.Report();
     }
@@ -70,7 +71,8 @@ internal static class DiffCommand
         var client = await scope.ConnectAsync(isReadOnly: true);
         var surplus = new SurplusZnodes(client);
         await file.FindSurplusAsync(surplus, scope.CancellationToken);
-        var changes = new TreeComparison(client, newRoot: null).CompareAsync(file.ReadAsync(), scope.CancellationToken);
+        var znodes = await FileAcls.CompleteAsync(client, file, scope.CancellationToken);
+        var changes = new TreeComparison(client, newRoot: null).CompareAsync(znodes, scope.CancellationToken);
         return await ChangeList.WriteAsync(scope, changes, surplus.Paths) == 0 ? ExitCode.Success : ExitCode.ConditionFailed;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class JsonZnodeWriter : ZnodeFileWriter
     public override void Write(ZnodeContent znode)
     {
         string? text = ZnodeContent.TextOf(znode.Data.Span);
-        if (znode.HasOpenAcl && text is not null)
+        if (znode.InheritsAcl && text is not null)
             WriteText(znode.Path, znode, text);
         else
         {
@@ -49,7 +49,7 @@ internal sealed class JsonZnodeWriter : ZnodeFileWriter
                 _json.WriteBase64String("base64", znode.Data.Span);
             else
                 WriteText("text", znode, text);
-            if (!znode.HasOpenAcl)
+            if (!znode.InheritsAcl)
             {
                 _json.WriteStartArray("acl");
                 foreach (var entry in znode.Acl)
@@ -95,7 +95,7 @@ internal sealed partial class YamlZnodeWriter : ZnodeFileWriter
     {
         string? text = ZnodeContent.TextOf(znode.Data.Span);
         WriteScalar(znode.Path, isKey: true);
-        if (znode.HasOpenAcl && text is not null)
+        if (znode.InheritsAcl && text is not null)
         {
             WriteData(znode, text);
             return;
@@ -106,7 +106,7 @@ internal sealed partial class YamlZnodeWriter : ZnodeFileWriter
             Emit(Convert.ToBase64String(znode.Data.Span), ScalarStyle.Plain);
         else
             WriteData(znode, text);
-        if (!znode.HasOpenAcl)
+        if (!znode.InheritsAcl)
         {
             WriteScalar("acl", isKey: true);
             _yaml.Emit(new SequenceStart(AnchorName.Empty, TagName.Empty, isImplicit: true, SequenceStyle.Block));

@@ -51,9 +51,9 @@ internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
         switch (tokens.Token)
         {
             case FileToken.Null:
-                return new ZnodeContent(path, default, ZnodeContent.OpenAcl);
+                return new ZnodeContent(path, default, ZnodeContent.OpenAcl) { InheritsAcl = true };
             case FileToken.Text:
-                return new ZnodeContent(path, Encoding.UTF8.GetBytes(tokens.Text), ZnodeContent.OpenAcl);
+                return new ZnodeContent(path, Encoding.UTF8.GetBytes(tokens.Text), ZnodeContent.OpenAcl) { InheritsAcl = true };
             case FileToken.MappingStart:
                 break;
             default:
@@ -77,7 +77,10 @@ internal sealed class ZnodeParser(IFileTokens tokens, int maxRequestLength)
                 acl = ReadAcl();
         }
         return new ZnodeContent(
-            path, data ?? throw new FileSyntaxException(line, $"{path} has neither text nor base64"), acl ?? ZnodeContent.OpenAcl);
+            path, data ?? throw new FileSyntaxException(line, $"{path} has neither text nor base64"), acl ?? ZnodeContent.OpenAcl)
+        {
+            InheritsAcl = acl is null,
+        };
     }
 
     private ReadOnlyMemory<byte> ReadData(string name)

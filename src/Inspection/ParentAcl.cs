@@ -1,0 +1,68 @@
+using Coordination.Client;
+using Coordination.Client.Recipes;
+using Coordination.Protocol;
+
+namespace Coordination.Inspection;
+
+/// <summary>The ACL of an existing znode, which the tool and the HTTP API give the znodes that they create below it.</summary>
+/// <param name="Path">The path of the parent.</param>
+/// <param name="Entries">The entries; null if the client cannot copy them.</param>
+/// <param name="Problem">Why the client cannot copy them; null if it can.</param>
+internal sealed record ParentAcl(string Path, IReadOnlyList<Acl>? Entries, string? Problem)
+{
+    /// <summary>Reads the ACL of the parent of a path. The parent of the client's root is outside that root.</summary>
+    /// <exception cref="NoNodeException">The parent does not exist.</exception>
+    public static async Task<ParentAcl> ReadAsync(ICoordinationClient client, string child, CancellationToken cancellationToken)
+    {
+        if (Paths.Parent(child) is null && client is CoordinationClient { Chroot.Length: > 0 } own)
+        {
+            string outside = Paths.Parent(own.Chroot)!;
+            return await OfAsync(outside, own.GetServerAclAsync(outside, cancellationToken));
+        }
+        string parent = Paths.Parent(child) ?? child;
+        return await OfAsync(parent, client.GetAclAsync(parent, cancellationToken));
+    }
+
+    /// <summary>Reads the ACL of the nearest existing znode above the client's root.</summary>
+    public static async Task<ParentAcl> ReadAboveRootAsync(CoordinationClient client, CancellationToken cancellationToken)
+    {
+        for (string path = Paths.Parent(client.Chroot)!; ; path = Paths.Parent(path)!)
+        {
+            try
+            {
+                return await OfAsync(path, client.GetServerAclAsync(path, cancellationToken));
+            }
+            catch (NoNodeException) when (path != "/")
+            {
+                // The parents of the root are missing, too.
+            }
+        }
+    }
+
+    /// <summary>Chooses the ACL of the missing parents between this znode and a new one.</summary>
+    /// <remarks>The new znode's own ACL does not suffice for its parents, since it need not let this client create children. The
+    /// ACL of this znode does.</remarks>
+    /// <param name="named">The ACL that the caller has named for the new znode; null for none.</param>
+    /// <returns>Null if there is no such ACL.</returns>
+    public IReadOnlyList<Acl>? ForParents(IReadOnlyList<Acl>? named)
+    {
+        if (Entries is null)
+            return named?.Any(static entry => entry.Permissions.HasFlag(Permissions.Create)) == true ? named : null;
+        return named is null || DerivedAcl.IsOpen(named) || DerivedAcl.IsOpen(Entries) ? Entries : [.. Entries.Union(named)];
+    }
+
+    private static async Task<ParentAcl> OfAsync(string path, ValueTask<ZnodeAcl> reading)
+    {
+        try
+        {
+            var entries = (await reading).Entries;
+            return entries.Any(DerivedAcl.IsMasked)
+                ? new ParentAcl(path, null, "it has a password hash that only the permission admin shows")
+                : new ParentAcl(path, entries.Count == 0 ? [Acl.Open] : entries, null);
+        }
+        catch (AccessDeniedException)
+        {
+            return new ParentAcl(path, null, "it does not allow reading");
+        }
+    }
+}
