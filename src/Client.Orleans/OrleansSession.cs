@@ -140,8 +140,9 @@ public sealed class OrleansSession : IAsyncDisposable
     }
 
     /// <summary>Gets a ticket for direct calls of the grains, after all earlier requests. Their paths have no root.</summary>
-    /// <remarks>When the session has moved to another silo, writes with the ticket fail with SESSIONMOVED: get another. Do not keep
-    /// the session alive with it, which would take the session away from this object.</remarks>
+    /// <remarks>When the session has moved to another silo, writes with the ticket fail with SESSIONMOVED. When the password
+    /// of its login was removed, all calls fail with CONNECTIONLOSS. Get another ticket in both cases. Do not keep the session
+    /// alive with the ticket, which would take the session away from this object.</remarks>
     public Task<SessionTicket> GetTicketAsync(CancellationToken cancellationToken = default) => _client.ReadAsync(
         OperationCode.Ticket, "ticket", "/", (ref body, zxid) => TypedCalls.ReadTicket(ref body, zxid) with { ClientName = _name },
         cancellationToken);

@@ -112,8 +112,8 @@ public static class CoordinationClientExtensions
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        await client.CreateOrSetAsync(path, data, () => client.CreateAsync(path, data, options, cancellationToken), cancellationToken)
-            .ConfigureAwait(false);
+        await client.CreateOrSetAsync(
+            path, data, () => client.CreateAsync(path, data, options, cancellationToken), cancellationToken).ConfigureAwait(false);
     }
 
     internal static async ValueTask CreateOrSetAsync(

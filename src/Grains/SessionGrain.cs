@@ -98,6 +98,8 @@ internal sealed partial class SessionGrain(
         // False makes the client attach the session again, which proves its password.
         if (backstop.FindOwned(Id, attachZxid) is not { } session || !await IsProvedAsync(attachZxid))
             return false;
+        if (verifier.IsPasswordRemoved(session))
+            return false;
         backstop.Touch(session);
         return true;
     }

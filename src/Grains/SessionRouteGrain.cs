@@ -21,8 +21,11 @@ internal sealed class SessionRouteGrain(
     {
         verifier.ThrowIfBlocked(ticket.SessionId);
         await lost.ExpireIfAffectedAsync(ticket.SessionId, ticket.Password, ticket.Seen);
-        if (backstop.FindOwned(ticket.SessionId, ticket.AttachZxid) is not { } session || !await IsProvedAsync(ticket))
+        if (backstop.FindOwned(ticket.SessionId, ticket.AttachZxid) is not { } session || !await IsProvedAsync(ticket)
+            || verifier.IsPasswordRemoved(session))
+        {
             return Math.Max(replica.LastZxid, ticket.AttachZxid);
+        }
         backstop.Touch(session);
         return null;
     }

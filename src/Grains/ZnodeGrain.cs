@@ -11,6 +11,7 @@ using Coordination.Grains.Znodes;
 using Coordination.Protocol;
 using Coordination.Server;
 using Coordination.Server.Activity;
+using Coordination.Server.Sessions;
 using Coordination.Server.Writing;
 using Orleans;
 using Orleans.Concurrency;
@@ -161,8 +162,9 @@ internal sealed class ZnodeGrain(
         if (observer is null || !ZnodePath.IsValid(_path))
             throw new ZnodeException(ErrorCode.BadArguments, Path, observer is null ? "no observer" : "invalid path");
         var caller = await host.Verifier.VerifyAsync(Path, ticket);
-        var subscriber = new Subscriber(
-            observer.GetGrainId(), isRecursive, caller.SessionId, ticket?.Password ?? [], caller.Identities)
+        // The subscription keeps the name of the ticket's password, so that it ends with that password.
+        var identities = TicketSigner.WithoutSignature(ticket?.Identities ?? []);
+        var subscriber = new Subscriber(observer.GetGrainId(), isRecursive, caller.SessionId, ticket?.Password ?? [], identities)
         {
             Peer = caller.Peer,
         };

@@ -10,7 +10,13 @@ using Orleans.Configuration;
 using Orleans.Hosting;
 
 // A client of Orleans that writes until its standard input says "stop". It is compiled against this version and against the latest
-// release. Arguments: the database or the gateways, the cluster, the session timeout in milliseconds, and a name.
+// release. Arguments: the database or the gateways, the cluster, the session timeout in milliseconds, and a name. With only a
+// file of settings and a name, it is an application with a login.
+if (args is [var settings, var application])
+{
+    await LoggedInWriter.RunAsync(settings, application);
+    return;
+}
 var (silos, cluster, timeout, name) =
     (args[0], args[1], TimeSpan.FromMilliseconds(int.Parse(args[2], CultureInfo.InvariantCulture)), args[3]);
 

@@ -47,6 +47,7 @@ public sealed class DataAclTests(Servers servers) : IClassFixture<Servers>, IDis
         Assert.Contains("have an additional entry", failed.Error);
         Assert.True((await client.DeleteAsync("/taken")).IsOk);
         Expect(0, await ToolRun.RunAsync(servers[server], "import", file));
-        Assert.Equal("/stopped x world:anyone:Read\n/stopped/a y world:anyone:Read\n", await ReadAsync(servers[server], "/stopped"));
+        Assert.Equal(
+            "/stopped x world:anyone:Read\n/stopped/a y world:anyone:Read\n", await ReadAsync(servers[server], "/stopped"));
     }
 }

@@ -40,7 +40,8 @@ public sealed class MissingParentTests(Servers servers) : IClassFixture<Servers>
     {
         await using var stranger = await CoordinationClient.ConnectAsync(servers[ServerKind.Silo]);
         await ProtectRootAsync(stranger, ofRoot);
-        Assert.Equal("", (await RunAsync(servers[ServerKind.Silo], ["create", $"{_root}/job/cron", "--parents", .. options])).Error);
+        var run = await RunAsync(servers[ServerKind.Silo], ["create", $"{_root}/job/cron", "--parents", .. options]);
+        Assert.Equal("", run.Error);
         Assert.Equal("sasl:ann:cdrwa\n", (await RunAsync(servers[ServerKind.Silo], "acl", $"{_root}/job")).Text);
     }
 

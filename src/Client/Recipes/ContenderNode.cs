@@ -70,7 +70,10 @@ internal sealed class ContenderNode
         {
             await client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
             if (isParentMissing)
-                await RecipeCreate.EnsurePathAsync(client, parent, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
+            {
+                await RecipeCreate.EnsurePathAsync(client, parent, CreateOptions.Container, cancellationToken)
+                    .ConfigureAwait(false);
+            }
             return await EphemeralNode.WaitOrReleaseAsync(
                 CreateAsync(client, parent, prefix, data), static node => node.LeaveAsync(), cancellationToken)
                 .ConfigureAwait(false);
@@ -91,7 +94,8 @@ internal sealed class ContenderNode
         var transaction = _client.BeginTransaction().In(Session).Check(Path).Create(marker);
         try
         {
-            await Attempts.RunAsync(_client, () => RecipeCreate.CommitAsync(transaction, cancellationToken).AsTask(), cancellationToken)
+            await Attempts.RunAsync(
+                _client, () => RecipeCreate.CommitAsync(transaction, cancellationToken).AsTask(), cancellationToken)
                 .ConfigureAwait(false);
             return true;
         }

@@ -14,7 +14,7 @@ namespace Coordination.Grains.Sessions;
 /// <remarks>Session ids and attachments can be guessed, so only the password proves that a client owns a session.</remarks>
 internal sealed class TicketVerifier(
     TicketSigner signer, Replica replica, ReplicaReader reader, GrainOptions options, LostSessions lost,
-    ICallRestrictions restrictions)
+    ICallRestrictions restrictions, TicketPasswords passwords)
 {
     // No session is attached at this zxid, so the engine rejects writes for it as moved or expired.
     private const long NoAttachment = 0;
@@ -69,6 +69,12 @@ internal sealed class TicketVerifier(
             : attachZxid <= replica.LastZxid;
     }
 
+    /// <summary>Whether verified identities have come from a password that no longer exists.</summary>
+    public bool IsPasswordRemoved(Identity[] identities) => !passwords.IsValid(identities);
+
+    /// <summary>Whether the client of a session has logged in with a password that no longer exists.</summary>
+    public bool IsPasswordRemoved(TrackedSession session) => session.PasswordName is { } name && !passwords.Exists(name);
+
     public bool IsAuthenticated(Identity[] identities) =>
         options.EnforcedSchemes.Count == 0 || identities.Any(identity => options.EnforcedSchemes.Contains(identity.Scheme));
 
@@ -99,7 +105,13 @@ internal sealed class TicketVerifier(
                 ErrorCode.AuthFailed, path,
                 "the ticket's identities are not signed by this cluster; attach the session again with its credentials");
         }
-        return new Caller(ticket.SessionId, isCurrent ? ticket.AttachZxid : NoAttachment, identities)
+        // Clients retry after this error, and get another ticket. They would give their session up after AUTHFAILED.
+        if (IsPasswordRemoved(identities))
+        {
+            throw new ZnodeException(
+                ErrorCode.ConnectionLoss, path, "the password of the ticket's login was removed; log in again for another ticket");
+        }
+        return new Caller(ticket.SessionId, isCurrent ? ticket.AttachZxid : NoAttachment, TicketPasswords.WithoutName(identities))
         {
             ClientName = ClientNames.Clean(ticket.ClientName),
         };

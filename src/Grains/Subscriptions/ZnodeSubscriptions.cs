@@ -66,7 +66,7 @@ internal sealed class ZnodeSubscriptions
         await SaveAsync();
     }
 
-    /// <summary>Removes the subscriptions that were not renewed, and ends those whose session has ended.</summary>
+    /// <summary>Removes the subscriptions that were not renewed, and ends those whose session or password has ended.</summary>
     public void Sweep()
     {
         RemoveEnded();
@@ -147,7 +147,7 @@ internal sealed class ZnodeSubscriptions
         long zxid;
         using (_host.Replica.Lock.EnterRead())
         {
-            ended = [.. _all.Values.Where(one => one.Subscriber.HasEnded(_host.Replica.State) || IsOverdue(one))];
+            ended = [.. _all.Values.Where(one => HasLostAccess(one.Subscriber) || IsOverdue(one))];
             zxid = _host.Replica.State.LastZxid;
         }
         foreach (var subscription in ended)
@@ -158,6 +158,9 @@ internal sealed class ZnodeSubscriptions
                 subscription.Suspend(zxid);
         }
     }
+
+    private bool HasLostAccess(Subscriber subscriber) =>
+        subscriber.HasEnded(_host.Replica.State) || _host.Verifier.IsPasswordRemoved(subscriber.Identities);
 
     private bool IsOverdue(Subscription subscription) =>
         _host.Time.GetElapsedTime(subscription.RenewedAt) > _host.Options.SubscriptionDuration;

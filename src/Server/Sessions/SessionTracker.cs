@@ -249,6 +249,8 @@ internal sealed class SessionTracker(Guid silo, TimeSpan tickTime, ServingPermis
             {
                 previous = tracked.Connection;
                 tracked.Connection = null;
+                if (tracked.AttachZxid != session.AttachZxid)
+                    tracked.PasswordName = null;
                 tracked.AttachZxid = session.AttachZxid;
                 tracked.TimeoutMilliseconds = session.TimeoutMilliseconds;
                 tracked.Touch(now);

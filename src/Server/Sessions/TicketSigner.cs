@@ -23,6 +23,7 @@ internal sealed class TicketSigner(ReadOnlyMemory<byte> key)
     // Half of the password is random: otherwise a later session with the same id could have a password that is already known. The
     // signature can only be guessed online, like the whole password.
     private const int NonceLength = ConnectResponse.PasswordLength / 2;
+    private const int NameLength = 18;
 
     /// <summary>Whether sessions without identities, as those of ZooKeeper clients, get the passwords that ZooKeeper would
     /// choose.</summary>
@@ -49,9 +50,23 @@ internal sealed class TicketSigner(ReadOnlyMemory<byte> key)
         return [.. identities, new Identity(Scheme, Convert.ToBase64String(signature))];
     }
 
+    /// <summary>Computes the name by which a ticket refers to a user's password. Without the cluster's secret, the name does not
+    /// help to guess the password.</summary>
+    public string NamePassword(string user, string password)
+    {
+        using var content = new JuteBuffer();
+        content.WriteString(user);
+        content.WriteString(password);
+        return Convert.ToBase64String(HMACSHA256.HashData(DeriveKey("names of passwords"u8), content.WrittenSpan), 0, NameLength);
+    }
+
     /// <summary>Derives a key for another purpose from the secret.</summary>
     public byte[] DeriveKey(ReadOnlySpan<byte> purpose) =>
         HKDF.DeriveKey(HashAlgorithmName.SHA256, key.ToArray(), 32, info: purpose.ToArray());
+
+    /// <summary>The identities of a ticket that was verified.</summary>
+    public static Identity[] WithoutSignature(Identity[] identities) =>
+        identities is [.., { Scheme: Scheme }] ? identities[..^1] : identities;
 
     /// <summary>Verifies the identities of a ticket. The caller checks whether its password is that of the session.</summary>
     /// <param name="identities">The identities without the signature.</param>

@@ -33,6 +33,10 @@ internal sealed class TrackedSession(long id, long attachZxid, int timeoutMillis
         }
     }
 
+    /// <summary>The <see cref="TicketSigner.NamePassword">name of the password</see> with which the client of the present
+    /// attachment has logged in; null for none. Changed under the replica's lock.</summary>
+    public string? PasswordName { get; set; }
+
     /// <summary>Receives each change of the bytes of <see cref="Identities"/>, under this session's lock.</summary>
     public Action<long>? CountLogins { get; init; }
 

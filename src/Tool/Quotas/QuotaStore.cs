@@ -1,8 +1,8 @@
 using Coordination.Client;
 using Coordination.Inspection;
-using Coordination.Tool.Commands;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
+using Coordination.Tool.Commands;
 
 namespace Coordination.Tool.Quotas;
 

@@ -141,7 +141,8 @@ internal sealed class TreeWriter(ICoordinationClient client, string? newRoot, in
             catch (NodeExistsException) when (!IsConditional && (content.Path != newRoot || content.Path == "/"))
             {
                 // It was created as the parent of another znode, by another client, or as the root of the connection string.
-                await UpdateAsync(content, content.InheritsAcl ? null : acl, isDataChanged: true, expected: null, cancellationToken);
+                var named = content.InheritsAcl ? null : acl;
+                await UpdateAsync(content, named, isDataChanged: true, expected: null, cancellationToken);
                 return;
             }
         }

@@ -44,6 +44,10 @@ internal static class EventStream
         _ => "historyLost",
     };
 
+    // Only SASL users change while the server runs. The client's attempt to resume the stream then fails with 401.
+    private static bool IsPasswordRemoved(ConsoleRequest request) => request.Visitor.User is { Scheme: "sasl" } user
+        && request.Services.Settings.Users.Find(user.Scheme, user.Name).All(present => present.Password != user.Password);
+
     private static async Task SendChangesAsync(ConsoleRequest request, CoordinationClient client, ChangeScope scope, long after)
     {
         request.Http.Response.ContentType = ContentType;
@@ -64,6 +68,8 @@ internal static class EventStream
             while (true)
             {
                 await ((Task)next).WaitAsync(_keepAlive, request.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (IsPasswordRemoved(request))
+                    return;
                 if (!next.IsCompleted)
                 {
                     await writer.WriteKeepAliveAsync();

@@ -30,6 +30,9 @@ internal sealed class DigestMd5Exchange(SaslUsers users, string nonce)
     /// <summary>The user, once the login has succeeded.</summary>
     public string? AuthenticatedUser { get; private set; }
 
+    /// <summary>Which of its passwords the user has proved.</summary>
+    public string? ProvedPassword { get; private set; }
+
     /// <summary>Evaluates the client's next token.</summary>
     /// <returns>The server's token; null if the login has failed.</returns>
     public byte[]? Evaluate(ReadOnlySpan<byte> token)
@@ -78,7 +81,10 @@ internal sealed class DigestMd5Exchange(SaslUsers users, string nonce)
                 secret, nonce, response["cnonce"]!, FirstNonceCount, response["digest-uri"]!, response["authzid"]);
             bool isCorrect = CryptographicOperations.FixedTimeEquals(Encoding.Latin1.GetBytes(digests.ClientResponse()), received);
             if (isCorrect && exists)
+            {
                 proof = digests.ServerResponse();
+                ProvedPassword = passwords[i];
+            }
         }
         if (proof is null)
             return null;

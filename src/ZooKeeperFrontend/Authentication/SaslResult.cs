@@ -7,6 +7,9 @@ internal sealed record SaslResult(byte[]? Token)
     /// <summary>The client's id, if the login is complete.</summary>
     public string? User { get; init; }
 
+    /// <summary>The password that the client has proved; null for none, as with Kerberos.</summary>
+    public string? Password { get; init; }
+
     /// <summary>Why the login has failed; null if it has not.</summary>
     public string? Failure { get; private init; }
 

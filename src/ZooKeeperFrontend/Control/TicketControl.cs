@@ -7,7 +7,7 @@ namespace Coordination.ZooKeeperFrontend.Control;
 /// <summary>Signs the attachment and the identities of a connection, so that its client can also call the grains.</summary>
 /// <remarks>The response is <c>long session, buffer password, int timeout, long attachZxid, vector identities</c>. A socket gets
 /// none, because the identity of its address would then be valid from everywhere.</remarks>
-internal sealed class TicketControl(Replica replica, TicketSigner signer) : IControlHandler
+internal sealed class TicketControl(Replica replica, SessionTracker tracker, TicketSigner signer) : IControlHandler
 {
     public IEnumerable<ControlOperation> Operations =>
         [new(OperationCode.Ticket, ControlAccess.OrleansClient, (_, caller, _) => Task.FromResult(Answer(caller)))];
@@ -24,6 +24,11 @@ internal sealed class TicketControl(Replica replica, TicketSigner signer) : ICon
             if (!replica.State.Sessions.TryGetValue(id, out var session) || session.AttachZxid != attachZxid)
                 return (session is null ? ErrorCode.SessionExpired : ErrorCode.SessionMoved, []);
             (password, timeout) = (session.Password.ToArray(), session.TimeoutMilliseconds);
+            // Without the login of this attachment, the ticket would outlast its password.
+            if (tracker.Find(id) is not { } tracked || tracked.AttachZxid != attachZxid)
+                return (ErrorCode.SessionMoved, []);
+            if (tracked.PasswordName is { } name)
+                identities = [.. identities, new Identity(TicketPasswords.Scheme, name)];
         }
         using var buffer = new JuteBuffer();
         buffer.WriteLong(id);

@@ -123,7 +123,8 @@ public sealed class LoginTests(Servers servers) : ClientTest(servers)
         Assert.Contains(await client.WhoAmIAsync(), static identity => identity is { Scheme: "x509", Id: "CN=ann" });
 
         // A certificate is a login for recipes.
-        await client.CreateAsync("/shared", new CreateOptions { Acl = [new(Permissions.Read | Permissions.Create, Identity.Anyone)] });
+        var shared = new Acl(Permissions.Read | Permissions.Create, Identity.Anyone);
+        await client.CreateAsync("/shared", new CreateOptions { Acl = [shared] });
         await new AtomicValue(client, "/shared/value").SetAsync(default);
         Assert.Contains(new Acl(Permissions.All, new("x509", "CN=ann")), (await client.GetAclAsync("/shared/value")).Entries);
 

@@ -1,9 +1,16 @@
 using System.Diagnostics;
 using System.Net;
+using System.Threading.Channels;
+using Coordination.Client.Connecting;
 using Coordination.Client.Hosting;
+using Coordination.Grains;
+using Coordination.Grains.Messages;
+using Coordination.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans;
+using ErrorCode = Coordination.Protocol.ErrorCode;
 
 namespace Coordination.Client.Tests.Security;
 
@@ -25,8 +32,8 @@ public sealed class PasswordChangeTests : IDisposable
         await using var application = new BillingApplication();
         await application.StartAsync(isOrleans ? silo.GatewayConnectionString : silo.ConnectionString, isOrleans, "old");
 
-        await ReplaceUsersAsync("billing:new\n");
         await application.ChangePasswordAsync("new");
+        await ReplaceUsersAsync("billing:new\n");
         await silo.RestartAsync();
         await application.ExpectFirstSessionsAsync();
 
@@ -34,6 +41,92 @@ public sealed class PasswordChangeTests : IDisposable
         await silo.RestartAsync();
         await application.ExpectFirstSessionsAsync();
         Assert.DoesNotContain(application.Log.Messages, static message => message.Contains("login has failed"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Removal_closes_only_the_connections_of_that_password(bool isOrleans)
+    {
+        await using var silo = await StartSiloAsync();
+        await ReplaceUsersAsync("billing:old\nbilling:new\n");
+        await using BillingApplication outdated = new(), current = new();
+        string servers = isOrleans ? silo.GatewayConnectionString : silo.ConnectionString;
+        await outdated.StartAsync(servers, isOrleans, "old");
+        await current.StartAsync(servers, isOrleans, "new");
+        await current.Client.CreateAsync("/key", "first");
+        int changes = 0;
+        current.Client.StateChanged += _ => Interlocked.Increment(ref changes);
+
+        await ReplaceUsersAsync("billing:new\n");
+        await current.Client.SetDataAsync("/key", "rotated");
+        await Wait.UntilAsync(() => outdated.Log.Warnings.Any(static warning => warning.Contains("the SASL login has failed")));
+        await Wait.UntilAsync(() => outdated.Client.State != SessionState.Connected);
+
+        await outdated.ChangePasswordAsync("new");
+        await outdated.ExpectFirstSessionsAsync();
+        Assert.Equal(0, changes);
+    }
+
+    [Fact]
+    public async Task Ticket_and_subscription_end_with_their_password_but_not_the_session()
+    {
+        await using var silo = await StartSiloAsync();
+        await using var application = new BillingApplication();
+        await application.StartAsync(silo.GatewayConnectionString, isOrleans: true, "old");
+        var session = application.Services.GetRequiredService<OrleansSession>();
+        var grains = application.Services.GetRequiredService<IClusterClient>();
+        await session.Client.CreateAsync("/key", "first");
+        var (old, observer) = (new GrainSession(grains, await session.GetTicketAsync()), new Observer());
+        await old.Znode("/key").SubscribeAsync(observer);
+
+        await ReplaceUsersAsync("billing:old\nbilling:new\n");
+        await old.Znode("/key").SetAsync([1]);
+        Assert.Equal(WatchEventType.NodeDataChanged, await observer.NextAsync());
+        await application.ChangePasswordAsync("new");
+        await ReplaceUsersAsync("billing:new\n");
+
+        await session.Client.SetDataAsync("/key", "rotated");
+        Assert.Equal(WatchEventType.None, await observer.NextAsync());
+        await ExpectAsync(ErrorCode.ConnectionLoss, old.Znode("/key").GetAsync());
+        await ExpectAsync(ErrorCode.ConnectionLoss, old.Znode("/key").SetAsync([2]));
+        await ExpectAsync(ErrorCode.ConnectionLoss, old.Znode("/key").SubscribeAsync(observer));
+        var renewed = await session.GetTicketAsync();
+        await new GrainSession(grains, renewed).Znode("/key").SetAsync([3]);
+        await application.ExpectFirstSessionsAsync();
+
+        // The name of the password is signed, so a client can neither drop nor exchange it.
+        var unnamed = old.Ticket with { Identities = [.. old.Ticket.Identities.Where(static one => one.Scheme != "password")] };
+        var exchanged = old.Ticket with { Identities = [.. renewed.Identities[..^1], old.Ticket.Identities[^1]] };
+        await ExpectAsync(ErrorCode.AuthFailed, new GrainSession(grains, unnamed).Znode("/key").GetAsync());
+        await ExpectAsync(ErrorCode.AuthFailed, new GrainSession(grains, exchanged).Znode("/key").GetAsync());
+    }
+
+    [Fact]
+    public async Task Keep_alive_attaches_the_session_again_without_the_removed_login()
+    {
+        await using var silo = await StartSiloAsync();
+        await using var application = new BillingApplication();
+        await application.StartAsync(silo.GatewayConnectionString, isOrleans: true, "old");
+        await ReplaceUsersAsync("billing:old\nbilling:other\n");
+        var grains = application.Services.GetRequiredService<IClusterClient>();
+        await using var session = await OrleansSession.OpenAsync(grains, static options => options with
+        {
+            SessionTimeout = TimeSpan.FromMinutes(2),
+            Sasl = new("billing", "other"),
+            SaslSource = new SingleLogin(new("billing", "other")),
+        });
+        var ticket = await session.GetTicketAsync();
+        var continued = new GrainSession(grains, ticket);
+        Assert.True(await continued.KeepAliveAsync());
+        Assert.Equal(ticket.AttachZxid, continued.Ticket.AttachZxid);
+
+        await continued.SyncAsync();
+        long last = continued.Ticket.Seen;
+        await ReplaceUsersAsync("billing:old\n");
+        Assert.True(await continued.KeepAliveAsync());
+        Assert.Equal(last + 1, continued.Ticket.AttachZxid);
+        Assert.Empty(continued.Ticket.Identities);
     }
 
     [Theory]
@@ -96,7 +189,6 @@ public sealed class PasswordChangeTests : IDisposable
         Assert.Equal(1, calls);
 
         await ReplaceUsersAsync("billing:new\n");
-        proxy.Cut();
         Assert.NotNull(await client.ExistsAsync("/mine"));
         Assert.Equal(3, calls);
     }
@@ -136,6 +228,9 @@ public sealed class PasswordChangeTests : IDisposable
         Timing.ExpectAtMost(release, TimeSpan.FromSeconds(8), "the release of the lock");
     });
 
+    private static async Task ExpectAsync(ErrorCode expected, Task call) =>
+        Assert.Equal(expected, (await Assert.ThrowsAsync<ZnodeException>(() => call)).Code);
+
     private static CoordinationClientOptions Monitor(TestSilo silo) => new()
     {
         ConnectionString = silo.ConnectionString,
@@ -164,5 +259,24 @@ public sealed class PasswordChangeTests : IDisposable
         await Wait.UntilAsync(() => CountReloads() > before);
 
         int CountReloads() => _siloLog.Messages.Count(static message => message.Contains("Reloaded the users file"));
+    }
+
+    // Keeps a client from reconnecting, because each of its attempts would attach its session.
+    private sealed class SingleLogin(SaslCredential credential) : ISaslSource
+    {
+        private int _reads;
+
+        public SaslCredential Read() => Interlocked.Increment(ref _reads) == 1 ? credential : throw new IOException("no login");
+
+        public void Rejected() => throw new InvalidOperationException("the only login was rejected");
+    }
+
+    private sealed class Observer : IZnodeObserver
+    {
+        private readonly Channel<WatchEventType> _events = Channel.CreateUnbounded<WatchEventType>();
+
+        public Task ZnodeChangedAsync(ZnodeEvent znodeEvent) => _events.Writer.WriteAsync(znodeEvent.Type).AsTask();
+
+        public Task<WatchEventType> NextAsync() => Wait.ForAsync(_events.Reader.ReadAsync().AsTask());
     }
 }

@@ -24,7 +24,8 @@ public sealed class RecipeAclTests(Servers servers) : ProviderTest(servers)
         await using var held = await new DistributedLock(client, "/locks/a").AcquireAsync();
         await new AtomicValue(client, "/values/a").SetAsync(default);
         await new StoredNote(Open(client).Storage).WriteAsync("text");
-        await ExpectAsync(client, [s_own], ["/locks", "/locks/a", held.Path, "/values/a", .. await LeavesAsync(client, "/orleans")]);
+        await ExpectAsync(client, [s_own], "/locks", "/locks/a", held.Path, "/values", "/values/a");
+        await ExpectAsync(client, [s_own], [.. await LeavesAsync(client, "/orleans")]);
         Assert.Empty(_log.Warnings);
 
         await client.CreateAsync("/plain");

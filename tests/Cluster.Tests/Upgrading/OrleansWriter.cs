@@ -41,6 +41,14 @@ internal sealed class OrleansWriter : IAsyncDisposable
         return new OrleansWriter(program, name);
     }
 
+    /// <summary>Starts an application that reads its gateways and its login from a JSON file.</summary>
+    internal static OrleansWriter StartWithLogin(ProcessStartInfo program, string settings, string name)
+    {
+        program.ArgumentList.Add(settings);
+        program.ArgumentList.Add(name);
+        return new OrleansWriter(program, name);
+    }
+
     /// <summary>Waits until each writer has received the response to a new create.</summary>
     internal async Task WaitUntilAllWriteAsync()
     {

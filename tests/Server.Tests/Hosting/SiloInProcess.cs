@@ -161,7 +161,9 @@ internal sealed class SiloInProcess : IAsyncDisposable
         services.AddSingleton(provider => Defaults.Checkpointer(
             log, folder.Checkpoint, replica, provider.GetRequiredService<ClusterView>(),
             settings.CheckpointOptions ?? new CheckpointOptions(), TimeProvider.System));
-        services.AddSingleton(new TicketSigner(settings.TicketKey ?? folder.TicketKey));
+        var signer = new TicketSigner(settings.TicketKey ?? folder.TicketKey);
+        var noUsers = Array.Empty<string>().ToLookup(static user => user);
+        services.AddSingleton(signer).AddSingleton(new TicketPasswords(signer, () => noUsers, acceptsKerberos: false));
         services.AddSingleton(settings.Grains);
         services.AddSingleton(MemoryLimits.Default with { FixedClients = settings.ConnectionMemory }).AddSingleton<MemoryBudget>();
         services.AddSingleton<SessionWriter>().AddSingleton<LostSessions>();

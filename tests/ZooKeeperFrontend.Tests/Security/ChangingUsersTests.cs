@@ -48,6 +48,29 @@ public sealed class ChangingUsersTests : IDisposable
     }
 
     [SiloFact(Timeout = 300_000)]
+    public async Task Event_stream_of_a_removed_password_sends_no_further_value()
+    {
+        await using var silo = await StartAsync();
+        await using var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        client.KeepAlive(TimeSpan.FromSeconds(1));
+        Assert.True((await client.CreateAsync("/key", [])).IsOk);
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/events/key");
+        request.Headers.Authorization = new("Basic", Convert.ToBase64String("anna:old"u8));
+        using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var events = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync());
+        Assert.True((await client.SetDataAsync("/key", "first"u8.ToArray())).IsOk);
+        while (!(await events.ReadLineAsync())!.Contains("first"))
+        {
+            // The stream begins with other events.
+        }
+
+        await File.WriteAllTextAsync(UsersFile, "anna:new\n");
+        await silo.ExpectOutputAsync("Reloaded the users file");
+        Assert.True((await client.SetDataAsync("/key", "rotated"u8.ToArray())).IsOk);
+        Assert.DoesNotContain("rotated", await Wait.ForAsync(events.ReadToEndAsync()));
+    }
+
+    [SiloFact(Timeout = 300_000)]
     public async Task Missing_file_keeps_the_users_and_degrades_the_silo()
     {
         await using var silo = await StartAsync();

@@ -24,7 +24,9 @@ internal sealed class AclChooser(ICoordinationClient client)
         IReadOnlyList<Acl> acl;
         try
         {
-            var reading = isServerPath ? ((CoordinationClient)client).GetServerAclAsync(parent, default) : client.GetAclAsync(parent);
+            var reading = isServerPath
+                ? ((CoordinationClient)client).GetServerAclAsync(parent, CancellationToken.None)
+                : client.GetAclAsync(parent);
             acl = (await reading.ConfigureAwait(false)).Entries;
         }
         catch (AccessDeniedException)
@@ -68,7 +70,8 @@ internal sealed class AclChooser(ICoordinationClient client)
         }
     }
 
-    private async Task<(ChosenAcl Chosen, bool IsCertain)> TryCandidatesAsync(IReadOnlyList<Acl> acl, string trial, bool isServerPath)
+    private async Task<(ChosenAcl Chosen, bool IsCertain)> TryCandidatesAsync(
+        IReadOnlyList<Acl> acl, string trial, bool isServerPath)
     {
         // Servers would store a second entry for a login that has all permissions already.
         Acl[] owners = [.. acl.Where(static entry => entry is { Permissions: Permissions.All, Identity.Scheme: not "ip" })];

@@ -128,7 +128,8 @@ internal static class RecipeCreate
         }
     }
 
-    private static ValueTask EnsureRootAsync(ICoordinationClient client, CreateOptions options, CancellationToken cancellationToken) =>
+    private static ValueTask EnsureRootAsync(
+        ICoordinationClient client, CreateOptions options, CancellationToken cancellationToken) =>
         client is CoordinationClient own && Inherits(client, options)
             ? own.EnsureRootAsync(null, cancellationToken, inherits: true)
             : client.EnsurePathAsync("/", options, cancellationToken);

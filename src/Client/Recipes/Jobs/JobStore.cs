@@ -21,7 +21,8 @@ internal sealed class JobStore(DistributedJob job)
         }
         catch (NoNodeException)
         {
-            await RecipeCreate.EnsurePathAsync(job.Client, job.Path, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
+            await RecipeCreate.EnsurePathAsync(job.Client, job.Path, CreateOptions.Persistent, cancellationToken)
+                .ConfigureAwait(false);
             return null;
         }
     }

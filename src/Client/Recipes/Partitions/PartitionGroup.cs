@@ -142,7 +142,8 @@ public sealed class PartitionGroup
                 await RecipeCreate.EnsurePathAsync(Client, Path, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
                 Parse(await Client.GetDataAsync(Path, cancellationToken).ConfigureAwait(false));
                 string owners = PartitionAssignment.OwnersPath(Path);
-                await RecipeCreate.EnsurePathAsync(Client, owners, CreateOptions.Persistent, cancellationToken).ConfigureAwait(false);
+                await RecipeCreate.EnsurePathAsync(Client, owners, CreateOptions.Persistent, cancellationToken)
+                    .ConfigureAwait(false);
                 byte[] data = JsonSerializer.SerializeToUtf8Bytes(
                     new MemberData(Options.InstanceName, Options.Weight, Count) { Hanging = workers.FindRunning() },
                     SchedulingJson.Default.MemberData);

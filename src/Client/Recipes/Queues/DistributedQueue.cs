@@ -151,8 +151,8 @@ public sealed class DistributedQueue
         byte[] encoded = Encode(element);
         await AddAsync(
             1,
-            () => RecipeCreate.CreateAsync(Client, $"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken)
-                .AsTask(),
+            () => RecipeCreate.CreateAsync(
+                Client, $"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).AsTask(),
             static failure => failure is NoNodeException, cancellationToken).ConfigureAwait(false);
     }
 

@@ -84,7 +84,8 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
             if (acl.Contains(Acl.Open))
                 open.Enqueue(path);
         };
-        await new Trial(faulty, observer, RequestFault.NotSent, callers: 1).RunAsync(_rows[row], index: -1, () => Task.CompletedTask);
+        var trial = new Trial(faulty, observer, RequestFault.NotSent, callers: 1);
+        await trial.RunAsync(_rows[row], index: -1, () => Task.CompletedTask);
         Assert.Empty(open);
     }
 
