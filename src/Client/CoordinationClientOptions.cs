@@ -83,7 +83,8 @@ public sealed record CoordinationClientOptions
     public KerberosCredential? Kerberos { get; init; }
 
     /// <summary>The ACL of each znode that the client creates without an ACL of its own, at or below its root. That includes the
-    /// znodes of recipes, and parents. With the default of null, everyone has all permissions.</summary>
+    /// znodes of recipes, and parents. With the default of null, a plain create gives everyone all permissions, and a recipe copies
+    /// the ACL of the parent and adds all permissions for the client's login.</summary>
     /// <remarks>It needs at least one entry. Existing znodes keep their ACLs. Recipes need the permissions to read, write, create
     /// and delete.</remarks>
     public IReadOnlyList<Acl>? DefaultAcl { get; init; }

@@ -36,6 +36,9 @@ internal static class ApiRoutes
         "If-None-Match", "string", "\"CZXID:VERSION\": respond with 304 if the znode has both. The ETag alone never matches.",
         IsHeader: true);
 
+    private static readonly ApiParameter _acl = new(
+        "acl", "string", "The ACL of a new znode, such as world:anyone:r,auth::cdrwa; by default, the ACL of its parent.");
+
     private static readonly ApiParameter _parents = new("parents", "boolean", "Create missing parents.");
     private static readonly ApiParameter _recursive = new("recursive", "boolean", "Include the descendants.");
     private static readonly ApiParameter _limit = new("limit", "integer", "The maximum number of results: 1 to 1000; default 100.");
@@ -50,13 +53,16 @@ internal static class ApiRoutes
         },
         new("putZnode", "Set the data of a znode, or create it.", Json.ZnodeBody, Change("PUT", ZnodeResource.PutAsync))
         {
-            Parameters = [_ifMatch, new("If-None-Match", "string", "*: only create the znode.", IsHeader: true), _parents],
+            Parameters = [_ifMatch, new("If-None-Match", "string", "*: only create the znode.", IsHeader: true), _parents, _acl],
             Statuses = [200, 201],
         },
         new("createZnode", "Create a znode.", Json.ZnodeBody,
             Change("POST", ZnodeResource.PostAsync) with { PathKind = RoutePath.NewZnode })
         {
-            Parameters = [new("sequential", "boolean", "Append a number to the path, which may then end with a slash."), _parents],
+            Parameters =
+            [
+                new("sequential", "boolean", "Append a number to the path, which may then end with a slash."), _parents, _acl,
+            ],
             Statuses = [201],
         },
         new("deleteZnode", "Delete a znode, and return its last data.", Json.ZnodeBody, Change("DELETE", ZnodeResource.DeleteAsync))
