@@ -41,7 +41,7 @@ internal sealed class PageBuilder(
         var path = logged.Change.Path.Span;
         bool needsPastAcl = false, needsOwner = false;
         bool isTaken = TakesMore && selector.MayInclude(logged, out needsOwner)
-            && _access.MayBeVisible(path, logged.Header.Zxid, out needsPastAcl);
+            && _access.MayBeVisible(path, logged.Header.Zxid, out needsPastAcl) && _access.MayListNow(path);
         _incomplete.TryGetValue(path, out var later);
         // What the oldest change of a znode does not need, the newer ones have received already.
         if (!isTaken && later?[^1].Needs(logged.Change.Kind) != true)
@@ -99,7 +99,16 @@ internal sealed class PageBuilder(
                 changes.Add(WithoutData(change, isSearchComplete: end is null || draft.AllowedThen is not null));
         }
         changes.Reverse();
-        return changes;
+        return await KeepListableAsync(changes, cancellationToken);
+    }
+
+    private async Task<List<PastChange>> KeepListableAsync(List<PastChange> changes, CancellationToken cancellationToken)
+    {
+        var ancestors = new AncestorAcls(log, replica, scope, limits.ChangeCost, lease);
+        foreach (var change in changes)
+            await ancestors.AddAsync(Encoding.UTF8.GetBytes(change.Path), change.Zxid, change.Cursor.Position, cancellationToken);
+        await ancestors.SearchAsync(cancellationToken);
+        return changes.FindAll(change => ancestors.CouldList(Encoding.UTF8.GetBytes(change.Path), change.Zxid) == true);
     }
 
     private static PastChange WithoutData(PastChange change, bool isSearchComplete)

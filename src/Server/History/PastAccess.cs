@@ -49,6 +49,27 @@ internal sealed class PastAccess(ILog log, Replica replica, PastScope scope, lon
         return now.Allows || (!isAtPath && now.Czxid <= zxid);
     }
 
+    /// <summary>Whether the reader may list the ancestors of a path that exist now, from the top of its scope. This is the part of
+    /// <see cref="AncestorAcls"/> that does not read the log.</summary>
+    public bool MayListNow(ReadOnlySpan<byte> path)
+    {
+        if (scope.IsSuperuser || path.Length == scope.Top.Length)
+            return true;
+        using (replica.Lock.EnterRead())
+        {
+            var tree = replica.State.Tree;
+            var name = ZnodePath.ParentOf(path);
+            var node = tree.Find(name) ?? tree.Find(name = FindNearestAncestor(tree, name));
+            for (; node is not null && Math.Max(1, name.Length) >= scope.Top.Length; node = node.Parent)
+            {
+                if (!scope.Allows(tree.Acls[node.AclId]))
+                    return false;
+                name = ZnodePath.ParentOf(name);
+            }
+            return true;
+        }
+    }
+
     /// <summary>Decides what the reader receives of a change.</summary>
     /// <param name="zxid">Its zxid, which the replica has applied.</param>
     /// <param name="position">The position of its row.</param>

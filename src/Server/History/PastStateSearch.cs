@@ -103,10 +103,19 @@ internal sealed class PastStateSearch(
         await _reservation.GrowToAsync(_bytes + _overhead, cancellationToken);
         var znodes = new List<PastZnode>();
         var gaps = PastGaps.None;
+        var ancestors = new AncestorAcls(log, replica, scope, limits.ChangeCost, lease);
+        foreach (var (path, draft) in _drafts.Dictionary)
+            await ancestors.AddAsync(path, SeenAt(draft), _position, cancellationToken);
+        await ancestors.SearchAsync(cancellationToken);
         foreach (var (path, draft) in _drafts.Dictionary)
         {
             if (!draft.Existed && !draft.ExistsNow)
                 continue;
+            if (ancestors.CouldList(path, SeenAt(draft)) is not true and var couldList)
+            {
+                gaps |= couldList is null && !draft.WasEphemeral ? PastGaps.UnknownAcl : PastGaps.None;
+                continue;
+            }
             bool mayReadNow = ReadPresent(path, draft);
             var visibility = draft.Existed
                 ? await DecideAsync(path, draft, cancellationToken)
@@ -122,6 +131,9 @@ internal sealed class PastStateSearch(
         znodes.Sort(static (one, other) => string.CompareOrdinal(one.Path, other.Path));
         return new PastState(znodes, gaps);
     }
+
+    // A znode that was created after the zxid is named only because it exists now.
+    private long SeenAt(PastZnodeDraft draft) => draft.Existed ? zxid : long.MaxValue;
 
     // The past state is what the first later change has replaced, so the same rule applies.
     private ValueTask<PastVisibility> DecideAsync(byte[] path, PastZnodeDraft? draft, CancellationToken cancellationToken) =>

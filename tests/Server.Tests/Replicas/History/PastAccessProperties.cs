@@ -18,12 +18,19 @@ public sealed class PastAccessProperties(ITestOutputHelper output) : PastAccessT
             await WriteRandomlyAsync(model, random);
             await TrimAndStartAsync();
             model.Changes.Clear();
+            bool wasTopOpen = model.IsOpenOrMissing(model.Top);
             await WriteRandomlyAsync(model, random);
 
             string[] replay = await ReplayAsync(model.Top, Bob).ToArrayAsync();
             string[] history = [.. await ListHistoryAsync(model.Top, Bob)];
             string[] paged = [.. await ListHistoryAsync(model.Top, Bob, new HistoryLimits { PageCost = random.Next(1, 1000) })];
-            Assert.Equal(replay.Where(line => line != Gap), history);
+            // Only the history leaves out the children of a top that Bob may not list, or whose ACL is unknown.
+            bool couldList = wasTopOpen && !model.Changes.Exists(change => change.Path == model.Top
+                && (!change.WasOpen || change.Name.StartsWith("Deleted", StringComparison.Ordinal)));
+            Assert.Equal(replay.Where(line => line != Gap).Where(IsCompared), history.Where(IsCompared));
+            Assert.Subset(replay.ToHashSet(), history.ToHashSet());
+            if (!model.IsOpenOrMissing(model.Top))
+                Assert.DoesNotContain(history.Concat(paged), line => line.Contains($"{model.Top}/"));
             Assert.Subset(paged.Select(NameOf).ToHashSet(), history.Select(NameOf).ToHashSet());
             var readable = model.Changes.FindAll(change => change.WasOpen);
             var allowed = readable.FindAll(change => change.Znode.IsOpen && model.IsOpenOrMissing(change.Path));
@@ -33,6 +40,8 @@ public sealed class PastAccessProperties(ITestOutputHelper output) : PastAccessT
                 Assert.All(readable, change => Assert.Contains(change.Name, replay.Select(NameOf)));
             string[] all = await ReplayAsync(model.Top, Super).ToArrayAsync();
             Assert.Equal(model.Changes.Select(change => change.Name), all.Select(NameOf));
+
+            bool IsCompared(string line) => couldList || !line.Contains($"{model.Top}/");
         }
     }
 
