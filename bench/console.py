@@ -9,7 +9,6 @@ import statistics
 import sys
 import tempfile
 import time
-import urllib.error
 import urllib.request
 
 from comparison import wire
@@ -39,10 +38,7 @@ def measure(assembly):
         time.sleep(1)
         figures["peak memory, MiB"] = silos.peak_megabytes()
         started = time.monotonic()
-        try:
-            load_page(http)
-        except urllib.error.HTTPError:
-            return figures  # a build without the console
+        load_page(http)
         figures["first page, ms"] = 1000 * (time.monotonic() - started)
         figures["peak memory after it, MiB"] = silos.peak_megabytes()
         return figures

@@ -208,7 +208,7 @@ class Silos(Servers):
         self.gateway_ports = machine.take_ports(len(self.ports))
         silo_ports = [0] if mode == "standalone" else self.take_peer_ports()
         is_ensemble = mode in ("ensemble", "observer", "five")
-        shared = ["--http-port", http_port]
+        shared = ["--http-port", http_port, *(["--console-anonymous-read", "true"] if http_port else [])]
         if can_use_value_files(mode, assembly):
             shared += ["--value-files", "true" if value_files else "false"]
         if mode == "postgres":

@@ -75,7 +75,7 @@ public static class CoordinationBuilderExtensions
         });
         // In a deployment, others could reach the console. It stays off until its operator has configured logins.
         if (builder.ExecutionContext.IsRunMode)
-            silo.WithEnvironment("COORDINATION_CONSOLE", "true").WithEnvironment("COORDINATION_CONSOLE_ANONYMOUS_READ", "true");
+            silo.WithEnvironment("COORDINATION_CONSOLE", "true");
         return silo.WithVolume(VolumeNameGenerator.Generate(silo, "data"), "/data");
     }
 
@@ -121,9 +121,9 @@ public static class CoordinationBuilderExtensions
         });
 
     private static IResourceBuilder<T> WithPorts<T>(this IResourceBuilder<T> silo, int? port, int? clientPort, int? httpPort)
-        where T : IResourceWithEndpoints, IResourceWithEnvironment => silo
+        where T : IResourceWithEndpoints, IResourceWithEnvironment => ConsoleLink.AddTo(silo, HttpEndpoint)
         .WithEndpoint(port: port, targetPort: clientPort, scheme: "tcp", name: ClientEndpoint, env: "COORDINATION_CLIENT_PORT")
         .WithHttpEndpoint(targetPort: httpPort, name: HttpEndpoint, env: "COORDINATION_HTTP_PORT")
-        .WithUrlForEndpoint(HttpEndpoint, static url => url.DisplayText = "Console")
+        .WithUrlForEndpoint(HttpEndpoint, static url => url.DisplayText = ConsoleLink.DisplayText)
         .WithHttpHealthCheck("/healthz/ready", endpointName: HttpEndpoint);
 }

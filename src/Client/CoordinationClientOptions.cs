@@ -121,6 +121,9 @@ public sealed record CoordinationClientOptions
     /// it.</summary>
     internal ISaslSource? SaslSource { get; init; }
 
+    /// <summary>Returns further credentials for one connection, which no other server may receive. It may block.</summary>
+    internal Func<ServerAddress, Credential[]>? ServerCredentials { get; init; }
+
     /// <summary>Returns the addresses of a name. It may block.</summary>
     internal Func<string, IPAddress[]> Resolver { get; init; } = Dns.GetHostAddresses;
 

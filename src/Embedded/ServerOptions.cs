@@ -41,7 +41,13 @@ internal static partial class ServerOptions
             var sources = OptionSources.Read(ArgumentsOf(section), new Dictionary<string, string>(), []);
             var options = ReadWithDefaults(sources.Configuration);
             bool runsOrleans = options is not { SiloPort: 0, GatewayPort: 0 };
-            return (new SiloSetup(options) { ZooCfg = sources.ZooCfg, RunsOrleans = runsOrleans }, sources.Warnings);
+            var setup = new SiloSetup(options)
+            {
+                ZooCfg = sources.ZooCfg,
+                RunsOrleans = runsOrleans,
+                SuperuserFolders = options[KnownOptions.Database] is null ? [options.DataDir] : [],
+            };
+            return (setup, sources.Warnings);
         }
         catch (OptionException failure)
         {

@@ -63,6 +63,8 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
         ("apply the restrictions of clients", Do(() => Get<SiloTasks>().Run(Get<StoredRestrictions>().RunAsync))),
         ("watch the users file", Do(() => mode.Options.Sasl.Reloader?.Start(Get<SiloTasks>()))),
         ("end the switch in place", Do(() => mode.Replaced?.BeginService())),
+        // Before the ports, so that a tool that waits for them finds the file.
+        ("write the file of the local superuser", Do(() => Get<LocalSuperuser>().WriteFile())),
         ("accept clients", token => _app!.StartAsync(token)),
         ("release the ports of a replaced ZooKeeper", Do(mode.HeldPorts.Dispose)),
         ("end or suggest value files", Do(() => mode.ValueFiles.Start(_store!, Get<SiloTasks>()))),
@@ -81,6 +83,7 @@ internal sealed partial class SiloLifecycle(SiloMode mode, CancellationToken sto
     // They also run after an incomplete start.
     private Stage[] StopStages =>
     [
+        ("delete the file of the local superuser", Do(() => _app?.Services.GetService<LocalSuperuser>()?.Dispose())),
         ("announce the stop", With<IServiceProvider>((services, token) => Do(() => mode.BeginStop(services))(token))),
         ("begin the last change file", Do(() => _app?.Services.GetService<ContinuousBackup>()?.BeginStop())),
         ("close the console's sessions", With<ConsoleHost>(static (console, token) => console.StopAsync(token))),

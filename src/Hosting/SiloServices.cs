@@ -40,9 +40,7 @@ internal static class SiloServices
             .AddSingleton(mode).AddSingleton(options).AddSingleton(provider => new SiloTasks(provider, fail))
             .AddServer(state.Store, state.Replica, state.Tracker, state.Permission).AddFrontend()
             .AddSettings(options, mode, state).AddDiagnosis(mode, options, state.Store).AddHttpPages(state.Store);
-        bool hasSuperuser =
-            options.SuperDigest is not null || options[KnownOptions.SuperUser].Count > 0 || options.Tls?.SuperUser is not null;
-        builder.Services.AddSingleton(mode.Drain).AddSingleton(new Administrators(state.Replica, hasSuperuser));
+        builder.Services.AddSingleton(mode.Drain).AddSingleton<Administrators>().AddSingleton<LocalSuperuser>();
         builder.Services.AddControl<TopControl>().AddControl<SessionControl>().AddControl<RestrictionControl>();
         builder.Services.AddSingleton<StoredRestrictions>();
         builder.Services.AddSingleton<OwnReports>().AddSingleton<GrainPeerReports>().AddSingleton(mode.GetPeerReports);
@@ -80,5 +78,6 @@ internal static class SiloServices
     private static IServiceCollection AddHttpPages(this IServiceCollection services, Storage.IDataStore store) => services
         .AddSingleton(new StoreMonitor(store)).AddSingleton<ConfigurationReport>()
         .AddSingleton<AdminListings>().AddSingleton<ClusterCommands>().AddSingleton<AdminCommands>()
+        .AddSingleton<AdminVisitors>().AddControl<ConsoleLinks>()
         .AddSingleton(provider => new ConsoleHost(provider, provider.GetRequiredService<SiloOptions>(), store.TicketKey));
 }

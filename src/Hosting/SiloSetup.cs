@@ -1,6 +1,7 @@
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Options.Images;
 using Coordination.Hosting.Ports;
+using Coordination.Inspection.Control;
 using Coordination.Logging;
 
 namespace Coordination.Hosting;
@@ -24,6 +25,12 @@ internal sealed record SiloSetup(SiloOptions Options)
 
     /// <summary>How long a requested stop waits for requests, other silos and the log; null for the default.</summary>
     public TimeSpan? StopGrace { get; init; }
+
+    /// <summary>The folders for the file of the <see cref="LocalSuperuser"/>. The first writable one gets it.</summary>
+    public IReadOnlyList<string> SuperuserFolders { get; init; } = SuperuserFile.SharedFolders;
+
+    /// <summary>The password of the <see cref="LocalSuperuser"/>; null for a random one.</summary>
+    public string? LocalPassword { get; init; }
 
     /// <summary>Receives lines for the operator before the log exists. They can quote files.</summary>
     public Action<string> Report { get; init; } = static _ => { };

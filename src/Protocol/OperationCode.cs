@@ -139,4 +139,7 @@ public enum OperationCode
 
     /// <summary>Returns a ticket for calls of the grains, on a connection through a grain.</summary>
     Ticket = 7023,
+
+    /// <summary>Returns a link that logs in to the silo's console.</summary>
+    ConsoleLink = 7024,
 }

@@ -19,31 +19,13 @@ internal sealed record ControlOperation(
 internal enum ControlAccess
 {
     /// <summary>The superuser, and clients that may write /zookeeper/config.</summary>
-    ConfigWriter,
-
-    /// <summary>Those, and the clients on this machine if the silo has no superuser.</summary>
     Administrator,
 
-    /// <summary>The superuser, and the clients on this machine in any case.</summary>
-    SuperuserOrThisMachine,
+    Superuser,
 
     /// <summary>The clients whose connection is a grain.</summary>
     OrleansClient,
 }
 
-/// <summary>Why an access rule permits a request.</summary>
-internal enum ControlGrant
-{
-    None,
-    ByAddress,
-    ByIdentity,
-}
-
-/// <summary>The session and the address from which an operator's request came.</summary>
-internal readonly record struct ControlCaller(Caller Session, EndPoint? Remote, ControlGrant Grant)
-{
-    public bool IsPermitted => Grant != ControlGrant.None;
-
-    /// <param name="isForwarded">Whether the caller acts for a client elsewhere, so that its address grants nothing.</param>
-    public bool IsPermittedIf(bool isForwarded) => isForwarded ? Grant == ControlGrant.ByIdentity : IsPermitted;
-}
+/// <summary>The session and the address from which an operator's request came, and the result of its access rule.</summary>
+internal readonly record struct ControlCaller(Caller Session, EndPoint? Remote, bool IsPermitted);

@@ -9,6 +9,8 @@ namespace Coordination.Silo;
 internal static class SiloProgram
 {
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+    // Aspire's AppHost sets it, and logs in with it to get links to the console. With --super-digest, it would replace the user's.
+    private const string LocalPassword = "SILO_LOCAL_PASSWORD";
 
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] arguments, Func<SiloSetup, SiloMode> selectMode)
@@ -26,7 +28,9 @@ internal static class SiloProgram
         try
         {
             var setup = await SiloSetup.ReadAsync(OptionSources.Read(arguments), Report, stop.Token);
-            return await ServeAsync(setup with { ConfigureLogging = AddConsoleLog }, selectMode, stop.Token);
+            string? password = Environment.GetEnvironmentVariable(LocalPassword) is { Length: > 0 } given ? given : null;
+            setup = setup with { ConfigureLogging = AddConsoleLog, LocalPassword = password };
+            return await ServeAsync(setup, selectMode, stop.Token);
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {

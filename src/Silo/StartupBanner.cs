@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Hosting;
+using Coordination.Hosting.Http.ConsoleHosting;
 using Coordination.Hosting.Options;
 using Coordination.ZooKeeperFrontend.FourLetterWords;
 
@@ -23,6 +24,8 @@ internal static class StartupBanner
             Console.WriteLine(
                 $"  health   {scheme}://{new IPEndPoint(http, options.HttpPort)}/healthz/ready, metrics at /metrics"
                 + (options.Console.IsEnabled ? $", console at {options.Console.PathPrefix}/" : ""));
+        if (options.HttpPort != 0 && options.Console.IsEnabled)
+            Console.WriteLine($"  login    {DescribeLogin(services)}");
         string client = Reachable(options);
         Console.WriteLine($"  connect  zkCli.sh -server {client}   or   KazooClient('{client}')   or any ZooKeeper client");
         var gateway = options[KnownOptions.GatewayAddress];
@@ -33,6 +36,16 @@ internal static class StartupBanner
         ];
         if (orleans.Length > 0)
             Console.WriteLine($"  Orleans  {string.Join(", ", orleans)}");
+    }
+
+    // Output that is not a terminal ends in logs, which more people can read than may administer.
+    private static string DescribeLogin(IServiceProvider services)
+    {
+        var links = services.GetRequiredService<ConsoleLinks>();
+        if (Console.IsOutputRedirected)
+            return $"{links.Command}   prints a link that logs in to the console";
+        string link = links.Create(services.GetRequiredService<LocalSuperuser>().Identities, isForThisMachine: true);
+        return $"{link}   works once, within ten minutes";
     }
 
     // Clients cannot connect to a wildcard address, so the example uses loopback unless an address is advertised.

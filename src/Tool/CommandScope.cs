@@ -57,14 +57,15 @@ internal sealed class CommandScope : IAsyncDisposable
     /// <summary>Connects to the servers that the options name.</summary>
     /// <param name="isReadOnly">Whether a server that cannot write is good enough.</param>
     /// <param name="withRoot">Whether paths are below the root of the connection string.</param>
-    public async Task<CoordinationClient> ConnectAsync(bool isReadOnly = false, bool withRoot = true)
+    public Task<CoordinationClient> ConnectAsync(bool isReadOnly = false, bool withRoot = true) =>
+        ConnectAsync(ConnectionOptions.Read(Arguments, withRoot) with { AllowReadOnly = isReadOnly });
+
+    /// <summary>Connects without a root, for a command that needs an administrator or a superuser.</summary>
+    /// <param name="isReadOnly">Whether a server that cannot write is good enough.</param>
+    public async Task<CoordinationClient> ConnectAsAdministratorAsync(bool isReadOnly = false)
     {
-        var options = ConnectionOptions.Read(Arguments, withRoot) with { AllowReadOnly = isReadOnly };
-        var client = options.Tls is null
-            ? await CoordinationClient.ConnectAsync(options, CancellationToken)
-            : await CertificateCheck.ConnectAsync(options, ConnectionOptions.Servers(Arguments).Count, CancellationToken);
-        _clients.Add(client);
-        return client;
+        var options = ConnectionOptions.Read(Arguments, withRoot: false) with { AllowReadOnly = isReadOnly };
+        return await ConnectAsync(await LocalLogin.AddAsync(options, ConnectionOptions.Servers(Arguments), CancellationToken));
     }
 
     /// <summary>Begins a change that takes several transactions. From now on, the first Ctrl-C lets the command finish: other
@@ -114,6 +115,15 @@ internal sealed class CommandScope : IAsyncDisposable
             }
             return failure.ExitCode;
         }
+    }
+
+    private async Task<CoordinationClient> ConnectAsync(CoordinationClientOptions options)
+    {
+        var client = options.Tls is null
+            ? await CoordinationClient.ConnectAsync(options, CancellationToken)
+            : await CertificateCheck.ConnectAsync(options, ConnectionOptions.Servers(Arguments).Count, CancellationToken);
+        _clients.Add(client);
+        return client;
     }
 
     private void Interrupt(PosixSignalContext context, int exitCode)

@@ -15,6 +15,8 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
     private readonly ConsoleServices _services = new(server, settings, loggers);
     private readonly CancellationTokenSource _stopping = new();
 
+    public Logins Logins => _services.Logins;
+
     public async Task HandleAsync(HttpContext http)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, _stopping.Token);
@@ -61,21 +63,23 @@ internal sealed class ConsoleApplication(IConsoleServer server, ConsoleSettings 
                 "The console and the API serve only direct requests to localhost. For other host names and for requests through "
                 + "a proxy, start the server with --console true.");
         }
-        if (RequestOrigin.IsCrossSite(http.Request))
+        if (RequestOrigin.IsCrossSite(http.Request, allowsLinks: true))
             throw new ConsoleException(Status403Forbidden, "The request comes from another web site.");
         var route = Find(request, isApi ? ApiRoutes.All : PageRoutes.All);
-        request.Visitor = request.Visitor with { User = await _services.Logins.FindUserAsync(request) };
-        Authorize(route.Access, request.Visitor.User);
+        request.Visitor = request.Visitor with { User = await Logins.FindUserAsync(http, request.Token) };
+        Authorize(route.Access, request.Visitor.User, isApi);
         RequestPaths.Check(request.Path, route.PathKind == RoutePath.NewZnode && request.Flag("sequential"));
         await route.HandleAsync(request);
     }
 
-    private void Authorize(RouteAccess access, ConsoleUser? user)
+    private void Authorize(RouteAccess access, ConsoleUser? user, bool isApi)
     {
+        // The login page shows the hint itself.
+        string hint = user is null && isApi ? $" {settings.Users.Hint}" : "";
         if (user is null && access == RouteAccess.Change)
-            throw new ConsoleException(Status401Unauthorized, "Every change needs a login.");
+            throw new ConsoleException(Status401Unauthorized, $"Every change needs a login.{hint}");
         if (user is null && access == RouteAccess.Read && !settings.AllowsAnonymousRead)
-            throw new ConsoleException(Status401Unauthorized, "Reading needs a login here; see --console-anonymous-read.");
+            throw new ConsoleException(Status401Unauthorized, $"Reading needs a login.{hint}");
         if (user is { IsReadOnly: true } && access == RouteAccess.Change)
             throw new ConsoleException(Status403Forbidden, $"The user {user.Name} may only read.");
     }

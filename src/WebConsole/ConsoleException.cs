@@ -12,6 +12,10 @@ internal sealed class ConsoleException(int status, string message) : Exception(m
 
     public static ConsoleException BadRequest(string message) => new(Status400BadRequest, message);
 
+    public static ConsoleException NeedsAdministrator(string action) => new(
+        Status403Forbidden,
+        $"Only an administrator can {action}. Log in as the superuser, or with the link that 'coordination console-link' prints.");
+
     /// <summary>Describes the failures that have a cause outside the console; null for all others.</summary>
     public static ConsoleException? Of(Exception exception) => exception switch
     {

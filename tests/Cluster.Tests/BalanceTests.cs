@@ -153,7 +153,9 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         });
 
         // The session expires before the longer timeout.
-        var draining = ToolRun.RunAsync(other, "drain", $"{link.EndPoint}", "--force", "--timeout", isReset ? "100" : "5");
+        var draining = ToolRun.RunAsync(
+            other, "drain", $"{link.EndPoint}", "--force", "--timeout", isReset ? "100" : "5", "--digest",
+            cluster.Silos[0].LocalLogin);
         await Wait.UntilAsync(IsDrainingAsync);
         if (isReset)
             link.Refuse();
@@ -177,9 +179,10 @@ public sealed class BalanceTests(ITestOutputHelper output) : IAsyncLifetime
         return response.StatusCode;
     }
 
-    // A silo learns of a new one with its next heartbeat. No client is connected yet, so the command moves none.
-    private Task WaitUntilAllAreKnownAsync(ITestCluster cluster, string silo, params string[] options) =>
-        Wait.UntilAsync(async () => After(await RunAsync(silo, 0, ["rebalance", .. options])).Count == cluster.Silos.Count);
+    // A silo learns of a new one with its next heartbeat, and reports a server of its ensemble as missing until then. No client is
+    // connected yet, so the command moves none.
+    private Task WaitUntilAllAreKnownAsync(ITestCluster cluster, string silo, params string[] options) => Wait.UntilAsync(
+        async () => After(await RunAsync(silo, 0, ["rebalance", "--force", .. options])).Count == cluster.Silos.Count);
 
     private async Task SendInvalidRequestsAsync(ITestCluster cluster)
     {

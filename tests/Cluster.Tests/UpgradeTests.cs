@@ -120,7 +120,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         {
             Silos = ModeFaults.SilosToSurviveOne(mode),
             Version = released,
-            Arguments = silo => ["--http-port", $"{ports[silo]}"],
+            Arguments = silo => ["--http-port", $"{ports[silo]}", .. SiloOptions.AnonymousConsole],
         });
         await using var orleans = await OrleansClient.ConnectAsync(cluster, OrleansClient.UseShortTimeouts);
         var recorder = new EventRecorder();
@@ -130,6 +130,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         await ReplaceAsync(cluster.Silos[0], current, load);
         await VersionReports.ExpectToolAsync(cluster);
+        await VersionReports.ExpectAdministrationAsync(cluster);
         await VersionReports.ExpectSessionsAsync(cluster, ports);
         await VersionReports.ExpectServersAsync(cluster, ports);
         foreach (var silo in cluster.Silos.Skip(1))

@@ -203,6 +203,13 @@ def image() -> None:
     run(f"docker stop -t 30 {PROJECT}")
     expect_equal("0", run(f"docker wait {PROJECT}"))
 
+    run(f"docker rm {PROJECT}")
+    run(command("--name silo").replace("docker run", "docker run -d --read-only"))
+    wait_until("the silo has started", lambda: "Started version" in attempt(f"docker logs {PROJECT}").stdout)
+    for user in ("1654", "root"):
+        run(f"docker exec -u {user} {PROJECT} coordination console-link")
+    run(f"docker stop -t 30 {PROJECT}")
+
 
 STAGES = {stage.__name__.replace("_", "-"): stage for stage in (image, scale, ensemble, upgrade, upgrade_ensemble, switch)}
 

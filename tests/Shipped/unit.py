@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Follows the manual's steps for systemd on three running machines of machine.sh. The argument is their folder."""
 from machines import MACHINES, hand_out_release, machine, on
-from steps import attempt, block_of, expect_equal, run, succeeds, wait_until
+from steps import attempt, block_of, expect_equal, expect_failure, run, succeeds, wait_until
 
 DISK = "/var/lib/private/coordination"
 
@@ -57,10 +57,19 @@ def check() -> None:
     expect_equal("success", run(on(2, "systemctl stop coordination; systemctl show -P Result coordination")))
 
 
+def check_defaults() -> None:
+    """Root administers a standalone silo that has no superuser, although the unit hides /tmp."""
+    run(on(2, "rm -r /etc/coordination/options.env /srv/disk/*; systemctl start coordination"))
+    wait_until("the silo serves", lambda: succeeds(on(2, "coordination ls /")))
+    run(on(2, "coordination backup test.backup && curl -fsS -L -c /tmp/cookies -o /dev/null $(coordination console-link)"))
+    expect_failure(on(2, "runuser -u nobody -- coordination restrict"), "as the silo's user or as root")
+
+
 def main() -> None:
     try:
         install()
         check()
+        check_defaults()
     except Exception:
         for number in MACHINES:
             print(attempt(on(number, "journalctl -n 40 -u coordination")).stdout)

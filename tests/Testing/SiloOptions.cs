@@ -6,6 +6,9 @@ namespace Coordination.Testing;
 /// <summary>The options of a <see cref="SiloProcess"/>.</summary>
 public sealed record SiloOptions
 {
+    /// <summary>The arguments for a test that reads the console or the HTTP API, but is not about their logins.</summary>
+    public static IReadOnlyList<string> AnonymousConsole { get; } = ["--console-anonymous-read", "true"];
+
     /// <summary>The program, which must accept the silo's arguments; null for the <see cref="SiloExecutable"/>.</summary>
     public string? Command { get; init; }
 

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
 using Coordination.Testing.RawProtocol;
 
 namespace Coordination.Testing;
@@ -63,6 +65,21 @@ public sealed class SiloProcess : IAsyncDisposable
             return (Current.TotalProcessorTime, Current.PeakWorkingSet64);
         }
     }
+
+    public int ProcessId => Current.Id;
+
+    /// <summary>What the running process has open: paths, and sockets as <c>socket:[INODE]</c>.</summary>
+    public IEnumerable<string> OpenFiles =>
+        new DirectoryInfo($"/proc/{ProcessId}/fd").GetFileSystemInfos().Select(static file => file.LinkTarget).OfType<string>();
+
+    /// <summary>The file of the running silo's local superuser; null if it has none.</summary>
+    public string? SuperuserFile => OpenFiles.SingleOrDefault(static path => path.Contains("/coordination-superuser-"));
+
+    /// <summary>The login in that file, as <c>user:password</c>.</summary>
+    public string LocalLogin => File.ReadLines(SuperuserFile ?? throw new InvalidOperationException($"no file:\n{Output}")).First();
+
+    /// <summary>That login for the HTTP port.</summary>
+    public AuthenticationHeaderValue LocalAuthorization => new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(LocalLogin)));
 
     private Process Current => Server.Process;
 

@@ -55,10 +55,12 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts with { Silos = 1 });
         string server = ensemble.Silos[0].HostAndPort;
         string added = $"127.0.0.1:{FreePort.Take()}";
+        // The tool does not send the silo's login to a relay by itself.
+        string login = $"--digest={ensemble.Silos[0].LocalLogin}";
         int requests = 0;
         await using var relay = new RequestRelay(server, request =>
             IsEnsemble(request) && Interlocked.Increment(ref requests) == 1 ? throw new IOException("lost") : Task.CompletedTask);
-        var lost = await ToolRun.RunAsync(relay.Address, "ensemble", "add", $"2{ensemble.LineOf(0)[1..]}");
+        var lost = await ToolRun.RunAsync(relay.Address, "ensemble", "add", $"2{ensemble.LineOf(0)[1..]}", login);
         Assert.DoesNotMatch("(?m)^ *2 ", await FollowAsync(lost));
 
         await using var proxy = new TcpProxy(ensemble.Silos[0].ClientEndPoint);
@@ -68,14 +70,14 @@ public sealed class DataInterruptionTests(Servers servers) : IClassFixture<Serve
                 proxy.Refuse();
             return Task.CompletedTask;
         });
-        var unanswered = await ToolRun.RunAsync(vanishing.Address, "ensemble", "add", $"2={added}:observer");
+        var unanswered = await ToolRun.RunAsync(vanishing.Address, "ensemble", "add", $"2={added}:observer", login);
         Assert.DoesNotMatch("(?m)^ *2 ", await FollowAsync(unanswered));
 
         await PastTesting.RunAsync(0, server, "ensemble", "add", $"2={added}:observer");
         string[] commands = [$"add 2={added}:observer", $"resize {ensemble.LineOf(0)},2={added}:observer"];
         foreach (string command in commands)
         {
-            var interrupted = await InterruptAsync($"ensemble {command}", IsEnsemble, server: server);
+            var interrupted = await InterruptAsync($"ensemble {command} {login}", IsEnsemble, server: server);
             Expect(130, interrupted);
             Assert.Matches($"(?m)^ *2 .*{added}", await FollowAsync(interrupted));
         }

@@ -97,7 +97,7 @@ internal sealed class Connector(ClientContext context, RequestQueue requests, Se
         try
         {
             var (response, extensions) = session is null
-                ? await Handshake.OpenAsync(transport, request, logIn, sessions.Credentials(), cancellationToken)
+                ? await Handshake.OpenAsync(transport, request, logIn, sessions.Credentials(server), cancellationToken)
                     .ConfigureAwait(false)
                 : (await Handshake.AttachAsync(transport, request, cancellationToken).ConfigureAwait(false), null);
             bool isReadOnly = response.ReadOnly is true;

@@ -90,10 +90,11 @@ internal sealed class SessionManager : IAsyncDisposable
             _credentials.Add(credential);
     }
 
-    internal Credential[] Credentials()
+    internal Credential[] Credentials(ServerAddress server)
     {
+        var own = _options.ServerCredentials?.Invoke(server) ?? [];
         lock (_gate)
-            return [.. _credentials];
+            return [.. _credentials, .. own];
     }
 
     /// <summary>Begins to use a connection.</summary>
@@ -107,17 +108,18 @@ internal sealed class SessionManager : IAsyncDisposable
             Extensions = extensions ?? ServerExtensions.None,
         };
         var connection = new ServerConnection(attachment, session, _requests, _context);
+        // A new session was opened together with the credentials and the request for extensions.
+        bool isReattached = extensions is null;
+        var own = (isReattached ? _options.ServerCredentials?.Invoke(server) : null) ?? [];
         bool mustFlush;
         lock (_gate)
         {
             if (session.End != SessionEnd.None || _requests.Rejection is not null)
                 return null;
             _requests.Connect(connection);
-            // A new session was opened together with the credentials and the request for extensions.
-            bool isReattached = extensions is null;
             if (isReattached)
             {
-                foreach (var credential in _credentials)
+                foreach (var credential in _credentials.Concat(own))
                     Authenticate(connection, credential);
             }
             SendName(connection);

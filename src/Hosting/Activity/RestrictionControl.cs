@@ -1,7 +1,5 @@
-using System.Net;
 using System.Text.Json;
 using Coordination.Engine.Requests;
-using Coordination.Engine.Security;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -9,14 +7,13 @@ using Coordination.Server.Writing;
 using Coordination.Storage;
 using Coordination.ZooKeeperFrontend;
 using Coordination.ZooKeeperFrontend.Auditing;
-using Coordination.ZooKeeperFrontend.Control;
 
 namespace Coordination.Hosting.Activity;
 
 /// <summary>Lists, sets and lifts the restrictions of clients for an administrator.</summary>
 internal sealed class RestrictionControl(
-    StoredRestrictions stored, Administrators administrators, LogTailReader tail, SiloWriter writer, FrontendOptions frontend,
-    TimeProvider time, OperatorAudit audit) : IControlHandler
+    StoredRestrictions stored, LogTailReader tail, SiloWriter writer, FrontendOptions frontend, TimeProvider time,
+    OperatorAudit audit) : IControlHandler
 {
     private const int MaxRestrictions = 100;
 
@@ -41,9 +38,7 @@ internal sealed class RestrictionControl(
         {
             return (ErrorCode.BadArguments, []);
         }
-        var (error, list) = caller.IsPermittedIf(change.IsForwarded)
-            ? await ChangeAsync(change, caller.Session, cancellationToken)
-            : (ErrorCode.NoAuth, null);
+        var (error, list) = caller.IsPermitted ? await ChangeAsync(change, cancellationToken) : (ErrorCode.NoAuth, null);
         if (change.Client is not "")
         {
             bool? isSuccess = error == ErrorCode.OperationTimeout ? null : list is { Rejection: null };
@@ -52,8 +47,7 @@ internal sealed class RestrictionControl(
         return (error, list is null ? [] : JsonSerializer.SerializeToUtf8Bytes(list, RestrictionJson.Default.RestrictionList));
     }
 
-    private async Task<(ErrorCode, RestrictionList?)> ChangeAsync(
-        RestrictionChange change, Caller caller, CancellationToken cancellationToken)
+    private async Task<(ErrorCode, RestrictionList?)> ChangeAsync(RestrictionChange change, CancellationToken cancellationToken)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(_timeout);
@@ -66,7 +60,7 @@ internal sealed class RestrictionControl(
                 var (current, version) = stored.Apply();
                 if (change.Client is "")
                     return (ErrorCode.Ok, new RestrictionList(current));
-                if (FindRejection(change, current, caller) is { } rejection)
+                if (FindRejection(change, current) is { } rejection)
                     return (ErrorCode.Ok, new RestrictionList(current, rejection));
                 current.RemoveAll(one => one.Client == change.Client);
                 if (change.Seconds > 0)
@@ -84,7 +78,7 @@ internal sealed class RestrictionControl(
         }
     }
 
-    private string? FindRejection(RestrictionChange change, List<Restriction> current, Caller caller)
+    private string? FindRejection(RestrictionChange change, List<Restriction> current)
     {
         bool exists = current.Exists(one => one.Client == change.Client);
         if (change.Seconds == 0)
@@ -93,11 +87,6 @@ internal sealed class RestrictionControl(
             return "with --skip-acl, every client is the superuser, who cannot be restricted";
         if (!exists && current.Count >= MaxRestrictions)
             return $"{MaxRestrictions} clients are restricted already, which is the maximum";
-        bool isOwn = caller.SharingIdentities.Any(identity => Principal.NameOf(identity) == change.Client)
-            || (IPAddress.TryParse(change.Client.AsSpan("ip:".Length), out var address) && IPAddress.IsLoopback(address)
-                && address.GetAddressBytes()[^1] == 1);
-        return change.Rate == 0 && isOwn && !administrators.HasSuperuser
-            ? $"the silo has no superuser, so a block of {change.Client} would lock out its administrators; set a limit instead"
-            : null;
+        return null;
     }
 }

@@ -26,18 +26,18 @@ internal sealed class SessionControl(
         byte[] request, ControlCaller caller, CancellationToken cancellationToken)
     {
         long session;
-        bool isDryRun, isForwarded;
+        bool isDryRun;
         try
         {
             var body = new JuteReader(request);
-            (session, isDryRun, isForwarded) = (body.ReadLong(), body.ReadBool(), body.ReadBool());
+            (session, isDryRun) = (body.ReadLong(), body.ReadBool());
         }
         catch (MalformedRecordException)
         {
             return (ErrorCode.MarshallingError, []);
         }
         (ErrorCode Error, byte[] Response) result =
-            !caller.IsPermittedIf(isForwarded) ? (ErrorCode.NoAuth, [])
+            !caller.IsPermitted ? (ErrorCode.NoAuth, [])
             : session == caller.Session.SessionId ? (ErrorCode.BadArguments, [])
             : await EndAsync(session, isDryRun, caller.Session, cancellationToken);
         // The tool and the console begin with a dry run, so that is where they are rejected.
@@ -92,13 +92,9 @@ internal sealed class SessionControl(
         var visible = new VisiblePaths(replica, "/", caller.Identities);
         var paths = new List<string>();
         int length = 0;
-        foreach (string path in listings.EphemeralsOf(session))
+        foreach (string path in listings.EphemeralsOf(session).Where(visible.Contains))
         {
-            byte[] bytes = Encoding.UTF8.GetBytes(path);
-            bool isBelow = false;
-            if (visible.Find(bytes, replica.LastZxid, ref isBelow) != path)
-                continue;
-            if (paths.Count == MaxPaths || (length += bytes.Length) > MaxPathBytes)
+            if (paths.Count == MaxPaths || (length += Encoding.UTF8.GetByteCount(path)) > MaxPathBytes)
                 break;
             paths.Add(path);
         }

@@ -16,6 +16,24 @@ internal sealed class VisiblePaths(Replica replica, string root, Identity[] read
     private readonly byte[] _root = Encoding.UTF8.GetBytes(root);
     private readonly bool _isSuperuser = AccessRules.IsSuperuser(reader);
 
+    /// <summary>Whether the reader may see a path that is in use now. A watch can have the path of a missing znode, which is
+    /// visible if the reader may list its parent.</summary>
+    public bool Contains(string path)
+    {
+        ReadOnlySpan<byte> bytes = Encoding.UTF8.GetBytes(path);
+        if (!ZnodePath.IsAtOrBelow(bytes, _root))
+            return false;
+        if (_isSuperuser)
+            return true;
+        replica.Lock.YieldToWriter();
+        using (replica.Lock.EnterRead())
+        {
+            var tree = replica.State.Tree;
+            var node = tree.Find(bytes) ?? tree.Find(bytes = ZnodePath.ParentOf(bytes));
+            return node is not null && MayReach(tree, node, bytes);
+        }
+    }
+
     /// <summary>Returns a valid path as the reader may see it; null if it is outside the root, or may not be read.</summary>
     /// <param name="path">The path.</param>
     /// <param name="zxid">The zxid at which the path was used.</param>

@@ -24,7 +24,7 @@ internal sealed partial class EnsembleControl(
 
     public IEnumerable<ControlOperation> Operations =>
     [
-        new(OperationCode.Reconfig, ControlAccess.ConfigWriter, ReconfigureAsync),
+        new(OperationCode.Reconfig, ControlAccess.Administrator, ReconfigureAsync),
         new(OperationCode.Ensemble, ControlAccess.Administrator, AnswerAsync),
     ];
 

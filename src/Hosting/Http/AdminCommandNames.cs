@@ -25,7 +25,6 @@ internal static class AdminCommandNames
     public static string? Find(string alias) => _byAlias.GetValueOrDefault(alias);
 
     /// <summary>Returns the error for a command that only ZooKeeper has; null for any other name.</summary>
-    /// <remarks>Silos have no commands that change or copy the tree, since <c>/commands</c> has no authentication.</remarks>
     public static string? ExplainMissing(string alias) => alias switch
     {
         "snapshot" or "snap" => "Silos do not have this command. Use 'coordination backup'",

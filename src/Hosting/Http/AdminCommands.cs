@@ -22,13 +22,13 @@ internal sealed class AdminCommands(
     private bool IsReadOnly => serving.Mode == ServingMode.ReadOnly;
 
     /// <summary>Runs one of <see cref="AdminCommandNames.All"/>, except those that need no data.</summary>
-    public ValueTask WriteAsync(string command, AdminResponse response) => command switch
+    public ValueTask WriteAsync(string command, AdminResponse response, Func<string, bool> maySee) => command switch
     {
         "configuration" => Write(response, WriteConfiguration),
         "connection_stat_reset" => Write(response, _ => connections.ResetTraffic()),
         "connections" => adminListings.WriteConnectionsAsync(response, adminListings.WriteFull),
         "dirs" => WriteDirectoriesAsync(response),
-        "dump" => adminListings.WriteDumpAsync(response),
+        "dump" => adminListings.WriteDumpAsync(response, maySee),
         "is_read_only" => Write(response, json => json.WriteBoolean("read_only", IsReadOnly)),
         "last_snapshot" => WriteCheckpointAsync(response),
         "leader" => Write(response, _ => clusterCommands.WriteLeader(response)),
@@ -41,8 +41,8 @@ internal sealed class AdminCommands(
         "stats" => WriteStatsAsync(response),
         "voting_view" => Write(response, clusterCommands.WriteVotingView),
         "watch_summary" => Write(response, WriteWatchSummary),
-        "watches" => adminListings.WriteWatchesAsync(response),
-        "watches_by_path" => adminListings.WriteWatchesByPathAsync(response),
+        "watches" => adminListings.WriteWatchesAsync(response, maySee),
+        "watches_by_path" => adminListings.WriteWatchesByPathAsync(response, maySee),
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "unknown command"),
     };
 

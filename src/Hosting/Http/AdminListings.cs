@@ -57,7 +57,7 @@ internal sealed class AdminListings(ServerListings listings)
     }
 
     /// <summary>Lists the sessions by expiry time, and the ephemeral znodes by session.</summary>
-    public async ValueTask WriteDumpAsync(AdminResponse response)
+    public async ValueTask WriteDumpAsync(AdminResponse response, Func<string, bool> maySee)
     {
         response.Json.WriteStartObject("expiry_time_to_session_ids");
         foreach (var (time, sessions) in listings.ListsExpiries ? listings.Expiries() : [])
@@ -65,22 +65,22 @@ internal sealed class AdminListings(ServerListings listings)
         response.Json.WriteEndObject();
         response.Json.WriteStartObject("session_id_to_ephemeral_paths");
         foreach (long session in listings.SessionsWithEphemerals())
-            await WriteAsync(response, Text(session), listings.EphemeralsOf(session));
+            await WriteAsync(response, Text(session), listings.EphemeralsOf(session).Where(maySee));
         response.Json.WriteEndObject();
     }
 
-    public async ValueTask WriteWatchesAsync(AdminResponse response)
+    public async ValueTask WriteWatchesAsync(AdminResponse response, Func<string, bool> maySee)
     {
         response.Json.WriteStartObject("session_id_to_watched_paths");
         foreach (var (session, paths) in listings.Watches())
-            await WriteAsync(response, Text(session), paths);
+            await WriteAsync(response, Text(session), paths.Where(maySee));
         response.Json.WriteEndObject();
     }
 
-    public async ValueTask WriteWatchesByPathAsync(AdminResponse response)
+    public async ValueTask WriteWatchesByPathAsync(AdminResponse response, Func<string, bool> maySee)
     {
         response.Json.WriteStartObject("path_to_session_ids");
-        foreach (var (path, sessions) in listings.WatchesByPath())
+        foreach (var (path, sessions) in listings.WatchesByPath().Where(watched => maySee(watched.Key)))
             await WriteAsync(response, path, sessions);
         response.Json.WriteEndObject();
     }

@@ -38,6 +38,12 @@ internal static class AdminPages
 
     private static async Task RunAsync(HttpContext context, AdminCommands commands, string command, SemaphoreSlim gate)
     {
+        var access = await context.RequestServices.GetRequiredService<AdminVisitors>().AuthorizeAsync(context, command);
+        if (access.Rejection is var (status, error))
+        {
+            await FailAsync(context, command, status, error);
+            return;
+        }
         if (!await gate.WaitAsync(_timeout, context.RequestAborted))
         {
             context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
@@ -45,7 +51,7 @@ internal static class AdminPages
         }
         try
         {
-            await RespondAsync(context, command, response => commands.WriteAsync(command, response));
+            await RespondAsync(context, command, response => commands.WriteAsync(command, response, access.MaySee));
         }
         finally
         {

@@ -40,6 +40,9 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Whether the first write of a silo incarnation begins an epoch.</summary>
     public virtual bool BeginsEpoch => Options.PeerType == SiloRole.Participant;
 
+    /// <summary>Whether the tool needs the <see cref="LocalSuperuser"/> even if a superuser is configured.</summary>
+    public virtual bool NeedsLocalSuperuser => false;
+
     /// <summary>Whether the silo forwards its writes to the log grain. Valid when the store is open.</summary>
     public virtual bool UsesLogGrain => false;
 

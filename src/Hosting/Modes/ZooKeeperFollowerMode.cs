@@ -26,6 +26,9 @@ internal sealed class ZooKeeperFollowerMode(SiloSetup setup, FollowerFile file, 
     public override (string ForHealthCheck, string ForConsole, string Remedy) ReadOnlyCause =>
         ("following ZooKeeper", "follows ZooKeeper and accepts no writes", "Run coordination migrate takeover when you are ready.");
 
+    // The operator of a takeover may not know the password of the superuser in the zoo.cfg.
+    public override bool NeedsLocalSuperuser => true;
+
     protected override ImportTarget? ImportTarget => null;
 
     public static SiloMode Select(SiloSetup setup, FindServers findServers)

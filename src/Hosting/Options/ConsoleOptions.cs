@@ -11,8 +11,7 @@ internal sealed record ConsoleOptions
     /// <summary>Whether requests other than loopback requests are served, which needs an explicit <c>--console true</c>.</summary>
     public bool AllowsRemote { get; init; }
 
-    /// <summary>The value of <c>--console-anonymous-read</c>; null if it is not set.</summary>
-    public bool? AnonymousRead { get; init; }
+    public bool AllowsAnonymousRead { get; init; }
 
     /// <summary>The path below which a proxy serves the console, without a final slash; empty if there is none.</summary>
     public string PathPrefix { get; init; } = "";
@@ -36,8 +35,7 @@ internal sealed record ConsoleOptions
                 ? IPAddress.IsLoopback(KnownOptions.HttpAddress.Read(values))
                 : isRequested,
             AllowsRemote = isRequested,
-            AnonymousRead =
-                KnownOptions.ConsoleAnonymousRead.Text(values) is null ? null : KnownOptions.ConsoleAnonymousRead.Read(values),
+            AllowsAnonymousRead = KnownOptions.ConsoleAnonymousRead.Read(values),
             PathPrefix = KnownOptions.ConsolePathPrefix.Read(values),
             Passwords = SecurityOptionsReader.Passwords(KnownOptions.ConsoleUsersFile, values),
             ReadOnlyUsers = KnownOptions.ConsoleReadOnly.Read(values),
@@ -46,9 +44,6 @@ internal sealed record ConsoleOptions
         };
     }
 
-    /// <summary>Where proxies are expected, only the option allows it: their requests can look like local ones.</summary>
-    public bool AllowsAnonymousRead(SiloOptions options) => AnonymousRead ?? !(AllowsRemote || NeedsIdentity(options));
-
     /// <exception cref="OptionException">An option would have no effect.</exception>
     public void Check(SiloOptions options)
     {
@@ -56,7 +51,7 @@ internal sealed record ConsoleOptions
             throw new OptionException("--orleans-dashboard needs the console: an --http-port and --console true");
         if (PathPrefix.Length > 0 && !AllowsRemote)
             throw new OptionException("--console-path-prefix is for a proxy, so it needs --console true");
-        if (AnonymousRead == true && NeedsIdentity(options))
+        if (AllowsAnonymousRead && NeedsIdentity(options))
         {
             throw new OptionException(
                 "--console-anonymous-read is true, but the silo requires clients to authenticate; remove the option and log in");

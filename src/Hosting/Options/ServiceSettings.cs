@@ -124,6 +124,7 @@ internal static class ServiceSettings
             {
                 DigestAlgorithm = options.DigestAlgorithm,
                 SuperDigest = options.SuperDigest,
+                LocalSuperuser = provider.GetRequiredService<LocalSuperuser>().Digest,
                 SkipsAcls = options[KnownOptions.SkipAcl],
                 ExistsChecksAcl = options[KnownOptions.ExistsChecksAcl],
                 EnforcedSchemes = options.EnforcedAuthSchemes,

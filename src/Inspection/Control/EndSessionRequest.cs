@@ -23,8 +23,7 @@ internal sealed record SessionEphemerals(int Count, IReadOnlyList<string> Paths)
 /// is not open, and with OPERATIONTIMEOUT if the outcome is unknown.</summary>
 /// <param name="session">The session.</param>
 /// <param name="isDryRun">Whether everything is checked, but the session stays open.</param>
-/// <param name="isForwarded">Whether the caller acts for a client elsewhere, so that its address grants nothing.</param>
-internal sealed class EndSessionRequest(long session, bool isDryRun, bool isForwarded = false) : PendingRequest<SessionEphemerals>
+internal sealed class EndSessionRequest(long session, bool isDryRun) : PendingRequest<SessionEphemerals>
 {
     internal override string Name => "endSession";
 
@@ -36,7 +35,8 @@ internal sealed class EndSessionRequest(long session, bool isDryRun, bool isForw
     {
         buffer.WriteLong(session);
         buffer.WriteBool(isDryRun);
-        buffer.WriteBool(isForwarded);
+        // A silo of 0.7.0 reads whether the request is forwarded.
+        buffer.WriteBool(false);
     }
 
     protected override SessionEphemerals Read(ErrorCode error, ref JuteReader body)

@@ -8,14 +8,13 @@ namespace Coordination.Inspection.Control;
 /// <param name="Client">The client; empty to change nothing.</param>
 /// <param name="Rate">The requests per second; 0 to block.</param>
 /// <param name="Seconds">The duration; 0 to lift the restriction.</param>
-/// <param name="IsForwarded">Whether the caller acts for a client elsewhere, so that its address grants nothing.</param>
-internal sealed record RestrictionChange(string Client = "", int Rate = 0, int Seconds = 0, bool IsForwarded = false)
+internal sealed record RestrictionChange(string Client = "", int Rate = 0, int Seconds = 0)
 {
     /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
     public static RestrictionChange Decode(byte[] record)
     {
         var body = new JuteReader(record);
-        return new RestrictionChange(body.ReadString(), body.ReadInt(), body.ReadInt(), body.ReadBool());
+        return new RestrictionChange(body.ReadString(), body.ReadInt(), body.ReadInt());
     }
 }
 
@@ -34,7 +33,8 @@ internal sealed class RestrictRequest(RestrictionChange change) : PendingRequest
         buffer.WriteString(change.Client);
         buffer.WriteInt(change.Rate);
         buffer.WriteInt(change.Seconds);
-        buffer.WriteBool(change.IsForwarded);
+        // A silo of 0.7.0 reads whether the request is forwarded.
+        buffer.WriteBool(false);
     }
 
     protected override RestrictionList Read(ErrorCode error, ref JuteReader body) =>

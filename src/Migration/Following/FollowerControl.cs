@@ -18,18 +18,18 @@ internal sealed class FollowerControl(ZooKeeperFollower follower, ZooKeeperObser
 
     public TimeSpan? Lag => follower.HasTakenOver ? null : follower.Lag;
 
-    public IEnumerable<ControlOperation> Operations =>
-        [new(OperationCode.Migrate, ControlAccess.SuperuserOrThisMachine, AnswerAsync)];
+    public IEnumerable<ControlOperation> Operations => [new(OperationCode.Migrate, ControlAccess.Superuser, AnswerAsync)];
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         byte[] request, ControlCaller caller, CancellationToken cancellationToken)
     {
-        if (!caller.IsPermitted)
-            return (ErrorCode.NoAuth, []);
         try
         {
             var reader = new JuteReader(request);
             var (command, number, chunk) = ((FollowerCommand)reader.ReadInt(), reader.ReadLong(), reader.ReadBufferAsArray() ?? []);
+            // The status has only counts and addresses, and `migrate verify` reads it with the login of an application.
+            if (command != FollowerCommand.Status && !caller.IsPermitted)
+                return (ErrorCode.NoAuth, []);
             string running = follower.HasTakenOver
                 ? ""
                 : await ExecuteAsync(command, caller.Session.SessionId, number, chunk, cancellationToken);

@@ -50,7 +50,10 @@ internal sealed record CommandGroup(string Title, Command[] Commands)
         new("Find and stop a client",
             [TopCommand.Create(), SessionsCommand.Create(), EndSessionCommand.Create(), RestrictCommand.Create()]),
         new("Operate the servers",
-            [StatusCommand.Create(), EnsembleCommand.Create(), BalanceCommands.CreateDrain(), BalanceCommands.CreateRebalance()]),
+        [
+            StatusCommand.Create(), ConsoleLinkCommand.Create(), EnsembleCommand.Create(), BalanceCommands.CreateDrain(),
+            BalanceCommands.CreateRebalance(),
+        ]),
         new("Back up and recover",
         [
             HistoryCommand.Create(), UndoCommand.Create(), BackupCommand.Create(), InspectCommand.Create(), VerifyCommand.Create(),

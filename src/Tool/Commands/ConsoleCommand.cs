@@ -20,10 +20,10 @@ internal sealed class ConsoleCommand
         new("--http-address") { HelpName = "ADDRESS", Description = "the IP address to listen on; 127.0.0.1 if omitted" };
 
     public Option<bool> AllowsRemote { get; } =
-        new("--console") { Description = "also serve other machines and proxies; all visitors must then log in" };
+        new("--console") { Description = "also serve other machines and proxies" };
 
-    public Option<bool?> AnonymousRead { get; } =
-        new("--console-anonymous-read") { Description = "visitors can read without a login, even with --console" };
+    public Option<bool> AnonymousRead { get; } =
+        new("--console-anonymous-read") { Description = "visitors can read without a login" };
 
     public Option<string> PathPrefix { get; } =
         new("--console-path-prefix") { HelpName = "PATH", Description = "the path below which a proxy serves the console" };
@@ -68,7 +68,7 @@ internal sealed class ConsoleCommand
             : throw new ToolException(ExitCode.Usage, "--console-path-prefix is for a proxy, so it needs --console true");
     }
 
-    /// <summary>Whether visitors can read without a login. Where proxies are expected, only the option allows it.</summary>
+    /// <summary>Whether visitors can read without a login.</summary>
     /// <remarks>Every client of the console presents the certificate, whose permissions visitors must not get.</remarks>
     /// <exception cref="ToolException">The option is set although there is a client certificate.</exception>
     public bool ReadAnonymousRead(ParseResult arguments, bool hasCertificate) => arguments.GetValue(AnonymousRead) switch
@@ -76,6 +76,6 @@ internal sealed class ConsoleCommand
         true when hasCertificate => throw new ToolException(
             ExitCode.Usage,
             "--console-anonymous-read would give every visitor the permissions of the client certificate; remove it and log in"),
-        var value => value ?? !(hasCertificate || arguments.GetValue(AllowsRemote)),
+        var value => value,
     };
 }

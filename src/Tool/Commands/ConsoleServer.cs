@@ -64,8 +64,7 @@ internal static class ConsoleServer
                     ExitCode.Failure, $"cannot listen on {endPoint}: {exception.GetBaseException().Message}; see --http-port");
             }
             Console.WriteLine($"The console for {options.ConnectionString} is at {app.Urls.First()}{prefix}/");
-            Console.WriteLine(
-                $"To make changes with the identities of this command, log in as {RemoteUsers.OperatorName}: {password}");
+            Console.WriteLine($"To use the identities of this command, log in as {RemoteUsers.OperatorName}: {password}");
             await Task.Delay(Timeout.Infinite, scope.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         await app.StopAsync(s_stopTimeout);

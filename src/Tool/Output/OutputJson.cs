@@ -21,6 +21,7 @@ namespace Coordination.Tool.Output;
 [JsonSerializable(typeof(RecoveryJson)), JsonSerializable(typeof(BackupJson)), JsonSerializable(typeof(RestoreJson))]
 [JsonSerializable(typeof(FindingJson)), JsonSerializable(typeof(MigratedJson)), JsonSerializable(typeof(TakeoverJson))]
 [JsonSerializable(typeof(ComparisonJson)), JsonSerializable(typeof(BalanceJson)), JsonSerializable(typeof(DatabaseRecoveryJson))]
+[JsonSerializable(typeof(Commands.Operating.ConsoleLinkJson))]
 [JsonSerializable(typeof(ChainJson)), JsonSerializable(typeof(UnlockedJson)), JsonSerializable(typeof(ZooCfgLineJson))]
 [JsonSerializable(typeof(JobJson)), JsonSerializable(typeof(PartitionJson)), JsonSerializable(typeof(NextTickJson))]
 [JsonSerializable(typeof(JobResultJson)), JsonSerializable(typeof(JobCommandJson)), JsonSerializable(typeof(JobPeriodJson))]

@@ -3,12 +3,18 @@ using System.Net;
 namespace Coordination.WebConsole.Access;
 
 /// <summary>A user who has logged in.</summary>
-/// <param name="Scheme">How the user was verified: digest, sasl or x509.</param>
+/// <param name="Scheme">How the user was verified, such as digest, sasl or x509.</param>
 /// <param name="Name">The name, or the subject of the certificate.</param>
 /// <param name="Password">The password or its hash; empty for a certificate. A change of it ends the user's logins.</param>
 internal sealed record ConsoleUser(string Scheme, string Name, string Password)
 {
+    /// <summary>The scheme of a user who has opened a link.</summary>
+    public const string LinkScheme = "link";
+
     public bool IsReadOnly { get; init; }
+
+    /// <summary>Whether the other silos of the cluster do not know the user.</summary>
+    public bool IsOfOneSilo { get; init; }
 
     /// <summary>The identities for ACLs, if the console runs in a silo.</summary>
     public IReadOnlyList<Identity> Identities { get; init; } = [];

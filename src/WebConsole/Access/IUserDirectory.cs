@@ -6,7 +6,7 @@ namespace Coordination.WebConsole.Access;
 /// <summary>The users who can log in.</summary>
 internal interface IUserDirectory
 {
-    /// <summary>Explains on the login page which users exist, or how to add one.</summary>
+    /// <summary>Explains how to get a login.</summary>
     string Hint { get; }
 
     /// <summary>Returns the user; null if the name or the password is wrong.</summary>
@@ -15,6 +15,9 @@ internal interface IUserDirectory
     /// <summary>Returns a user who has logged in before, once for each valid password; nothing if the user no longer
     /// exists.</summary>
     IEnumerable<ConsoleUser> Find(string scheme, string name);
+
+    /// <summary>Returns the user of a link, once; null if its token is not valid.</summary>
+    ConsoleUser? RedeemLink(string token);
 
     /// <summary>Returns the user of the connection's client certificate; null if there is none.</summary>
     ConsoleUser? FindByCertificate(HttpContext http);

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Coordination.WebConsole.Access;
 
-/// <summary>A signed cookie with the user and the end of the login. The server stores nothing, so every silo accepts it.</summary>
+/// <summary>A signed cookie with the user and the end of the login. Every silo that knows the user accepts it.</summary>
 internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key, PathPrefix prefix)
 {
     private static readonly TimeSpan _lifetime = TimeSpan.FromHours(12);
@@ -17,16 +17,32 @@ internal sealed class LoginCookie(IUserDirectory users, ReadOnlyMemory<byte> key
     public void Set(HttpContext http, ConsoleUser user)
     {
         long end = (DateTimeOffset.UtcNow + _lifetime).ToUnixTimeSeconds();
-        http.Response.Cookies.Append(Name, ValueOf(user, end), Options(http));
+        http.Response.Cookies.Append(user.IsOfOneSilo ? OwnName(http) : Name, ValueOf(user, end), Options(http));
+        if (!user.IsOfOneSilo)
+            DeleteOwn(http);
     }
 
-    public void Delete(HttpContext http) => http.Response.Cookies.Delete(Name, Options(http));
+    public void Delete(HttpContext http)
+    {
+        http.Response.Cookies.Delete(Name, Options(http));
+        DeleteOwn(http);
+    }
 
     /// <summary>Returns the user of a valid cookie; otherwise null.</summary>
     public ConsoleUser? Read(HttpContext http) =>
-        http.Request.Cookies.Count > 0
-        && http.Request.Cookies[Name] is { } value
-        && value.Split('.') is [var scheme, var name, var time, _]
+        http.Request.Cookies.Count > 0 ? Read(http.Request.Cookies[OwnName(http)]) ?? Read(http.Request.Cookies[Name]) : null;
+
+    // The silos of a cluster can share a host. A login that only one of them knows must not replace the login at another.
+    private string OwnName(HttpContext http) => $"{Name}-{http.Request.Host.Port ?? 0}";
+
+    private void DeleteOwn(HttpContext http)
+    {
+        if (http.Request.Cookies.ContainsKey(OwnName(http)))
+            http.Response.Cookies.Delete(OwnName(http), Options(http));
+    }
+
+    private ConsoleUser? Read(string? value) =>
+        value?.Split('.') is [var scheme, var name, var time, _]
         && long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out long end)
         && end > DateTimeOffset.UtcNow.ToUnixTimeSeconds()
         && Base64Url.IsValid(name)

@@ -14,12 +14,12 @@ internal static class RequestOrigin
         && !HttpProtocol.IsHttp10(http.Request.Protocol)
         && !http.Request.Headers.Keys.Any(IsProxyHeader);
 
-    /// <summary>Whether a page of another origin has made a browser send a request, other than by a link.</summary>
+    /// <summary>Whether a page of another origin has made a browser send a request.</summary>
     /// <remarks>Browsers send at least one of these headers with a change, and a page cannot set them. Other programs send
     /// neither.</remarks>
-    public static bool IsCrossSite(HttpRequest request)
+    public static bool IsCrossSite(HttpRequest request, bool allowsLinks)
     {
-        if (HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document")
+        if (allowsLinks && HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document")
             return false;
         if (request.Headers["Sec-Fetch-Site"] is [var site, ..])
             return site is not ("same-origin" or "none");

@@ -113,6 +113,7 @@ internal sealed record ProblemBody(string Type, string Title, int Status, string
 [JsonSerializable(typeof(JobDetails))]
 [JsonSerializable(typeof(SessionList))]
 [JsonSerializable(typeof(Changing.EndedSessionBody))]
+[JsonSerializable(typeof(Changing.ConsoleLinkBody))]
 [JsonSerializable(typeof(Inspection.Control.TopReport))]
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(FigureReport))]

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Coordination.WebConsole.Access;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Coordination.WebConsole.Api;
@@ -36,9 +37,8 @@ internal static class ApiResponse
     {
         var response = request.Http.Response;
         response.StatusCode = failure.Status;
-        // A browser would ask for a password, and then send it with every request.
-        if (failure.Status == StatusCodes.Status401Unauthorized && !request.Http.Request.Headers.ContainsKey("Sec-Fetch-Dest"))
-            response.Headers.WWWAuthenticate = "Basic realm=\"Coordination\", charset=\"UTF-8\"";
+        if (failure.Status == StatusCodes.Status401Unauthorized)
+            Logins.Challenge(request.Http);
         var problem = new ProblemBody(
             "about:blank", ReasonPhrases.GetReasonPhrase(failure.Status), failure.Status, failure.Message,
             failure.Code?.ToString());

@@ -132,6 +132,12 @@ internal static class ApiRoutes
         {
             Parameters = [new("id", "string", "The session; required."), new("dryRun", "boolean", "Leave the session open.")],
         },
+        new("createConsoleLink", "Make a link that logs in once. Only for administrators.", Json.ConsoleLinkBody,
+            new("POST", $"{Root}/console-link", RouteAccess.Change, static async request => await ApiResponse.WriteAsync(
+                request, await LinkMaking.SendAsync(request), Json.ConsoleLinkBody)))
+        {
+            HasBody = false,
+        },
         Report("getTop", "List the busiest clients and paths of the last minute in a subtree.", "/top/{path}", Json.TopReport,
             static async request => (await TopModel.ReadAsync(request)).Report) with
         {

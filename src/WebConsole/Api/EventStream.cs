@@ -44,8 +44,9 @@ internal static class EventStream
         _ => "historyLost",
     };
 
-    // Only SASL users change while the server runs. The client's attempt to resume the stream then fails with 401.
-    private static bool IsPasswordRemoved(ConsoleRequest request) => request.Visitor.User is { Scheme: "sasl" } user
+    // Only SASL users and their links change while the server runs. The client's attempt to resume the stream then fails with 401.
+    private static bool IsPasswordRemoved(ConsoleRequest request) =>
+        request.Visitor.User is { Scheme: "sasl" or Access.ConsoleUser.LinkScheme } user
         && request.Services.Settings.Users.Find(user.Scheme, user.Name).All(present => present.Password != user.Password);
 
     private static async Task SendChangesAsync(ConsoleRequest request, CoordinationClient client, ChangeScope scope, long after)

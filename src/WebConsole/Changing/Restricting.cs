@@ -1,7 +1,6 @@
 using System.Globalization;
 using Coordination.Inspection.Control;
 using Coordination.Inspection.Times;
-using Coordination.WebConsole.Access;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Coordination.WebConsole.Changing;
@@ -39,8 +38,7 @@ internal static class Restricting
         var client = await request.GetClientAsync();
         try
         {
-            var restrict = new RestrictRequest(change with { IsForwarded = !RequestOrigin.IsLoopback(request.Http) });
-            var list = await client.SendAsync(restrict, request.Token);
+            var list = await client.SendAsync(new RestrictRequest(change), request.Token);
             return list.Rejection is { } rejection
                 ? throw new ConsoleException(
                     change.Seconds == 0 ? Status404NotFound : Status409Conflict, $"Nothing has changed: {rejection}.")
@@ -54,10 +52,7 @@ internal static class Restricting
 
     private static ConsoleException? Describe(ErrorCode? error) => error switch
     {
-        ErrorCode.NoAuth => new(
-            Status403Forbidden,
-            "Only an administrator can restrict clients. Log in as the superuser. If the silo has none, open the console on its "
-            + "machine, without a proxy."),
+        ErrorCode.NoAuth => ConsoleException.NeedsAdministrator("restrict clients"),
         ErrorCode.OperationTimeout => new(Status503ServiceUnavailable, "The log does not respond. A change may still be made."),
         ErrorCode.SystemError => new(Status503ServiceUnavailable, "The silo cannot write the log, so nothing has changed."),
         _ => null,

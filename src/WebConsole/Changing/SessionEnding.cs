@@ -1,5 +1,4 @@
 using Coordination.Inspection.Control;
-using Coordination.WebConsole.Access;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace Coordination.WebConsole.Changing;
@@ -20,11 +19,10 @@ internal static class SessionEnding
         request.RequireSilo("can end a session");
         long id = IdOf(request);
         string name = Ids.Format(id);
-        var end = new EndSessionRequest(id, isDryRun, isForwarded: !RequestOrigin.IsLoopback(request.Http));
         var client = await request.GetClientAsync();
         try
         {
-            var ephemerals = await client.SendAsync(end, request.Token);
+            var ephemerals = await client.SendAsync(new EndSessionRequest(id, isDryRun), request.Token);
             return new EndedSessionBody(name, ephemerals.Count, ephemerals.Paths);
         }
         catch (CoordinationException e) when (Describe(e.Code, name, isDryRun) is { } failure)
@@ -35,10 +33,7 @@ internal static class SessionEnding
 
     private static ConsoleException? Describe(ErrorCode? error, string session, bool isDryRun) => error switch
     {
-        ErrorCode.NoAuth => new(
-            Status403Forbidden,
-            "Only an administrator can end a session. Log in as the superuser. If the silo has none, open the console on its "
-            + "machine, without a proxy."),
+        ErrorCode.NoAuth => ConsoleException.NeedsAdministrator("end a session"),
         ErrorCode.NoNode => new(Status404NotFound, $"The session {session} has ended."),
         ErrorCode.BadArguments => new(Status400BadRequest, $"The console itself uses the session {session}."),
         ErrorCode.OperationTimeout => new(

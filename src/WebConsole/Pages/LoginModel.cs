@@ -22,7 +22,7 @@ public sealed record LoginModel(string? Message, string Name, string? ReturnUrl)
         string name = form["name"].ToString(), url = form["return"].ToString();
         try
         {
-            var user = await request.Services.Logins.VerifyAsync(request, name, form["password"].ToString());
+            var user = await request.Services.Logins.VerifyAsync(request.Http, name, form["password"].ToString(), request.Token);
             request.Services.Logins.Cookie.Set(request.Http, user);
             request.Http.Response.SeeOther(IsLocal(url) ? url : "/");
         }
@@ -31,6 +31,23 @@ public sealed record LoginModel(string? Message, string Name, string? ReturnUrl)
             request.Http.Response.StatusCode = e.Status;
             await ShowAsync(request, new LoginModel(e.Message, name, url));
         }
+    }
+
+    internal static Task OpenLinkAsync(ConsoleRequest request)
+    {
+        // A program that only checks the link with HEAD must not use it up.
+        bool isOpened = HttpMethods.IsGet(request.Http.Request.Method);
+        if (isOpened && request.Services.Settings.Users.RedeemLink(request.Query("token")) is { } user)
+        {
+            request.Services.Logins.Cookie.Set(request.Http, user);
+        }
+        else if (request.Visitor.User is null)
+        {
+            request.Http.Response.StatusCode = StatusCodes.Status401Unauthorized;
+            return ShowAsync(request, new LoginModel("A link works once, within ten minutes, at the silo that made it.", "", "/"));
+        }
+        request.Http.Response.SeeOther("/");
+        return Task.CompletedTask;
     }
 
     internal static Task LogOutAsync(ConsoleRequest request)

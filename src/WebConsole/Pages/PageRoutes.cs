@@ -36,6 +36,7 @@ internal static class PageRoutes
         new("GET", "/assets/{path}", RouteAccess.Public, StaticFiles.SendAsync),
         new("GET", "/login", RouteAccess.Public, LoginModel.ShowAsync),
         new("POST", "/login", RouteAccess.Public, LoginModel.LogInAsync),
+        new("GET", "/login/link", RouteAccess.Public, LoginModel.OpenLinkAsync),
         new("POST", "/logout", RouteAccess.Public, LoginModel.LogOutAsync),
         .. ChangeForm.Actions.SelectMany(static action => (Route[])
         [

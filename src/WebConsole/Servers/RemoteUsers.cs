@@ -54,6 +54,8 @@ internal sealed class RemoteUsers(
         : _verified.TryGetValue((scheme, name), out var verified) ? [verified]
         : [];
 
+    public ConsoleUser? RedeemLink(string token) => null;
+
     public ConsoleUser? FindByCertificate(HttpContext http) => null;
 
     private ConsoleUser Create(string scheme, string name, string password) =>

@@ -1,4 +1,5 @@
 using Coordination.Engine.Security;
+using Coordination.Protocol;
 
 namespace Coordination.ZooKeeperFrontend.Authentication;
 
@@ -10,6 +11,9 @@ internal sealed record AuthenticationOptions
     /// <summary>The superuser's digest, as <c>name:base64(HASH(name:password))</c>; null for no superuser.
     /// ZooKeeper's <c>zookeeper.DigestAuthenticationProvider.superDigest</c>.</summary>
     public string? SuperDigest { get; init; }
+
+    /// <summary>The digest of the superuser that the silo has generated. It also satisfies <see cref="EnforcedSchemes"/>.</summary>
+    public Identity? LocalSuperuser { get; init; }
 
     /// <summary>Whether ACLs are ignored; ZooKeeper's <c>skipACL</c>.</summary>
     public bool SkipsAcls { get; init; }
@@ -35,4 +39,8 @@ internal sealed record AuthenticationOptions
     public bool AllowsFailedSasl { get; init; }
 
     public SaslRights SaslRights { get; init; } = new(new HashSet<string>(), HasZooKeepersRule: false);
+
+    /// <summary>Whether a client with these identities must authenticate before any other request.</summary>
+    public bool RequiresLogin(Identity[] identities) => EnforcedSchemes.Count > 0
+        && !identities.Any(identity => EnforcedSchemes.Contains(identity.Scheme) || identity == LocalSuperuser);
 }

@@ -20,7 +20,7 @@ internal sealed class ConnectionAuthentication
     {
         _options = options;
         Caller = caller;
-        IsRequired = MustAuthenticate();
+        IsRequired = _options.RequiresLogin(Caller.Identities);
     }
 
     public Caller Caller { get; private set; }
@@ -86,7 +86,7 @@ internal sealed class ConnectionAuthentication
         var identity = DigestIdentity.FromCredentials(credentials, _options.DigestAlgorithm);
         if (IdentityLimits.AreTooLong(Caller.With(identity).Identities))
             return false;
-        if (identity.Id == _options.SuperDigest)
+        if (identity.Id == _options.SuperDigest || identity == _options.LocalSuperuser)
             Add(_super);
         Add(identity);
         return true;
@@ -95,9 +95,6 @@ internal sealed class ConnectionAuthentication
     private void Add(Identity identity)
     {
         Caller = Caller.With(identity);
-        IsRequired = MustAuthenticate();
+        IsRequired = _options.RequiresLogin(Caller.Identities);
     }
-
-    private bool MustAuthenticate() => _options.EnforcedSchemes.Count > 0
-        && !Caller.Identities.Any(identity => _options.EnforcedSchemes.Contains(identity.Scheme));
 }

@@ -15,14 +15,14 @@ internal sealed class ControlTable(IEnumerable<IControlHandler> handlers, Admini
     /// <summary>Whether any mode has a handler for an operation. An unknown operation would close the connection.</summary>
     public static bool Contains(OperationCode code) => code is OperationCode.Migrate or OperationCode.Reconfig
         or OperationCode.Ensemble or OperationCode.Balance or OperationCode.Top or OperationCode.EndSession
-        or OperationCode.Restrict or OperationCode.Ticket;
+        or OperationCode.Restrict or OperationCode.Ticket or OperationCode.ConsoleLink;
 
     public async Task<(ErrorCode Error, byte[] Response)> AnswerAsync(
         OperationCode code, byte[] request, Caller session, EndPoint? remote, CancellationToken cancellationToken)
     {
         if (!_operations.TryGetValue(code, out var operation))
             return (code == OperationCode.Reconfig ? ErrorCode.ReconfigDisabled : ErrorCode.Unimplemented, []);
-        var caller = new ControlCaller(session, remote, administrators.Check(operation.Access, session, remote));
+        var caller = new ControlCaller(session, remote, administrators.Permits(operation.Access, session, remote));
         return await operation.AnswerAsync(request, caller, cancellationToken);
     }
 }

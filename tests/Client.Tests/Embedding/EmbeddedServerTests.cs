@@ -70,6 +70,21 @@ public sealed class EmbeddedServerTests : EmbeddingTest
         Assert.Equal("ready\n", await browser.GetStringAsync($"http://127.0.0.1:{http}/healthz/ready"));
     }
 
+    [LinuxFact]
+    public async Task Tool_finds_the_local_superuser_in_the_data_folder()
+    {
+        int port = FreePort.Take();
+        var application = await StartAsync([$"ClientPort={port}"]);
+        await application.Client.SyncAsync("/");
+        string file = Assert.Single(Directory.GetFiles(Folder.Combine("data"), "coordination-superuser-*"));
+
+        var run = await ToolRun.RunAsync($"127.0.0.1:{port}", "backup", Folder.Combine("backup"));
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        await application.StopAsync();
+        Assert.False(File.Exists(file));
+    }
+
     [Theory]
     [InlineData("unknown option Coordination:Ensembel; did you mean Ensemble?", "Ensembel=1=127.0.0.1:1")]
     [InlineData("TickTime is soon, but must be a number", "TickTime=soon")]

@@ -12,7 +12,10 @@ public sealed class ClientNameTests : IDisposable
     private readonly int[] _ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
 
-    private ClusterOptions Options => ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", $"{_ports[silo]}"] };
+    private ClusterOptions Options => ClusterOptions.LongTimeouts with
+    {
+        Arguments = silo => ["--http-port", $"{_ports[silo]}", .. SiloOptions.AnonymousConsole],
+    };
 
     public void Dispose() => _http.Dispose();
 

@@ -23,7 +23,7 @@ internal sealed class DiagnosedCluster(ITestCluster cluster, int[] ports) : IAsy
         var withHttp = options with
         {
             NeedsNewProcesses = true,
-            Arguments = silo => ["--http-port", $"{ports[silo]}", .. options.Arguments(silo)],
+            Arguments = silo => ["--http-port", $"{ports[silo]}", .. SiloOptions.AnonymousConsole, .. options.Arguments(silo)],
         };
         return new DiagnosedCluster(
             database is null ? await TestCluster.StartAsync(mode, withHttp) : await PostgresCluster.StartAsync(withHttp, database),

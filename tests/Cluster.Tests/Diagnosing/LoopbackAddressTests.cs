@@ -58,7 +58,7 @@ public sealed class LoopbackAddressTests
         {
             NetworkNamespace = networks.NamespaceOf(silo),
             UsesDefaultPorts = true,
-            Arguments = ["--client-port", "2181", .. arguments(silo)],
+            Arguments = ["--client-port", "2181", .. SiloOptions.AnonymousConsole, .. arguments(silo)],
         });
 
         Task ExpectAsync(Func<string, bool> isExpected)

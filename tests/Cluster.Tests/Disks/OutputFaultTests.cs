@@ -70,6 +70,20 @@ public sealed class OutputFaultTests : IDisposable
         Assert.Equal(["good.backup"], Directory.GetFileSystemEntries(_folder.Path).Select(Path.GetFileName));
     }
 
+    [SiloTheory]
+    [InlineData(1, 0)]
+    [InlineData(FaultInjection.All, 5)]
+    public async Task Silo_starts_although_the_file_of_its_superuser_fails(int failures, int exitCode)
+    {
+        _disk.Fail(Write, "*/coordination-superuser-*", failures);
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Environment = _disk.Environment });
+        await silo.ExpectOutputAsync(SiloProcess.StartedText);
+
+        Assert.NotEqual(0, _disk.Hits);
+        Assert.Equal(exitCode, (await ToolRun.RunAsync(silo.HostAndPort, "restrict")).ExitCode);
+        Assert.Equal(exitCode != 0, silo.Output.Contains("cannot write the file of the local superuser"));
+    }
+
     [SiloFact]
     public async Task Tool_reports_a_failing_temporary_file_and_deletes_it()
     {

@@ -55,7 +55,7 @@ public sealed class PeerReportTests
             (await ToolRun.RunAsync(ensemble.Silos[0].HostAndPort, "top", "-o", "json")).Text);
     }
 
-    private string[] HttpArguments(int silo) => ["--http-port", $"{_httpPorts[silo]}"];
+    private string[] HttpArguments(int silo) => ["--http-port", $"{_httpPorts[silo]}", .. SiloOptions.AnonymousConsole];
 
     private Task ExpectAllAsync(EnsembleCluster ensemble, int silo)
     {

@@ -55,7 +55,10 @@ public sealed class SlowDiskTests
     public async Task Server_whose_disk_hangs_fails_the_status_and_is_not_ready(bool isLeader, bool hasReferences)
     {
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
-        var options = ClusterOptions.LongTimeouts with { Arguments = silo => ["--http-port", $"{ports[silo]}"] };
+        var options = ClusterOptions.LongTimeouts with
+        {
+            Arguments = silo => ["--http-port", $"{ports[silo]}", .. SiloOptions.AnonymousConsole],
+        };
         await using var ensemble = new EnsembleCluster(options.WithReferences(hasReferences));
         var folders = new FlushedFolders(ensemble);
         await ensemble.StartAllAsync();

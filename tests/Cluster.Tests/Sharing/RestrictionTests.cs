@@ -98,7 +98,7 @@ public sealed class RestrictionTests
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { NeedsNewProcess = true });
         foreach (var (arguments, cause) in ((string, string)[])
         [
-            ("127.0.0.1 --block --for 1m", "would lock out its administrators"), ("10.0.0.1 --lift", "is not restricted"),
+            ("10.0.0.1 --lift", "is not restricted"),
             ("digest:alice --block --for 1m", "is not a client"), ("10.7 --block --for 1m", "is not a client"),
             ("10.0.0.1 --block", "say how long"), ("10.0.0.1 --for 1m", "give one of"), ("--block", "the client is missing"),
             ("10.0.0.1 --rate 0 --for 1m", "--rate needs a number"),

@@ -15,6 +15,20 @@ internal static class VersionReports
         }
     }
 
+    /// <summary>The new silo needs the login in its file. One of 0.7.0 has no file, and trusts the tool's address.</summary>
+    internal static async Task ExpectAdministrationAsync(ITestCluster cluster)
+    {
+        for (int silo = 0; silo < 2; silo++)
+        {
+            await using var client = await cluster.ConnectAsync(1 - silo);
+            await ExpectAsync(cluster.Silos[silo], ["end-session", $"0x{client.SessionId:x}", "--yes"], static _ => true);
+            await Wait.ForAsync(client.Ended);
+            await ExpectAsync(cluster.Silos[silo], ["restrict", $"10.0.0.{silo}", "--block", "--for", "1m"], static _ => true);
+        }
+        Assert.Equal(0, (await ToolRun.RunAsync(cluster.Silos[0].HostAndPort, "console-link")).ExitCode);
+        Assert.Contains("makes no links", (await ToolRun.RunAsync(cluster.Silos[1].HostAndPort, "console-link")).Error);
+    }
+
     internal static async Task ExpectSessionsAsync(ITestCluster cluster, int[] httpPorts)
     {
         for (int silo = 0; silo < 2; silo++)

@@ -1,14 +1,11 @@
-using System.Net;
 using Coordination.Compatibility.Tests.Moving.Models;
 using Coordination.Engine;
 using Coordination.Engine.Log;
-using Coordination.Engine.Requests;
 using Coordination.Inspection.Control;
 using Coordination.Migration;
 using Coordination.Migration.Files;
 using Coordination.Migration.Following;
 using Coordination.Migration.Replaying;
-using Coordination.ZooKeeperFrontend.Control;
 
 namespace Coordination.Compatibility.Tests.Moving;
 
@@ -82,18 +79,6 @@ public sealed class FollowerPartTests : IDisposable
         Assert.Contains("lacks transactions after zxid 0x100000005", Rejection(followed: 3));
 
         string Rejection(int followed, long? time = null) => Assert.Throws<IOException>(() => ReadMissing(followed, time)).Message;
-    }
-
-    [Fact]
-    public async Task Client_on_another_machine_cannot_control_the_follower()
-    {
-        // An address for documentation. The request is rejected before the follower is needed.
-        var table = new ControlTable([new FollowerControl(null!, null!, null!)], new Administrators(null!, hasSuperuser: true));
-        Assert.Equal(Protocol.ErrorCode.NoAuth, await AskAsync("203.0.113.7:5000"));
-        Assert.Equal(Protocol.ErrorCode.BadArguments, await AskAsync("127.0.0.1:5000"));
-
-        async Task<Protocol.ErrorCode> AskAsync(string from) => (await table.AnswerAsync(
-            Protocol.OperationCode.Migrate, [], new Caller(1, 0, []), IPEndPoint.Parse(from), default)).Error;
     }
 
     private void Write(int count)

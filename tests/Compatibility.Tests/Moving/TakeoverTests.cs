@@ -43,6 +43,8 @@ public sealed class TakeoverTests : IAsyncLifetime
         await _ensemble.KillAsync();
         foreach (var address in _addresses)
             address.Redirect(silo.ClientEndPoint);
+        // The silo has a configured superuser too. With a login of its own, the tool does not use the file.
+        await Migrate.ExpectAsync(5, silo, "takeover", "--digest", "application:secret");
         await Migrate.ExpectAsync(0, silo, ["takeover", .. _ensemble.Folders]);
 
         await using var moved = await Migrate.MoveAsync(writer, silo);

@@ -47,9 +47,6 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
 
         Assert.Equal("running\n", await RunProgramAsync(shell, "python", _page.Inline("first.py"), commands: 2));
 
-        await server.InterruptAsync();
-        server.Start(_page.NextCommands(1)[0]);
-        await server.ExpectAsync(Started, BareMachine.Timeout);
         await OperateAsync(shell);
         _page.AssertEnd();
 
@@ -103,12 +100,22 @@ public sealed partial class ReadmePageTests(ITestOutputHelper output)
         Assert.Equal("jobs\nlocks\nworkers\nzookeeper\n", await shell.RunAsync("coordination ls /"));
         await shell.RunAsync(commands[^1]);
         Assert.Equal("host=db1", (await shell.RunAsync("coordination get /shop/db")).Trim());
-        // The machine has no browser.
-        const string Request = @"GET / HTTP/1.1\r\nHost: localhost:8080\r\nConnection: close\r\n\r\n";
-        string console = await shell.RunAsync($"exec 3<>/dev/tcp/localhost/8080; printf '{Request}' >&3; cat <&3");
-        Assert.StartsWith("HTTP/1.1 200", console);
-        Assert.Contains("shop", console);
+        Assert.StartsWith("HTTP/1.1 401", await BrowseAsync(shell, "GET /"));
+        var link = new Uri((await shell.RunAsync($"{_page.Inline("coordination console-link")} 2>/dev/null")).Trim());
+        string cookie = Cookie().Match(await BrowseAsync(shell, $"GET {link.PathAndQuery}")).Value;
+        Assert.Matches("(?s)^HTTP/1.1 200.*shop", await BrowseAsync(shell, "GET /", cookie));
+        Assert.StartsWith("HTTP/1.1 201", await BrowseAsync(shell, "PUT /api/v1/znodes/changed", cookie));
     }
+
+    // The machine has no browser.
+    private static Task<string> BrowseAsync(Terminal shell, string request, string cookie = "Cookie: none")
+    {
+        string headers = $@"Host: localhost:8080\r\n{cookie}\r\nContent-Length: 0\r\nConnection: close\r\n";
+        return shell.RunAsync($@"exec 3<>/dev/tcp/localhost/8080; printf '{request} HTTP/1.1\r\n{headers}\r\n' >&3; cat <&3");
+    }
+
+    [GeneratedRegex("Cookie: [^;]+")]
+    private static partial Regex Cookie();
 
     [GeneratedRegex(@"Passed! +- Failed: +0, Passed: +[1-9]\d*, Skipped: +0,")]
     private static partial Regex CleanResult();

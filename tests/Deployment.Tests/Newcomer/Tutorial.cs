@@ -39,6 +39,7 @@ internal sealed partial class Tutorial(Terminal shell)
         }
         foreach (var silo in _silos)
             await silo.ExpectAsync(Started);
+        await LogInAsync("127.0.0.1:2181");
         await ExpectPageAsync("8081/cluster", "leader", "follower", ":2182", ":2183");
     }
 
@@ -80,9 +81,14 @@ internal sealed partial class Tutorial(Terminal shell)
         await ExpectReportAsync(_second);
         string status = await shell.RunAsync("coordination ensemble status");
         Assert.Equal(["1", "2", "4"], ServerId().Matches(status).Select(static match => match.Groups[1].Value));
+        await LogInAsync("127.0.0.1:2184");
         await ExpectPageAsync("8081/cluster", ":2184");
         await ExpectPageAsync("8084/jobs", "/recurring-jobs/report");
     }
+
+    // The silos of the test have no terminal, so they print no link themselves.
+    private Task LogInAsync(string silo) => shell.RunAsync(
+        $"curl -fsS -b ~/cookies -c ~/cookies \"$({_page.Inline("coordination console-link")} --servers {silo})\"");
 
     private Task ExpectPageAsync(string portAndPath, params string[] texts)
     {
@@ -90,7 +96,7 @@ internal sealed partial class Tutorial(Terminal shell)
         return Wait.UntilAsync(
             async () =>
             {
-                html = await shell.RunAsync($"curl -sS http://localhost:{portAndPath}");
+                html = await shell.RunAsync($"curl -sS -b ~/cookies http://127.0.0.1:{portAndPath}");
                 return texts.All(html.Contains);
             },
             () => $"{portAndPath} lacks one of {string.Join(", ", texts)}:\n{html}");

@@ -31,7 +31,10 @@ public sealed class AspireTests(PackedLibraries packages)
         var silo = await app.ResourceNotifications.WaitForResourceHealthyAsync("coordination");
         string console = silo.Snapshot.Urls.Single(url => url.DisplayProperties.DisplayName == "Console").Url;
         using var browser = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        Console.WriteLine(await browser.GetStringAsync($"{console}/api/v1/children/"));
+        var children = new Uri(new Uri(console), "/api/v1/children/");
+        Console.WriteLine($"before the link: {(await browser.GetAsync(children)).StatusCode}");
+        await browser.GetStringAsync(console);
+        Console.WriteLine(await browser.GetStringAsync(children));
         await app.StopAsync();
         """;
 
@@ -119,7 +122,9 @@ public sealed class AspireTests(PackedLibraries packages)
         await packages.Machine.RunWithNewPackagesAsync(folder, "dotnet build Shop\ndotnet build Scheduler\ndotnet build AppHost");
 
         const string Run = "dotnet bin/Debug/net10.0/AppHost.dll";
-        Assert.Matches("runs-1-reminders-1.*scheduled", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
+        string first = await packages.Machine.RunWithNewPackagesAsync(appHost, Run);
+        Assert.Contains("before the link: Unauthorized", first);
+        Assert.Matches("runs-1-reminders-1.*scheduled", first);
         Assert.Contains("runs-2-reminders-2", await packages.Machine.RunWithNewPackagesAsync(appHost, Run));
         Assert.True(Directory.Exists(Path.Combine(appHost, "backups")));
         string sources = await UserMachine.RunAsync(appHost, "cd .coordination/*.run; dotnet nuget list source --format short");
@@ -133,6 +138,7 @@ public sealed class AspireTests(PackedLibraries packages)
         Assert.Equal($"coordination:{own} /data", $"{container["image"]} {container["volumes"]![0]!["target"]}");
         Assert.Equal("30000", $"{container["bindings"]!["gateway"]!["targetPort"]}");
         Assert.Null(container["env"]!["COORDINATION_CONSOLE"]);
+        Assert.DoesNotContain("password", resources.ToJsonString(), StringComparison.OrdinalIgnoreCase);
         Assert.Equal("CoordinationContainer", $"{resources["other"]!["env"]!["Orleans__Clustering__ProviderType"]}");
     }
 }

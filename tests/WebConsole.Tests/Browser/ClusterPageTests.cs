@@ -45,7 +45,7 @@ public sealed class ClusterPageTests(SharedServers servers)
             Lease = ClusterOptions.Default.Lease,
             FlushDelay = TimeSpan.FromMilliseconds(20),
             NeedsNewProcesses = true,
-            Arguments = silo => ["--http-port", $"{ports[silo]}", "--slow-disk-threshold", "10"],
+            Arguments = silo => ["--http-port", $"{ports[silo]}", "--slow-disk-threshold", "10", .. SiloOptions.AnonymousConsole],
         });
         await using var client = await CoordinationClient.ConnectAsync(new CoordinationClientOptions
         {

@@ -19,7 +19,8 @@ public sealed class ClusterTests
             TickTime = TimeSpan.FromSeconds(3),
             Lease = TimeSpan.FromMinutes(5),
             NeedsNewProcesses = true,
-            Arguments = silo => ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users")],
+            Arguments = silo =>
+                ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), .. SiloOptions.AnonymousConsole],
         });
         using ApiClient first = new(new Uri($"http://localhost:{ports[0]}")), second = new(new Uri($"http://localhost:{ports[1]}"));
 
@@ -60,7 +61,8 @@ public sealed class ClusterTests
         await using var ensemble = await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.LongTimeouts with
         {
             NeedsNewProcesses = true,
-            Arguments = silo => ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users")],
+            Arguments = silo =>
+                ["--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), .. SiloOptions.AnonymousConsole],
         });
         using ApiClient first = new(new Uri($"http://localhost:{ports[0]}")), second = new(new Uri($"http://localhost:{ports[1]}"));
 

@@ -93,7 +93,7 @@ public sealed class ExposureTests(SharedServers servers)
             await ExpectAsync(anonymous, url, 401, "Connection: Upgrade", "Upgrade: websocket");
             await ExpectAsync(viewer, url, 200, s_notLoopback[0]);
         }
-        Assert.Contains("--console-anonymous-read", (await anonymous.GetAsync("znodes"))["detail"]);
+        Assert.Contains("coordination console-link", (await anonymous.GetAsync("znodes"))["detail"]);
         foreach (string url in (string[])["/login", "/assets/console.css", "openapi.json", "/metrics", "/healthz", "/commands"])
             await ExpectAsync(anonymous, url, 200);
         // The console reads the URL as it was sent, and the dashboard's routing after normalization.
@@ -116,14 +116,15 @@ public sealed class ExposureTests(SharedServers servers)
     }
 
     [Theory]
+    [InlineData("", 401, 403)]
     [InlineData("--console", 401, 401)]
     [InlineData("--console true --console-anonymous-read", 200, 200)]
-    [InlineData("--console-anonymous-read false", 401, 403)]
     [Trait("Length", "long")]
     public async Task Tool_option_decides_about_reading_without_a_login(string options, int local, int remote)
     {
         string server = (await servers.GetAsync()).Server.HostAndPort;
-        await using var tool = new ToolProcess(["--servers", server, "--timeout", "60", .. options.Split(' ')]);
+        await using var tool = new ToolProcess(
+            ["--servers", server, "--timeout", "60", .. options.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
         await ExpectAnonymousAccessAsync(await tool.ReadUrlAsync(), local, remote);
     }
 

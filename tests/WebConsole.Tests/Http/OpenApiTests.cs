@@ -44,7 +44,8 @@ public sealed class OpenApiTests(SharedServers servers)
             bool endsSession = (string?)operation["operationId"] == "endSession";
             if (endsSession)
                 url += $"?id={victim.Session}";
-            using var response = await (endsSession ? super : api).OpenAsync(method, url, null);
+            bool needsAdministrator = $"{operation["summary"]}".EndsWith("Only for administrators.", StringComparison.Ordinal);
+            using var response = await (needsAdministrator ? super : api).OpenAsync(method, url, null);
             await CheckAsync(response, operation["responses"]![$"{(int)response.StatusCode}"], document);
             if (operation["security"]!.AsArray().Count == 1)
                 (await anonymous.SendAsync(method, url)).Expect(401);

@@ -28,18 +28,6 @@ public sealed class ProxyTests(SharedServers servers)
     }
 
     [Fact]
-    public async Task Documented_rule_blocks_the_admin_commands()
-    {
-        string rule = File.ReadLines(Path.Combine(RepositoryRoot.Path, "docs", "operate", "console.md"))
-            .Single(static line => line.EndsWith("{ return 403; }", StringComparison.Ordinal));
-        await using var nginx = await Nginx.StartAsync((await servers.GetAsync()).Url, rule);
-        using var api = new ApiClient(nginx.Url) { SendsPathsAsIs = true };
-        foreach (string url in (string[])["/commands", "/commands/dump", "/Commands/dump", "/%63ommands/dump"])
-            (await api.GetAsync(url)).Expect(403);
-        (await api.GetAsync("/metrics")).Expect(200);
-    }
-
-    [Fact]
     public async Task Proxy_of_the_compose_files_repeats_reads_but_no_writes()
     {
         await using var console = await ConsoleUnderTest.StartAsync(ServerKind.Silo, "--console", "true");
@@ -80,7 +68,7 @@ public sealed class ProxyTests(SharedServers servers)
     [Theory]
     [InlineData("", 200, 401)]
     [InlineData("proxy_set_header X-Forwarded-For $remote_addr;", 403, 403)]
-    public async Task Default_console_rejects_a_proxy_only_if_it_adds_a_header(string directives, int read, int change)
+    public async Task Console_without_its_option_rejects_a_proxy_that_adds_a_header(string directives, int read, int change)
     {
         var console = await servers.GetAsync();
         string root = await console.CreateRootAsync();

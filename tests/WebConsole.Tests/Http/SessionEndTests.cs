@@ -13,19 +13,15 @@ public sealed class SessionEndTests(SharedServers servers)
     public async Task Administrator_finds_and_ends_a_session_of_another_silo(ClusterMode mode)
     {
         using var folder = new TemporaryDirectory();
-        await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
         int[] ports = [FreePort.Take(), FreePort.Take(), FreePort.Take()];
         await using var cluster = await TestCluster.StartAsync(mode, ClusterOptions.LongTimeouts with
         {
             Silos = mode switch { ClusterMode.Standalone => 1, ClusterMode.Ensemble => 3, _ => 2 },
             NeedsNewProcesses = true,
             Arguments = silo =>
-            [
-                "--http-port", $"{ports[silo]}", "--console-users-file", folder.Combine("users"), "--audit-enable", "true",
-                "--audit-file", folder.Combine($"audit-{silo}"),
-            ],
+                ["--http-port", $"{ports[silo]}", "--audit-enable", "true", "--audit-file", folder.Combine($"audit-{silo}")],
         });
-        using var api = new ApiClient(new Uri($"http://localhost:{ports[0]}"), "editor");
+        using var api = new ApiClient(new Uri($"http://localhost:{ports[0]}"), "local", cluster.Silos[0].LocalLogin.Split(':')[1]);
         await using var holder = await cluster.ConnectAsync(cluster.Silos.Count - 1);
         await using var waiter = await cluster.ConnectAsync(0);
         string id = $"0x{holder.SessionId:x}";
@@ -54,7 +50,7 @@ public sealed class SessionEndTests(SharedServers servers)
         await Wait.ForAsync(holder.Ended);
         await Assert.ThrowsAsync<Raw.SessionExpiredException>(() => cluster.MoveAsync(holder, cluster.Silos.Count - 1));
         (await api.SendAsync("DELETE", $"sessions?id={id}")).Expect(404);
-        string line = $"editor\tip=127.0.0.1\toperation=endSession\tended_session={id}\tresult=success";
+        string line = $"local\tip=127.0.0.1\toperation=endSession\tended_session={id}\tresult=success";
         await Wait.UntilAsync(() => File.ReadAllText(folder.Combine("audit-0")).Contains(line), () => $"no audit line {line}");
 
         if (!mode.HasDatabase)
@@ -95,7 +91,7 @@ public sealed class SessionEndTests(SharedServers servers)
 
     [Fact]
     [Trait("Length", "long")]
-    public async Task Visitor_behind_a_proxy_is_no_administrator_without_a_superuser()
+    public async Task Local_user_is_an_administrator_only_by_the_ACL_of_the_config()
     {
         using var folder = new TemporaryDirectory();
         await File.WriteAllTextAsync(folder.Combine("users"), $"editor:{ConsoleUnderTest.PasswordOf("editor")}");
@@ -103,7 +99,7 @@ public sealed class SessionEndTests(SharedServers servers)
         await using var silo = await SiloProcess.StartAsync(new SiloOptions
         {
             NeedsNewProcess = true,
-            Arguments = ["--http-port", $"{port}", "--console", "true", "--console-users-file", folder.Combine("users")],
+            Arguments = ["--http-port", $"{port}", "--console-users-file", folder.Combine("users")],
         });
         using var api = new ApiClient(new Uri($"http://localhost:{port}"), "editor");
         await using var client = await Raw.RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
@@ -113,7 +109,11 @@ public sealed class SessionEndTests(SharedServers servers)
         await client.CreateAsync("/secret", null, Raw.CreateMode.Ephemeral, Raw.AclEntry.CreatorAll);
         string url = $"sessions?id=0x{client.SessionId:x}";
 
-        (await api.SendAsync("DELETE", url, null, "X-Forwarded-For: 192.0.2.7")).Expect(403);
+        (await api.SendAsync("DELETE", url)).Expect(403);
+        await using var super = await Raw.RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint);
+        await super.AuthenticateAsync("digest", silo.LocalLogin);
+        Raw.AclEntry editor = new(Raw.Permissions.All, "digest", ConsoleUnderTest.DigestOf("editor").Id);
+        Assert.True((await super.SetAclAsync("/zookeeper/config", [editor])).IsOk);
         var ended = (await api.SendAsync("DELETE", url)).Expect(200);
         Assert.Equal(("2", """["/open"]"""), (ended["ephemerals"], ended.Json["paths"]!.ToJsonString()));
     }

@@ -77,7 +77,10 @@ public sealed class StartTests(SharedServers servers)
         string root = await console.CreateRootAsync();
         await console.Client.CreateAsync($"{root}/a", "", OnlyFor(DigestOf("second")));
         await using var tool = new ToolProcess(
-            ["--servers", console.Server.HostAndPort + root, "--timeout", "60", "--digest", $"second:{PasswordOf("second")}"]);
+        [
+            "--servers", console.Server.HostAndPort + root, "--timeout", "60", "--digest", $"second:{PasswordOf("second")}",
+            .. SiloOptions.AnonymousConsole,
+        ]);
         var url = await tool.ReadUrlAsync();
         (await new ApiClient(url).GetAsync("znodes/a")).Expect(403);
         (await new ApiClient(url, "operator", await tool.ReadPasswordAsync()).PutAsync("znodes/a", "x")).Expect(200);

@@ -41,7 +41,8 @@ public sealed class ConsoleUnderTest : IAsyncDisposable
     public static CreateOptions OnlyFor(Identity identity) => new() { Acl = [new Acl(Permissions.All, identity)] };
 
     /// <param name="kind">The server.</param>
-    /// <param name="arguments">Further options of the program that contains the console.</param>
+    /// <param name="arguments">Further options of the program that contains the console. Unless they say who may use it, visitors
+    /// can read without a login.</param>
     public static async Task<ConsoleUnderTest> StartAsync(ServerKind kind, params string[] arguments)
     {
         var console = new ConsoleUnderTest();
@@ -95,6 +96,8 @@ public sealed class ConsoleUnderTest : IAsyncDisposable
 
     private async Task LaunchAsync(ServerKind kind, string[] arguments)
     {
+        if (!arguments.Intersect(["--console", "--console-anonymous-read", "--enforce-auth-enabled"]).Any())
+            arguments = [.. arguments, .. SiloOptions.AnonymousConsole];
         string users = _files.Combine("users"), sasl = _files.Combine("jaas.conf");
         // As an editor on Windows saves it.
         await File.WriteAllTextAsync(

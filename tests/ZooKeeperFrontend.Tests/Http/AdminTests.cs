@@ -144,7 +144,10 @@ public sealed class AdminTests(HttpSilo silo)
 
     private async Task<JsonElement> AskAsync(string command)
     {
-        using var response = await silo.Http.GetAsync($"/commands/{command}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"/commands/{command}");
+        if (command is "crst" or "srst" or "orst" || command.EndsWith("_reset", StringComparison.Ordinal))
+            request.Headers.Authorization = silo.Process.LocalAuthorization;
+        using var response = await silo.Http.SendAsync(request);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal("application/json", response.Content.Headers.ContentType?.MediaType);
         using var document = JsonDocument.Parse(await response.Content.ReadAsStringAsync());

@@ -31,7 +31,7 @@ public sealed class HeapSilo : RunningSilo, IDisposable
             Arguments =
             [
                 "--http-port", $"{httpPort}", "--gateway-port", $"{gatewayPort}", "--max-session-timeout", $"{SessionTimeout}",
-                "--log-grain", "true", "--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
+                "--log-grain", "true", "--super-digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", .. SiloOptions.AnonymousConsole,
             ],
         })
     {

@@ -236,8 +236,9 @@ public sealed partial class OptionTests
         Assert.Contains(silo.DataDirectory, lines[1]);
         Assert.Contains($"http://127.0.0.1:{httpPort}/healthz/ready", lines[2]);
         Assert.Contains("/metrics", lines[2]);
-        Assert.Contains("connect", lines[3]);
-        Assert.Contains($"zkCli.sh -server {silo.HostAndPort}", lines[3]);
+        Assert.Contains($"coordination console-link --servers {silo.HostAndPort}", lines[3]);
+        Assert.Contains("connect", lines[4]);
+        Assert.Contains($"zkCli.sh -server {silo.HostAndPort}", lines[4]);
     }
 
     [Trait("Length", "long")]

@@ -1,6 +1,7 @@
 using Coordination.Hosting.Options;
 using Coordination.Server.Memory;
 using Coordination.WebConsole;
+using Coordination.WebConsole.Access;
 using Coordination.WebConsole.Servers;
 using Coordination.ZooKeeperFrontend.Tls;
 
@@ -36,6 +37,20 @@ internal sealed class ConsoleHost(IServiceProvider services, SiloOptions options
         return handle(context);
     }
 
+    /// <summary>Identifies the visitor of another page of the port as the console does, even if the console is off.</summary>
+    /// <returns>Null without a login, and when the silo stops.</returns>
+    /// <exception cref="ConsoleException">The request has wrong credentials.</exception>
+    public ValueTask<ConsoleUser?> FindUserAsync(HttpContext context)
+    {
+        ConsoleApplication? console;
+        lock (_lock)
+        {
+            _handle ??= Create();
+            console = (ConsoleApplication?)_console;
+        }
+        return console?.Logins.FindUserAsync(context, context.RequestAborted) ?? default;
+    }
+
     /// <summary>Closes the console's sessions while the silo can still write to the log.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
@@ -53,10 +68,10 @@ internal sealed class ConsoleHost(IServiceProvider services, SiloOptions options
 
     private RequestDelegate Create()
     {
-        var settings = new ConsoleSettings(new SiloUsers(options), key)
+        var settings = new ConsoleSettings(ActivatorUtilities.CreateInstance<SiloUsers>(services), key)
         {
             AllowsRemote = options.Console.AllowsRemote,
-            AllowsAnonymousRead = options.Console.AllowsAnonymousRead(options),
+            AllowsAnonymousRead = options.Console.AllowsAnonymousRead,
             PathPrefix = new PathPrefix(options.Console.PathPrefix),
             OrleansDashboard = options.Console.HasOrleansDashboard ? OrleansDashboard.ServeAsync : null,
         };

@@ -1,5 +1,6 @@
 using System.Text;
 using Coordination.Client;
+using Coordination.Hosting.Activity;
 using Coordination.Hosting.Options;
 using Coordination.Hosting.Ports;
 using Coordination.Inspection.Trees;
@@ -71,8 +72,11 @@ internal sealed class SiloServer : IConsoleServer
     public Task<SessionList> ReadSessionsAsync(ConsoleRequest request, bool withEphemerals) =>
         _reports.ReadSessionsAsync(request.Token);
 
-    public IAsyncEnumerable<string> ListEphemeralsAsync(ConsoleRequest request, long session) =>
-        _services.GetRequiredService<ServerListings>().EphemeralsOf(session).ToAsyncEnumerable();
+    public IAsyncEnumerable<string> ListEphemeralsAsync(ConsoleRequest request, long session)
+    {
+        var visible = new VisiblePaths(_services.GetRequiredService<Replica>(), "/", IdentitiesOf(request));
+        return _services.GetRequiredService<ServerListings>().EphemeralsOf(session).Where(visible.Contains).ToAsyncEnumerable();
+    }
 
     public Task<ClusterReport> ReadClusterAsync(CancellationToken cancellationToken) =>
         _reports.ReadClusterAsync(cancellationToken);

@@ -26,7 +26,7 @@ internal sealed class BackupSource(CommandScope scope, StoreReader? store) : IAs
     {
         if (ConnectionOptions.Root(scope.Arguments).Length > 0)
             throw new ToolException(ExitCode.Usage, "a backup contains the whole service, so --servers must have no root; use export");
-        var client = await scope.ConnectAsync();
+        var client = await scope.ConnectAsAdministratorAsync();
         try
         {
             await client.BackupAsync(destination, cancellationToken);
@@ -44,9 +44,7 @@ internal sealed class BackupSource(CommandScope scope, StoreReader? store) : IAs
     private static ToolException? Explain(CoordinationException exception) => exception.Code switch
     {
         ErrorCode.NoAuth => new ToolException(
-            ExitCode.AccessDenied,
-            "a backup needs the superuser (--digest super:PASSWORD, which the silo's --super-digest must match), "
-            + "or access to the data (--data-dir)"),
+            ExitCode.AccessDenied, $"a backup needs the superuser, or access to the data (--data-dir): {LocalLogin.Advice}"),
         ErrorCode.SystemError => new ToolException(ExitCode.Failure, "the server cannot read its data; its log has the reason"),
         ErrorCode.LimitExceeded => new ToolException(ExitCode.Failure, "the server is writing too many backups; try again later"),
         ErrorCode.RequestTimeout => new ToolException(

@@ -20,6 +20,7 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
     public static async Task<BalancedSilo> ConnectAsync(
         CommandScope scope, ServerAddress address, CoordinationClientOptions options)
     {
+        options = await LocalLogin.AddAsync(options, [address], scope.CancellationToken);
         var client = options.Tls is null
             ? await CoordinationClient.ConnectAsync(options, scope.CancellationToken)
             : await CertificateCheck.ConnectAsync(options, servers: 1, scope.CancellationToken);
@@ -52,10 +53,7 @@ internal sealed class BalancedSilo(ServerAddress address, CoordinationClient cli
         }
         catch (AccessDeniedException)
         {
-            throw new ToolException(
-                ExitCode.AccessDenied,
-                $"{address} needs an administrator: run this command as the superuser (--digest super:PASSWORD), "
-                + "or on the silo's machine if it has none");
+            throw new ToolException(ExitCode.AccessDenied, $"{address} needs an administrator: {LocalLogin.Advice}");
         }
         catch (Exception e) when (e is TimeoutException or CoordinationException { Code: ErrorCode.OperationTimeout })
         {

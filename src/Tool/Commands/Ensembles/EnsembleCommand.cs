@@ -53,7 +53,7 @@ internal static class EnsembleCommand
 
     private static async Task ChangeAsync(CommandScope scope, OperatorCommand kind, string server)
     {
-        var client = await scope.ConnectAsync(withRoot: false);
+        var client = await scope.ConnectAsAdministratorAsync();
         if (kind == OperatorCommand.Remove)
         {
             // For reconfig, an unknown id is no error.

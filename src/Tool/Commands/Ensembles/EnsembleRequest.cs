@@ -4,6 +4,7 @@ using Coordination.Ensemble.Messages;
 using Coordination.Ensemble.Servers;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
+using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool.Commands.Ensembles;
 
@@ -41,9 +42,7 @@ internal sealed class EnsembleRequest(OperatorCommand command, string servers) :
         }
         catch (AccessDeniedException)
         {
-            throw new ToolException(
-                ExitCode.AccessDenied,
-                "run this command as the superuser (--digest super:PASSWORD), or on the silo's machine if it has none");
+            throw new ToolException(ExitCode.AccessDenied, LocalLogin.Advice);
         }
     }
 

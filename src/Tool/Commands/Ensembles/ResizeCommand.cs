@@ -68,7 +68,7 @@ internal sealed class ResizeCommand(CommandScope scope, IReadOnlyList<EnsembleSe
     {
         try
         {
-            var client = await scope.ConnectAsync(withRoot: false);
+            var client = await scope.ConnectAsAdministratorAsync();
             while (!await TryStepAsync(client, cancellationToken))
                 await Task.Delay(s_poll, cancellationToken);
             return true;

@@ -26,17 +26,28 @@ internal sealed class FollowerRequest(FollowerCommand command, long number = 0, 
             // Other servers close the connection for an unknown operation. Silos with backups know this one.
             return await client.ExistsAsync(ExtensionList.Path, cancellationToken) is not null
                 && (await client.GetDataAsync(ExtensionList.Path, cancellationToken)).Text.Contains(Extension.Backup.Name)
-                ? await client.SendAsync(new FollowerRequest(FollowerCommand.Status), cancellationToken)
+                ? await new FollowerRequest(FollowerCommand.Status).SendAsync(client, cancellationToken)
                 : null;
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.Unimplemented)
         {
             return null;
         }
+    }
+
+    /// <exception cref="ToolException">The client may not control the silo.</exception>
+    public async Task<FollowerStatus> SendAsync(CoordinationClient client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.SendAsync(this, cancellationToken);
+        }
         catch (AccessDeniedException)
         {
             throw new ToolException(
-                ExitCode.AccessDenied, "run this command on the machine of the silo, or as its superuser (--digest super:PASSWORD)");
+                ExitCode.AccessDenied,
+                "run this command without a login on the machine of the silo, as its user or as root. Or run it as its superuser "
+                + "(--digest super:PASSWORD)");
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed class MigrateTakeoverCommand
     {
         if (await ConnectionOptions.Queries(scope.Arguments).FindServersAsync(scope.CancellationToken) is not [var silo])
             throw new ToolException(ExitCode.Usage, "--servers must name only the silo that follows the ensemble");
-        var client = await scope.ConnectAsync(isReadOnly: true, withRoot: false);
+        var client = await scope.ConnectAsAdministratorAsync(isReadOnly: true);
         var status = await FollowerRequest.FindStatusAsync(client, scope.CancellationToken)
             ?? throw new ToolException(ExitCode.ConditionFailed, $"{silo} is not a silo that follows an ensemble");
         var result = new MigrationResult(scope);
@@ -47,7 +47,8 @@ internal sealed class MigrateTakeoverCommand
                 status = await SendWhenStoppedAsync(scope, client, FollowerCommand.Probe);
             var missing = ReadMissing(scope, status, result);
             foreach (var (i, chunk) in missing.Encoded.Chunk(ChunkLength).Index())
-                await client.SendAsync(new FollowerRequest(FollowerCommand.AddMissing, i * ChunkLength, chunk), scope.CancellationToken);
+                await new FollowerRequest(FollowerCommand.AddMissing, i * ChunkLength, chunk)
+                    .SendAsync(client, scope.CancellationToken);
             scope.InterruptionMessage = "interrupted; the silo may have taken over. Repeat the command";
             status = await SendWhenStoppedAsync(scope, client, FollowerCommand.TakeOver, missing.Encoded.Length);
             added = missing.Count;
@@ -65,7 +66,7 @@ internal sealed class MigrateTakeoverCommand
         var timeout = ConnectionOptions.Read(scope.Arguments).ConnectTimeout;
         for (var waited = Stopwatch.StartNew(); ; await Task.Delay(s_poll, scope.CancellationToken))
         {
-            var status = await client.SendAsync(new FollowerRequest(command, number), scope.CancellationToken);
+            var status = await new FollowerRequest(command, number).SendAsync(client, scope.CancellationToken);
             if (status.Running.Length == 0)
                 return status;
             if (waited.Elapsed > timeout)

@@ -6,6 +6,7 @@ using Coordination.Inspection;
 using Coordination.Inspection.Control;
 using Coordination.Inspection.Sessions;
 using Coordination.Protocol;
+using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Operating;
@@ -44,7 +45,7 @@ internal static class EndSessionCommand
         if (!isConfirmed && !isDryRun && Console.IsInputRedirected)
             throw new ToolException(ExitCode.Usage, "end-session asks for a confirmation, which needs a terminal; use --yes");
         // A session can hold znodes outside the root of the connection string.
-        var client = await scope.ConnectAsync(withRoot: false);
+        var client = await scope.ConnectAsAdministratorAsync();
         string id = ZnodeText.Hex(session);
         var ephemerals = await SendAsync(client, session, isDryRun: true, scope.CancellationToken);
         if (!scope.IsJson || !(isConfirmed || isDryRun))
@@ -93,9 +94,7 @@ internal static class EndSessionCommand
     {
         ErrorCode.Unimplemented =>
             new(ExitCode.ConditionFailed, "the server is no silo, or has a version that cannot end sessions"),
-        ErrorCode.NoAuth => new(
-            ExitCode.AccessDenied,
-            "run this command as the superuser (--digest super:PASSWORD), or on the silo's machine if it has none"),
+        ErrorCode.NoAuth => new(ExitCode.AccessDenied, LocalLogin.Advice),
         ErrorCode.NoNode or ErrorCode.BadArguments => new(ExitCode.NotFound, $"no other client has the session {session}"),
         ErrorCode.OperationTimeout =>
             new(ExitCode.NoConnection, "the log does not respond" + (isDryRun ? "" : "; the session may still be ended")),

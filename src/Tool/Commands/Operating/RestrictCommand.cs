@@ -3,6 +3,7 @@ using System.Globalization;
 using Coordination.Client;
 using Coordination.Inspection.Control;
 using Coordination.Protocol;
+using Coordination.Tool.Connecting;
 using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Operating;
@@ -42,9 +43,7 @@ internal sealed class RestrictCommand
     {
         ErrorCode.Unimplemented =>
             new(ExitCode.ConditionFailed, "the server is no silo, or has a version that cannot restrict clients"),
-        ErrorCode.NoAuth => new(
-            ExitCode.AccessDenied,
-            "run this command as the superuser (--digest super:PASSWORD), or on the silo's machine if it has none"),
+        ErrorCode.NoAuth => new(ExitCode.AccessDenied, LocalLogin.Advice),
         ErrorCode.OperationTimeout => new(ExitCode.NoConnection, "the log does not respond; a change may still be made"),
         ErrorCode.SystemError => new(ExitCode.Failure, "the silo cannot write the log, so nothing has changed"),
         _ => null,
@@ -59,7 +58,7 @@ internal sealed class RestrictCommand
                 $"the port is ignored, so the restriction of {change.Client} applies to all clients on that host. "
                 + "To disconnect only one client, use 'coordination end-session'");
         }
-        var client = await scope.ConnectAsync(withRoot: false);
+        var client = await scope.ConnectAsAdministratorAsync();
         RestrictionList list;
         try
         {

@@ -50,7 +50,7 @@ internal static class TopCommand
     private static async Task<TopReport> ReadAsync(CommandScope scope, TopQuery query)
     {
         string root = ConnectionOptions.Root(scope.Arguments);
-        var client = await scope.ConnectAsync(isReadOnly: true, withRoot: false);
+        var client = await scope.ConnectAsAdministratorAsync(isReadOnly: true);
         TopReport report;
         try
         {

@@ -59,6 +59,8 @@ internal sealed partial class MonitoredServer : IAsyncDisposable
         List<string> lines = [];
         foreach (string word in s_words)
             lines.Add($"{word}: {DescribeWord(word, await AskAsync(word), sessions)}");
+        // A silo resets its statistics only for an administrator.
+        _http.DefaultRequestHeaders.Authorization = Process.SuperuserFile is null ? null : Process.LocalAuthorization;
         foreach (string command in s_commands)
         {
             using var response = await _http.GetAsync($"/commands/{command}");
