@@ -140,7 +140,7 @@ public sealed class SiloProofTests
         (await ToolRun.RunAsync(silo.HostAndPort, "status", "-o", "json")).Text;
 
     // A silo writes first on a connection that it accepts.
-    private static async Task<bool> IsAcceptedAsync(IPEndPoint siloPort, SecretTls? key)
+    internal static async Task<bool> IsAcceptedAsync(IPEndPoint siloPort, SecretTls? key)
     {
         using var timeout = new CancellationTokenSource(Wait.Timeout);
         using var socket = new TcpClient();
