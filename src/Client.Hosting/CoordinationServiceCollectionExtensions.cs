@@ -57,9 +57,15 @@ public static class CoordinationServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(client);
-        if (services.TryRegister(client))
-            services.AddSingleton(client);
         services.TryAddSingleton<DistributedLockFactory>();
+        if (!services.TryRegister(client))
+            return services;
+        services.AddSingleton(client);
+        if (client is CoordinationClient { Options: var options })
+        {
+            var servers = new ServersInCode("AddCoordination(client)", "Call AddCoordinationClient instead");
+            StartChecks.Add(services, provider => servers.Check(provider.GetService<IConfiguration>(), options));
+        }
         return services;
     }
 

@@ -103,6 +103,8 @@ public sealed class CoordinationClient : ICoordinationClient
 
     internal ChangeWatcher Changes => _changes;
 
+    internal CoordinationClientOptions Options => _context.Options;
+
     internal IClientTransport? Transport => _context.Options.Transport;
 
     internal AclDefaults DefaultAcl { get; }

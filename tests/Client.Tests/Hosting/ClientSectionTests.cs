@@ -18,7 +18,7 @@ public sealed class ClientSectionTests(SiloWithUsers server) : IClassFixture<Sil
 
     private readonly string _root = ClientTest.NewPath();
 
-    public static TheoryData<string> CallsWithServersInCode => ["services", "keyed", "orleans", "session"];
+    public static TheoryData<string> CallsWithServersInCode => ["services", "keyed", "orleans", "session", "client"];
 
     [Theory]
     [InlineData("Name=Coordination", null)]
