@@ -10,10 +10,14 @@ namespace Coordination.Server.Sessions;
 /// <param name="signer">Computes the names.</param>
 /// <param name="read">Returns the present passwords by user. The result is a new object after each change.</param>
 /// <param name="acceptsKerberos">Whether users can log in without a password.</param>
-internal sealed class TicketPasswords(TicketSigner signer, Func<ILookup<string, string>> read, bool acceptsKerberos)
+/// <param name="grantsSuperuser">Whether a login with an identity makes its client the superuser now.</param>
+internal sealed class TicketPasswords(
+    TicketSigner signer, Func<ILookup<string, string>> read, bool acceptsKerberos, Func<Identity, bool> grantsSuperuser)
 {
     /// <summary>The scheme of the identity that names a password.</summary>
     public const string Scheme = "password";
+
+    private static readonly Identity s_superuser = new(AuthenticationScheme.Super, string.Empty);
 
     private volatile Names? _names;
 
@@ -24,6 +28,9 @@ internal sealed class TicketPasswords(TicketSigner signer, Func<ILookup<string, 
     /// <param name="identities">Verified identities, without the signature.</param>
     public bool IsValid(Identity[] identities)
     {
+        // The superuser's password changes with a restart, which a ticket outlives.
+        if (identities.Contains(s_superuser) && !identities.Any(grantsSuperuser))
+            return false;
         if (identities is [.., { Scheme: Scheme, Id: var name }])
             return Exists(name);
         // Logins with Kerberos and tickets of 0.7.0 name no password. A silo cannot know which users of Kerberos exist.

@@ -40,6 +40,14 @@ internal sealed record AuthenticationOptions
 
     public SaslRights SaslRights { get; init; } = new(new HashSet<string>(), HasZooKeepersRule: false);
 
+    /// <summary>Whether the login of a digest or a SASL user makes its client the superuser.</summary>
+    public bool GrantsSuperuser(Identity login) => login.Scheme switch
+    {
+        AuthenticationScheme.Digest => login.Id == SuperDigest || login == LocalSuperuser,
+        AuthenticationScheme.Sasl => SaslRights.SuperUsers.Contains(login.Id),
+        _ => false,
+    };
+
     /// <summary>Whether a client with these identities must authenticate before any other request.</summary>
     public bool RequiresLogin(Identity[] identities) => EnforcedSchemes.Count > 0
         && !identities.Any(identity => EnforcedSchemes.Contains(identity.Scheme) || identity == LocalSuperuser);

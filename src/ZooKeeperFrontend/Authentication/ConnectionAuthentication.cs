@@ -86,7 +86,7 @@ internal sealed class ConnectionAuthentication
         var identity = DigestIdentity.FromCredentials(credentials, _options.DigestAlgorithm);
         if (IdentityLimits.AreTooLong(Caller.With(identity).Identities))
             return false;
-        if (identity.Id == _options.SuperDigest || identity == _options.LocalSuperuser)
+        if (_options.GrantsSuperuser(identity))
             Add(_super);
         Add(identity);
         return true;

@@ -163,7 +163,8 @@ internal sealed class SiloInProcess : IAsyncDisposable
             settings.CheckpointOptions ?? new CheckpointOptions(), TimeProvider.System));
         var signer = new TicketSigner(settings.TicketKey ?? folder.TicketKey);
         var noUsers = Array.Empty<string>().ToLookup(static user => user);
-        services.AddSingleton(signer).AddSingleton(new TicketPasswords(signer, () => noUsers, acceptsKerberos: false));
+        services.AddSingleton(signer);
+        services.AddSingleton(new TicketPasswords(signer, () => noUsers, acceptsKerberos: false, static _ => false));
         services.AddSingleton(settings.Grains);
         services.AddSingleton(MemoryLimits.Default with { FixedClients = settings.ConnectionMemory }).AddSingleton<MemoryBudget>();
         services.AddSingleton<SessionWriter>().AddSingleton<LostSessions>();

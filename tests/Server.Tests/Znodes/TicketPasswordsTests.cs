@@ -19,7 +19,18 @@ public sealed class TicketPasswordsTests
     public void Ticket_needs_its_password_or_else_its_user(string user, string? password, bool acceptsKerberos, bool isValid)
     {
         Identity[] name = password is null ? [] : [new(TicketPasswords.Scheme, _signer.NamePassword(user, password))];
-        Assert.Equal(isValid, new TicketPasswords(_signer, () => _users, acceptsKerberos).IsValid([new("sasl", user), .. name]));
+        var passwords = new TicketPasswords(_signer, () => _users, acceptsKerberos, static _ => false);
+        Assert.Equal(isValid, passwords.IsValid([new("sasl", user), .. name]));
+    }
+
+    [Theory]
+    [InlineData("super:present", true)]
+    [InlineData("super:replaced", false)]
+    public void Ticket_of_the_superuser_needs_the_present_digest(string digest, bool isValid)
+    {
+        var passwords = new TicketPasswords(
+            _signer, () => _users, acceptsKerberos: false, static login => login.Id == "super:present");
+        Assert.Equal(isValid, passwords.IsValid([new("super", ""), new("digest", digest)]));
     }
 
     [Fact]
