@@ -1,3 +1,4 @@
+using System.Text;
 using Coordination.Protocol;
 
 namespace Coordination.Client.Connecting;
@@ -6,13 +7,8 @@ namespace Coordination.Client.Connecting;
 /// accept and ignore it.</summary>
 internal static class SharedRecords
 {
-    public static Credential Announcement { get; } = new(ClientNames.Scheme, "tls=shared-records"u8.ToArray());
+    /// <summary>The data of the request. It is a constant, so that a silo need not load this assembly.</summary>
+    public const string Text = "tls=shared-records";
 
-    /// <param name="auth">The record of an auth request.</param>
-    /// <exception cref="MalformedRecordException">The record cannot be decoded.</exception>
-    public static bool IsAnnouncedIn(JuteReader auth)
-    {
-        auth.ReadInt(); // the type, which is always 0
-        return auth.ReadString() == Announcement.Scheme && auth.ReadUtf8(out _).SequenceEqual(Announcement.Data.Span);
-    }
+    public static Credential Announcement { get; } = new(ClientNames.Scheme, Encoding.UTF8.GetBytes(Text));
 }

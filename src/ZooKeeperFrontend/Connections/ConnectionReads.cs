@@ -1,4 +1,3 @@
-using Coordination.Client.Connecting;
 using Coordination.Engine;
 using Coordination.Protocol;
 using Coordination.Server;
@@ -6,6 +5,7 @@ using Coordination.ZooKeeperFrontend.Activity;
 using Coordination.ZooKeeperFrontend.Authentication;
 using Coordination.ZooKeeperFrontend.Control;
 using Coordination.ZooKeeperFrontend.Requests;
+using Coordination.ZooKeeperFrontend.Tls;
 using Coordination.ZooKeeperFrontend.Updates;
 
 namespace Coordination.ZooKeeperFrontend.Connections;
@@ -191,7 +191,7 @@ internal sealed class ConnectionReads(
                 ChildrenPage.WriteFrame(buffer, header, ref record, state, identities, childLists);
                 return RequestStepKind.Continue;
             case OperationCode.Auth:
-                if (SharedRecords.IsAnnouncedIn(record))
+                if (RecordWriter.IsSharingAnnounced(record))
                     _outbox.ShareRecords();
                 return AfterAuthentication(authentication.AnswerAuth(buffer, header.Xid, ref record));
             case OperationCode.WhoAmI:

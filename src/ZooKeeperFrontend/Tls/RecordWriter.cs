@@ -1,4 +1,7 @@
 using System.Net.Security;
+using System.Text;
+using Coordination.Client.Connecting;
+using Coordination.Protocol;
 
 namespace Coordination.ZooKeeperFrontend.Tls;
 
@@ -16,6 +19,14 @@ internal sealed class RecordWriter(SslStream encrypted, TransportStream transpor
 
     /// <summary>Whether a record may have several frames, which is faster. Once it is set, it must stay set.</summary>
     public bool SharesRecords { get; set; }
+
+    /// <summary>Whether an auth request is the announcement that its client reads all frames of a record.</summary>
+    /// <exception cref="MalformedRecordException">The request cannot be decoded.</exception>
+    public static bool IsSharingAnnounced(JuteReader auth)
+    {
+        auth.ReadInt(); // the type, which is always 0
+        return auth.ReadString() == ClientNames.Scheme && Ascii.Equals(auth.ReadUtf8(out _), SharedRecords.Text);
+    }
 
     /// <summary>Writes the next bytes of the sequence of frames.</summary>
     /// <returns>False if the connection is closed.</returns>
