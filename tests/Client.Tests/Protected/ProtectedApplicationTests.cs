@@ -14,13 +14,14 @@ public sealed class ProtectedApplicationTests(Servers servers, ITestOutputHelper
     private static readonly string[] s_folders = ["Hosting", "Recipes", "Jobs", "Partitions"];
     private static readonly Type[] s_providers = [typeof(GrainStorageTests), typeof(ReminderTests)];
 
-    // The addresses are their subject, they start their own server, or they use only Apache ZooKeeper.
+    // The addresses or the logins are their subject, they start their own server, or they use only Apache ZooKeeper.
     private static readonly string[] s_leftOut =
     [
         nameof(ConnectionStringTests), nameof(MultipleClusterTests),
         nameof(HostingTests.Configuration_can_create_its_own_client),
         nameof(Jobs.RecurringJobTests.Ten_thousand_jobs_send_no_requests_between_ticks),
         nameof(Recipes.Errors.ErrorTableTests.Consumers_survive_each_fault_on_ZooKeeper),
+        nameof(Recipes.Errors.ErrorTableTests.No_znode_is_open_below_a_protected_root),
         nameof(Recipes.LockProviderTests.Any_text_is_a_name),
     ];
 

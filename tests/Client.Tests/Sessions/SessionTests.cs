@@ -114,7 +114,9 @@ public sealed class SessionTests(Servers servers) : ClientTest(servers)
         string path = NewPath();
         await client.CreateAsync(path);
         proxy.SilenceAnswers();
-        var creating = client.CreateProtectedAsync(path, "run-", "x"u8.ToArray(), CreateOptions.PersistentSequential).AsTask();
+        // Without an ACL, the call would first wait for a read of the parent's ACL.
+        var open = CreateOptions.PersistentSequential with { Acl = [Protocol.Acl.Open] };
+        var creating = client.CreateProtectedAsync(path, "run-", "x"u8.ToArray(), open).AsTask();
         await Wait.UntilAsync(async () => (await other.GetChildrenAsync(path)).Names.Count == 1, "the znode is created");
         proxy.Refuse();
         proxy.Restore();
