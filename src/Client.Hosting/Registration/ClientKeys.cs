@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net.Security;
 using System.Reflection;
 using System.Security.Cryptography.X509Certificates;
+using Coordination.Spelling;
 using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Client.Hosting;

@@ -1,5 +1,5 @@
 using System.Text;
-using Coordination.Client;
+using Coordination.Spelling;
 
 namespace Coordination.Hosting.Options;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using Coordination.Client;
+using Coordination.Spelling;
 using Coordination.Tool.Commands.Shell;
 
 namespace Coordination.Tool.Output;

@@ -1,6 +1,7 @@
-namespace Coordination.Client;
+namespace Coordination.Spelling;
 
-/// <summary>Measures how much a mistyped name differs from a known one.</summary>
+/// <summary>Measures how much a mistyped name differs from a known one. The silo and the hosted client both compile this
+/// file, because a silo that reads its options should not have to load the client.</summary>
 internal static class EditDistance
 {
     /// <summary>The Levenshtein distance.</summary>
