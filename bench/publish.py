@@ -121,7 +121,7 @@ def format_idle(record: list[Line]) -> str:
 
 def format_run(run: Line) -> str:
     return textwrap.fill(
-        f"Unless a section says otherwise, the figures are from one run of version {run['version']}, on {run['cores']} cores of "
+        f"Unless a section says otherwise, the figures are from [one run](../../bench/published.json), on {run['cores']} cores of "
         f"this processor: {run['processor']}. "
         f"It used PostgreSQL {run['PostgreSQL']} and ZooKeeper {' and '.join(run[ZOOKEEPER])}. Silos with a data folder have "
         f"`--value-files true`, unless a row says otherwise. In the comparison of all modes, the sides alternate for {ROUNDS} "
