@@ -26,7 +26,7 @@ class ChangedTests(unittest.TestCase):
             "src/Tool/Commands/Migrating/A.cs": "Tool Compatibility.Moving",
             "src/WebConsole/Pages/A.razor": "WebConsole",
             "src/Client/Recipes/Queues/A.cs": "Client.Recipes Cluster.ReleasedQueue",
-            "docs/operate/console.md": "WebConsole.Http.ProxyTests",
+            "docs/operate/console.md": "WebConsole.Browser.PathPrefixTests",
             "docs/reference/cli.md": "Tool.DocumentationTests",
             "src/Client/README.md": "Client.Documentation",
             "src/Client/PublicAPI.Unshipped.txt": "Smoke",
