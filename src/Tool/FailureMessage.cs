@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Coordination.Client;
 using Coordination.Protocol;
+using Coordination.Tool.Quotas;
 using Coordination.Tool.Connecting;
 
 namespace Coordination.Tool;
@@ -20,6 +21,9 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         NodeExistsException e => new(Tool.ExitCode.ConditionFailed, $"{e.Path} exists already"),
         BadVersionException e => new(Tool.ExitCode.ConditionFailed, $"{e.Path} does not have version {e.ExpectedVersion}"),
         NotEmptyException e => new(Tool.ExitCode.ConditionFailed, $"{e.Path} has children"),
+        AccessDeniedException { Path: { } path } when QuotaStore.SubtreeOf(path) is { } subtree => new(
+            Tool.ExitCode.AccessDenied,
+            $"the ACL of {path} or of {subtree} does not allow this; changing a quota needs the permission admin for its subtree"),
         AccessDeniedException e => new(Tool.ExitCode.AccessDenied, $"the ACL of {e.Path} does not allow this"),
         AuthenticationFailedException { InnerException: { } cause } when cause is CoordinationException => Of(cause),
         ReadOnlyServerException => new(Tool.ExitCode.NoConnection, "the server is read-only at the moment"),
@@ -29,7 +33,7 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         ConnectionLossException { Outcome: RequestOutcome.Unknown } e when !e.Operation.StartsWith("get") =>
             new(Tool.ExitCode.NoConnection, $"the connection was lost, and the write may have been applied: {e.Message}"),
         ConnectionLossException e => new(Tool.ExitCode.NoConnection, e.Found ?? e.Message),
-        CoordinationException e => Of(e),
+        CoordinationException e => OfCode(e),
         // An argument that no command has rejected.
         ArgumentException or FormatException => new(Tool.ExitCode.Usage, exception.Message),
         IOException or UnauthorizedAccessException or CryptographicException or PlatformNotSupportedException =>
@@ -37,7 +41,7 @@ internal sealed record FailureMessage(int ExitCode, string Message)
         _ => null,
     };
 
-    private static FailureMessage Of(CoordinationException exception)
+    private static FailureMessage OfCode(CoordinationException exception)
     {
         string path = exception.Path ?? exception.Operation;
         return exception.Code switch

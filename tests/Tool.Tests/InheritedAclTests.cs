@@ -92,6 +92,20 @@ public sealed class InheritedAclTests(Servers servers) : IClassFixture<Servers>,
         Assert.Equal(acl, (await client.GetAclAsync($"/zookeeper/quota{_root}/a/zookeeper_limits")).Entries);
     }
 
+    [Fact]
+    public async Task Visitor_cannot_change_the_quota_of_a_protected_subtree()
+    {
+        await using var client = await CoordinationClient.ConnectAsync(_server);
+        await client.CreateAsync(_root, new CreateOptions { Acl = [Acl.ReadOnly, new(Permissions.All, new("sasl", "ann"))] });
+        var rejected = await ToolRun.RunAsync(_server, "quota", _root, "--hard-count", "0");
+        Expect(5, rejected);
+        Assert.Contains("needs the permission admin", rejected.Error);
+        Expect(0, await ToolRun.RunAsync(_server, "quota", _root, "--hard-count", "5", "--sasl", "ann:the secret"));
+        Expect(5, await ToolRun.RunAsync(_server, "quota", _root, "--hard-count", "0"));
+        Expect(5, await ToolRun.RunAsync(_server, "quota", _root, "--delete"));
+        await SucceedAsync("create", "/a");
+    }
+
     private Task<ToolRun> RunAsync(params string[] arguments) =>
         ToolRun.RunAsync(_server + _root, [.. arguments, "--sasl", "ann:the secret"]);
 

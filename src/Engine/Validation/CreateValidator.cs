@@ -43,6 +43,8 @@ internal sealed class CreateValidator(ValidationContext context)
             return ErrorCode.NoAuth;
         if (IsEphemeral(create) && StoppingMarker.IsCreatedBy(create) && !StoppingMarker.HasProof(caller))
             return ErrorCode.NoAuth;
+        if (!context.AllowsQuotaChange(path, caller))
+            return ErrorCode.NoAuth;
         if (parent.EphemeralOwner != 0)
             return ErrorCode.NoChildrenForEphemerals;
         int length = create.Data.Length;

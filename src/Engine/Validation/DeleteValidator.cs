@@ -92,6 +92,8 @@ internal sealed class DeleteValidator(ValidationContext context)
             return ErrorCode.NoAuth;
         if (!_changes.TryGetZnode(path, out znode))
             return ErrorCode.NoNode;
+        if (!context.AllowsQuotaChange(path, caller))
+            return ErrorCode.NoAuth;
         return ValidationContext.IsExpected(version, znode.Version) ? ErrorCode.Ok : ErrorCode.BadVersion;
     }
 
@@ -102,6 +104,8 @@ internal sealed class DeleteValidator(ValidationContext context)
         {
             if (ZnodePath.IsSpecial(path))
                 return ErrorCode.BadArguments;
+            if (!context.AllowsQuotaChange(path, caller))
+                return ErrorCode.NoAuth;
             if (_changes.TryGetZnode(path, out var znode) && znode.ChildCount > 0
                 && !context.Allows(znode.Acls, Permissions.Delete, caller))
             {

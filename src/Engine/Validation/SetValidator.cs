@@ -16,7 +16,7 @@ internal sealed class SetValidator(ValidationContext context)
             return ErrorCode.BadArguments;
         if (!_changes.TryGetZnode(set.Path, out var znode))
             return ErrorCode.NoNode;
-        if (!context.Allows(znode.Acls, Permissions.Write, caller))
+        if (!context.Allows(znode.Acls, Permissions.Write, caller) || !context.AllowsQuotaChange(set.Path, caller))
             return ErrorCode.NoAuth;
         int length = set.Data.Length;
         if ((length > znode.DataLength && !context.MayGrow(caller, set.Path, length, 0, znode.EphemeralOwner != 0))

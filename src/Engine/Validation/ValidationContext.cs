@@ -16,12 +16,14 @@ internal sealed class ValidationContext
     private const int FixedBytesOfChange = 32;
 
     private readonly Dictionary<(Acl[], Permissions), bool> _checkedAcls = [];
+    private readonly bool _areQuotasEnforced;
     // What the scheme auth may still expand to in the entry.
     private long _authBytes;
     private int _operations, _newQuotas;
 
     public ValidationContext(CoordinationState state, QuotaSettings quotas)
     {
+        _areQuotasEnforced = quotas.AreEnforced;
         State = state;
         Changes = new InFlightChanges(state);
         Quotas = new InFlightQuotas(state, Changes, quotas);
@@ -101,6 +103,14 @@ internal sealed class ValidationContext
         return isAllowed;
     }
 
+    /// <summary>Whether the caller may create, change or delete a znode, if that znode has the limits of a quota.</summary>
+    /// <remarks>The znodes below /zookeeper/quota are open by default, as in ZooKeeper. But silos enforce quotas by default, so
+    /// every client could stop the writes of a protected subtree, or remove its limit. A quota therefore needs the permission
+    /// admin for its subtree. If the subtree does not exist yet, its nearest existing ancestor decides.</remarks>
+    public bool AllowsQuotaChange(ReadOnlySpan<byte> path, Caller caller) =>
+        !QuotaPath.TryFromLimits(path, out _) || !_areQuotasEnforced
+        || Allows(FindNearestAncestor(path[QuotaPath.Root.Length..]).Acls, Permissions.Admin, caller);
+
     /// <summary>Whether a version is the one that a request expects; -1 expects any.</summary>
     public static bool IsExpected(int expected, int actual) => expected == -1 || expected == actual;
 
@@ -108,4 +118,24 @@ internal sealed class ValidationContext
     /// because it looks for the parent before it validates the path.</summary>
     public static ErrorCode InvalidPathError(byte[] path) =>
         ReferenceEquals(path, WriteOperation.NullPath) ? ErrorCode.MarshallingError : ErrorCode.BadArguments;
+
+    // A binary search, because a lookup of each ancestor would take quadratic time for a deep path.
+    private PendingZnode FindNearestAncestor(ReadOnlySpan<byte> path)
+    {
+        Changes.TryGetZnode(ZnodePath.Root, out var nearest);
+        for (int low = 1, high = path.Length; low <= high;)
+        {
+            int middle = (low + high) / 2;
+            if (Changes.TryGetZnode(ZnodePath.ParentOf(path[..middle]), out var ancestor))
+            {
+                nearest = ancestor;
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle - 1;
+            }
+        }
+        return nearest;
+    }
 }

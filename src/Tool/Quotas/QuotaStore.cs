@@ -1,4 +1,6 @@
+using System.Text;
 using Coordination.Client;
+using Coordination.Engine.Quotas;
 using Coordination.Inspection;
 using Coordination.Inspection.Trees;
 using Coordination.Protocol;
@@ -13,6 +15,10 @@ internal sealed class QuotaStore(ICoordinationClient client)
     private const string Folder = "/zookeeper/quota";
     private const string LimitsName = "/zookeeper_limits";
     private const string StatsName = "/zookeeper_stats";
+
+    /// <summary>The subtree whose limits a znode has; null for other znodes.</summary>
+    public static string? SubtreeOf(string path) =>
+        QuotaPath.TryFromLimits(Encoding.UTF8.GetBytes(path), out var subtree) ? Encoding.UTF8.GetString(subtree) : null;
 
     /// <summary>Lists all quotas.</summary>
     public async Task<List<Quota>> ListAsync(CancellationToken cancellationToken)
