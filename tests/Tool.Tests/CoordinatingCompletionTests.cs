@@ -94,9 +94,43 @@ public sealed class CoordinatingCompletionTests(Servers servers) : IClassFixture
         await CreateAsync(servers[ServerKind.Silo], "/folder", "/folder/inner", "/folder/inner/leaf", "/folder/other");
         var run = await ToolRun.RunWithInputAsync(
             servers[ServerKind.Silo],
-            "cd folder/inner\nls\ncreate new\ncd ..\nls\nget ../folder/other\ncd missing\nls inner\n"u8.ToArray(), "shell");
+            "cd folder/inner\nls\ncreate new\ncd ..\nls\nget ../folder/other\nls inner\n"u8.ToArray(), "shell");
         Assert.Equal("leaf\n/folder/inner/new\ninner\nother\notherleaf\nnew\n", run.Text);
-        Assert.Equal("coordination: /folder/missing does not exist\n", run.Error);
+        Assert.Equal("", run.Error);
+    }
+
+    [Fact]
+    public async Task Script_ends_when_cd_fails()
+    {
+        await CreateAsync(servers[ServerKind.Silo], "/not-meant");
+        var run = await ToolRun.RunWithInputAsync(servers[ServerKind.Silo], "cd missing\nrm not-meant\n"u8.ToArray(), "shell");
+        Assert.Equal((3, "coordination: /missing does not exist\n"), (run.ExitCode, run.Error));
+        Assert.NotEmpty(await ReadAsync(servers[ServerKind.Silo], "/not-meant"));
+    }
+
+    [Theory]
+    [InlineData("shell", "utf-8")]
+    [InlineData("shell", "utf-16")]
+    [InlineData("txn", "utf-8")]
+    [InlineData("txn", "utf-16BE")]
+    public async Task Script_may_have_a_byte_order_mark(string command, string encodingName)
+    {
+        var encoding = Encoding.GetEncoding(encodingName);
+        string path = $"/{command}-{encodingName}";
+        byte[] script = [.. encoding.Preamble, .. encoding.GetBytes($"create {path}\r\n# a comment\r\ncreate {path}/grün\r\n")];
+        var run = await ToolRun.RunWithInputAsync(servers[ServerKind.Silo], script, command);
+        Assert.Equal((0, $"{path}\n{path}/grün\n"), (run.ExitCode, run.Text));
+    }
+
+    [Theory]
+    [InlineData("shell")]
+    [InlineData("txn")]
+    public async Task Script_ends_at_a_command_that_cannot_be_decoded(string command)
+    {
+        byte[] script = Encoding.Latin1.GetBytes("# grün\ncreate /latin grün\ncreate /after-latin\n");
+        var run = await ToolRun.RunWithInputAsync(servers[ServerKind.Silo], script, command);
+        Assert.Equal((2, ""), (run.ExitCode, run.Text));
+        Assert.Contains("standard input has a character that is not UTF-8", run.Error);
     }
 
     [Fact]

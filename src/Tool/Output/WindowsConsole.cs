@@ -27,13 +27,11 @@ internal sealed class WindowsConsole(nint handle) : Stream
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    /// <summary>Makes messages and redirected input UTF-8, like the results. By default, .NET uses the code page.</summary>
+    /// <summary>Makes messages UTF-8, like the results. By default, .NET uses the code page.</summary>
     public static void UseUtf8()
     {
         var errors = Console.IsErrorRedirected ? Console.OpenStandardError() : new WindowsConsole(GetStdHandle(ErrorId));
         Console.SetError(new StreamWriter(errors, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true });
-        if (Console.IsInputRedirected)
-            Console.SetIn(new StreamReader(Console.OpenStandardInput()));
     }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));

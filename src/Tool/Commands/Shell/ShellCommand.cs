@@ -27,10 +27,23 @@ internal static class ShellCommand
         ];
         CurrentZnode.Path = "/";
         if (Console.IsInputRedirected || Console.IsOutputRedirected)
-            return await RunAsync(options, async () => await Console.In.ReadLineAsync(), isScript: true);
+            return await RunScriptAsync(options);
         TerminalModes.Remember();
         await using var prompt = new ShellPrompt(new Completer(ToolProgram.CreateRoot()), options);
         return await RunAsync(options, prompt.ReadAsync, isScript: false);
+    }
+
+    private static async Task<int> RunScriptAsync(string[] options)
+    {
+        try
+        {
+            return await RunAsync(options, static () => Task.FromResult(ScriptInput.ReadLine()), isScript: true);
+        }
+        catch (ToolException unreadable)
+        {
+            Messages.Error(unreadable.Message);
+            return unreadable.ExitCode;
+        }
     }
 
     private static async Task<int> RunAsync(string[] options, Func<Task<string?>> read, bool isScript)
@@ -55,6 +68,9 @@ internal static class ShellCommand
                 continue;
             }
             exitCode = await ToolProgram.RunAsync([.. options, .. words[0] == "help" ? ["--help"] : words]);
+            // The later commands would resolve their relative paths at another znode.
+            if (isScript && words[0] == ChangeCommand.Name && exitCode != ExitCode.Success)
+                break;
         }
         return signal == 0 ? exitCode : signal;
     }

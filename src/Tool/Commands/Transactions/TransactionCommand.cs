@@ -81,9 +81,15 @@ internal static class TransactionCommand
     {
         if (!Console.IsInputRedirected)
             return [];
-        // Reading from a pipe cannot be cancelled.
-        string text = await Task.Run(Console.In.ReadToEnd, CancellationToken.None).WaitAsync(cancellationToken);
-        return [.. text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Where(static line => line[0] != '#')];
+        var lines = new List<string>();
+        await Task.Run(ReadAll, CancellationToken.None).WaitAsync(cancellationToken);
+        return [.. lines];
+
+        void ReadAll()
+        {
+            while (ScriptInput.ReadLine() is { } line)
+                lines.Add(line.Trim());
+        }
     }
 
     private static void Print(CommandScope scope, List<TransactionStep> operations, IReadOnlyList<TransactionResult> results)
