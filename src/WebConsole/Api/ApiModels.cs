@@ -40,7 +40,8 @@ internal sealed record ZnodeBody(string Path, string? Data, string? Encoding, in
 }
 
 /// <summary>The JSON form of a write. It accepts a <see cref="ZnodeBody"/>, so that a program can send back what it has
-/// read.</summary>
+/// read. Other properties are errors, since an ignored <c>acl</c> would leave a secret open.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record WriteBody(
     string Data, string? Encoding = null, int? Version = null, string? Czxid = null, string? Path = null, WriteStat? Stat = null)
 {

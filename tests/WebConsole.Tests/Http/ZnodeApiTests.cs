@@ -40,6 +40,8 @@ public sealed class ZnodeApiTests(SharedServers servers)
         Assert.Equal([Acl.ReadOnly], (await client.GetAclAsync($"{root}/d")).Entries);
         (await api.PutAsync($"znodes{root}/e?acl=world:anyone", "x")).Expect(400);
         (await api.PutAsync($"znodes{root}/e?acl=", "x")).Expect(400);
+        var inBody = await api.SendAsync("PUT", $"znodes{root}/e", Json("""{"data":"x","acl":"auth::cdrwa"}"""));
+        Assert.Contains("$.acl", inBody.Expect(400)["detail"]);
         (await api.PutAsync($"znodes{root}/e?acl=unknown:ann:r", "x")).Expect(400);
         Assert.DoesNotContain("hunter2", (await api.PutAsync($"znodes{root}/e?acl=digest:ann:hunter2:r", "x")).Expect(400).Text);
     }
