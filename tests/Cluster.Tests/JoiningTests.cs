@@ -79,8 +79,10 @@ public sealed class JoiningTests(ITestOutputHelper output)
             cluster.Database,
             $"""
             WITH entered AS (
-              INSERT INTO "{cluster.Name}".silo (identity, number, heartbeat, client_address)
-              SELECT gen_random_uuid(), number, 0, '127.0.0.1:' || 2000 + number FROM generate_series(2, {firstBytes}) AS n (number)
+              INSERT INTO "{cluster.Name}".silo
+                (identity, number, heartbeat, client_address, lease_ms, sync_limit_ms, max_log_silence_ms, options)
+              SELECT gen_random_uuid(), n, 0, '127.0.0.1:' || 2000 + n, lease_ms, sync_limit_ms, max_log_silence_ms, options
+              FROM "{cluster.Name}".silo, generate_series(2, {firstBytes}) AS n
               RETURNING number)
             SELECT count(*) FROM entered
             """));
