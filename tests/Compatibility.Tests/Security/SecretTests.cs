@@ -172,6 +172,7 @@ public sealed class SecretTests : IDisposable
             UseProxy = false,
             SslOptions = { RemoteCertificateValidationCallback = static (_, _, _, _) => true },
         });
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"super:{Mark}")));
         foreach (string page in (string[])["", "sessions", "history", "metrics", "commands/configuration", "commands/environment"])
             output.Append(await http.GetStringAsync($"https://127.0.0.1:{port}/{page}"));
         ExpectNoMark(output + silo.Output);
