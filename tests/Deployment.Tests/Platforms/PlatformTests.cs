@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using Coordination.Client;
 using Coordination.Deployment.Tests.Kubernetes;
@@ -82,6 +83,27 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
         while (await Task.WhenAny(watching, Task.Delay(500)) != watching)
             await client.SetDataAsync("/", "changed"u8.ToArray());
         Assert.Contains("update", await watching);
+    }
+
+    [Fact]
+    public async Task Killed_lock_on_Windows_ends_the_descendants_of_its_program()
+    {
+        await using var silo = await TestSilo.StartAsync();
+        await using var client = await CoordinationClient.ConnectAsync(silo.ConnectionString);
+        int port = FreePort.Take();
+        string launcher = await tool.CreateLauncherAsync(Wine, tool.Assembly);
+        string[] program = ["cmd", "/c", $"Z:{launcher.Replace('/', '\\')}", "serve", $"--client-port={port}", "--http-port=0"];
+        var start = await tool.StartInfoAsync(
+            Wine, tool.Assembly, ["lock", "/lock", .. Connecting(silo.ConnectionString), "--", .. program, "--gateway-port=0"]);
+        start.WorkingDirectory = _folder.Path;
+        using var holder = Process.Start(start)!;
+        await Wait.UntilAsync(IsListening, MaxTime, static () => "the program has not started");
+
+        holder.Kill();
+
+        await Wait.UntilAsync(() => !IsListening());
+
+        bool IsListening() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(each => each.Port == port);
     }
 
     [Fact]

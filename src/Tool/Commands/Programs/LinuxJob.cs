@@ -24,6 +24,8 @@ internal sealed class LinuxJob : IJob
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_maxInterval = TimeSpan.FromMilliseconds(500);
 
+    // The guard starts first, so that it is one of the other processes.
+    private readonly UnixKillGuard _guard = new();
     // After `server & exec coordination lock ...`, the server is a child of this process, too.
     private readonly HashSet<int> _others = [.. ProcessTree.Descendants(static _ => true)];
     private readonly ConcurrentDictionary<int, bool> _forwarded = new();
@@ -45,7 +47,7 @@ internal sealed class LinuxJob : IJob
         _ = SetAction(ChildSignal, new byte[ActionLength], _childAction);
         try
         {
-            _program = program.Start(variables);
+            _program = _guard.Start(() => program.Start(variables));
         }
         catch
         {
@@ -94,6 +96,7 @@ internal sealed class LinuxJob : IJob
     // The interactive shell runs more commands in this process.
     public void Dispose()
     {
+        _guard.Dispose();
         _ = SetAction(ChildSignal, _childAction, null);
         _ = ControlProcess(SetChildSubreaper, 0);
         _terminal.Dispose();
@@ -106,7 +109,10 @@ internal sealed class LinuxJob : IJob
         {
             int process = WaitForChild(AnyChild, out int status, 0);
             if (process == _program)
+            {
+                _guard.ProgramEnded();
                 return status;
+            }
             if (process < 0 && Marshal.GetLastPInvokeError() is not InterruptedCall and var error)
                 throw new IOException($"cannot wait for {_name}: {Marshal.GetPInvokeErrorMessage(error)}");
         }

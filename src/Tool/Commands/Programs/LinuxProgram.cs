@@ -8,20 +8,11 @@ namespace Coordination.Tool.Commands.Programs;
 /// <remarks>Except for <see cref="Name"/>, each character of its strings is one byte (Latin-1).</remarks>
 internal sealed class LinuxProgram
 {
-    private const string Shell = "/bin/sh";
     private const string DefaultPath = "/bin:/usr/bin";
     private const int Exists = 0;
     private const int Executable = 1;
     private const int NoSuchFile = 2;
     private const int UnknownFormat = 8;
-    private const short ResetsSignals = 4;
-
-    // More than posix_spawnattr_t and sigset_t have.
-    private const int AttributesLength = 1024;
-    private const int SignalSetWords = 16;
-
-    // The runtime ignores SIGPIPE (13), and glibc would let the program ignore its internal signals (32 and 33).
-    private const ulong DefaultSignals = (1UL << 12) | (1UL << 31) | (1UL << 32);
 
     private readonly string[] _environment = ReadList("/proc/self/environ");
     private readonly string[] _arguments;
@@ -57,9 +48,9 @@ internal sealed class LinuxProgram
             .. _environment.Where(entry => !variables.ContainsKey(entry.Split('=')[0])),
             .. variables.Select(static variable => $"{variable.Key}={variable.Value}"),
         ];
-        int error = Spawn(_file, _arguments, environment, out int process);
+        int error = Spawner.Start(_file, _arguments, environment, out int process);
         if (error == UnknownFormat)
-            error = Spawn(Shell, [Shell, _file, .. _arguments[1..]], environment, out process);
+            error = Spawner.Start(Spawner.Shell, [Spawner.Shell, _file, .. _arguments[1..]], environment, out process);
         return error switch
         {
             0 => process,
@@ -88,51 +79,8 @@ internal sealed class LinuxProgram
 
     private static string[] ReadList(string file) => Encoding.Latin1.GetString(File.ReadAllBytes(file)).Split('\0')[..^1];
 
-    private static byte[] Terminated(string text) => Encoding.Latin1.GetBytes($"{text}\0");
-
-    private static bool Allows(string file, int mode) => Access(Terminated(file), mode) == 0;
-
-    private static int Spawn(string file, string[] arguments, string[] environment, out int process)
-    {
-        nint[] argumentList = [.. arguments.Select(Allocate), 0];
-        nint[] environmentList = [.. environment.Select(Allocate), 0];
-        nint attributes = Marshal.AllocHGlobal(AttributesLength);
-        try
-        {
-            ulong[] signals = new ulong[SignalSetWords];
-            signals[0] = DefaultSignals;
-            _ = InitializeAttributes(attributes);
-            _ = SetDefaultSignals(attributes, signals);
-            _ = SetFlags(attributes, ResetsSignals);
-            return Spawn(out process, Terminated(file), 0, attributes, argumentList, environmentList);
-        }
-        finally
-        {
-            Array.ForEach([attributes, .. argumentList, .. environmentList], Marshal.FreeHGlobal);
-        }
-    }
-
-    private static nint Allocate(string text)
-    {
-        byte[] bytes = Terminated(text);
-        nint memory = Marshal.AllocHGlobal(bytes.Length);
-        Marshal.Copy(bytes, 0, memory, bytes.Length);
-        return memory;
-    }
+    private static bool Allows(string file, int mode) => Access(Spawner.Terminated(file), mode) == 0;
 
     [DllImport("libc", EntryPoint = "access")]
     private static extern int Access(byte[] file, int mode);
-
-    [DllImport("libc", EntryPoint = "posix_spawnattr_init")]
-    private static extern int InitializeAttributes(nint attributes);
-
-    [DllImport("libc", EntryPoint = "posix_spawnattr_setsigdefault")]
-    private static extern int SetDefaultSignals(nint attributes, ulong[] signals);
-
-    [DllImport("libc", EntryPoint = "posix_spawnattr_setflags")]
-    private static extern int SetFlags(nint attributes, short flags);
-
-    [DllImport("libc", EntryPoint = "posix_spawn")]
-    private static extern int Spawn(
-        out int process, byte[] file, nint actions, nint attributes, nint[] arguments, nint[] environment);
 }

@@ -4,20 +4,30 @@ using System.Diagnostics;
 namespace Coordination.Tool.Commands.Programs;
 
 /// <summary>A program that .NET starts. The job ends with the program itself.</summary>
-internal sealed class ProcessJob(Process process) : IJob
+internal sealed class ProcessJob(Process process, IKillGuard? guard) : IJob
 {
     public bool IsRunning => !process.HasExited;
 
     /// <exception cref="ToolException">The program cannot be started.</exception>
-    public static ProcessJob Start(ProcessStartInfo startInfo)
+    public static ProcessJob Start(ProcessStartInfo startInfo, IKillGuard? guard = null)
     {
+        var process = new Process { StartInfo = startInfo };
+        var job = new ProcessJob(process, guard);
         try
         {
-            return new ProcessJob(Process.Start(startInfo)!);
+            _ = guard?.Start(StartProcess) ?? StartProcess();
+            return job;
         }
         catch (Win32Exception exception)
         {
+            job.Dispose();
             throw new ToolException(ExitCode.CannotStart, exception.Message);
+        }
+
+        int StartProcess()
+        {
+            process.Start();
+            return process.Id;
         }
     }
 
@@ -48,5 +58,9 @@ internal sealed class ProcessJob(Process process) : IJob
             Forward(signal);
     }
 
-    public void Dispose() => process.Dispose();
+    public void Dispose()
+    {
+        guard?.Dispose();
+        process.Dispose();
+    }
 }

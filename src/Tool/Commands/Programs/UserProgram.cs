@@ -25,7 +25,7 @@ internal sealed record UserProgram(string Name, Func<Dictionary<string, string>,
             var startInfo = new ProcessStartInfo(file, words[1..]);
             foreach (var (name, value) in variables)
                 startInfo.Environment[name] = value;
-            return ProcessJob.Start(startInfo);
+            return ProcessJob.Start(startInfo, OperatingSystem.IsWindows() ? new WindowsKillGuard() : new UnixKillGuard());
         });
     }
 

@@ -1,0 +1,92 @@
+namespace Coordination.Tool.Tests;
+
+/// <summary>What happens to the program of <c>lock</c>, <c>elect</c> and <c>cron</c> when the tool is killed.</summary>
+[Trait("Length", "long")]
+public sealed class CoordinatingKillTests(Servers servers) : IClassFixture<Servers>
+{
+    // The output of the script ends only when no process has it open, so the programs write elsewhere.
+    private const string Functions = """
+        runs() { grep -s ^State "/proc/$1/status" | grep -qv zombie; }
+        await_file() { until [ -s "$1" ]; do sleep 0.1; done; }
+        expect_ended() {
+          for pid in $(cat pids); do
+            for attempt in $(seq 200); do runs $pid && sleep 0.1; done
+            if runs $pid; then echo "$pid runs"; kill -KILL $pid; else echo -n "ended "; fi
+          done
+        }
+        """;
+
+    [Theory]
+    [InlineData("lock /killed-lock")]
+    [InlineData("elect /killed-elect")]
+    [InlineData("cron /killed-cron '* * * * * *'")]
+    public async Task Program_and_all_its_descendants_end_with_the_tool(string command)
+    {
+        var run = await RunAsync($$"""
+            cat >program <<'PROGRAM'
+            trap '' TERM HUP
+            sleep 300 & echo $! >>pids
+            (env -i sleep 300 & echo $! >>pids)
+            (setsid sleep 300 & echo $! >>pids)
+            echo $$ | tee -a pids >ready
+            wait
+            PROGRAM
+            {
+              sleep 300 & echo $! >other
+              exec coordination {{command}} -- bash program
+            } >/dev/null 2>&1 &
+            await_file ready
+            kill -KILL $!
+            expect_ended
+            grep -q 'State.*sleeping' /proc/$(cat other)/status && echo "the other one runs"
+            kill -KILL $(cat other)
+            """);
+        Assert.Equal("ended ended ended ended the other one runs\n", run.Text);
+    }
+
+    [Fact]
+    public async Task Descendant_of_an_ended_program_ends_with_the_process_group_of_the_tool()
+    {
+        var run = await RunAsync("""
+            set -m
+            coordination lock /killed-group -- bash -c 'set -m; sleep 300 & echo $! >pids' >output 2>&1 &
+            set +m
+            until grep -qs 'waiting for the processes' output; do sleep 0.1; done
+            kill -KILL -- -$!
+            expect_ended
+            """);
+        Assert.Equal("ended ", run.Text);
+    }
+
+    [Fact]
+    public async Task Program_of_a_nested_lock_ends_with_the_outer_tool()
+    {
+        var run = await RunAsync("""
+            coordination lock /killed-outer -- coordination lock /killed-inner -- \
+              bash -c '(sleep 300 & echo $! >>pids); echo $$ $PPID | tee -a pids >ready; exec sleep 300' >/dev/null 2>&1 &
+            await_file ready
+            kill -KILL $!
+            expect_ended
+            """);
+        Assert.Equal("ended ended ended ", run.Text);
+    }
+
+    [Fact]
+    public async Task Normal_end_leaves_a_daemon_and_no_guard()
+    {
+        var run = await RunAsync("""
+            cat >program <<'PROGRAM'
+            setsid sleep 300 >/dev/null 2>&1 & echo $! >daemon
+            grep -l "^PPid:.$PPID$" /proc/[0-9]*/status 2>/dev/null | cut -d/ -f3 >pids
+            PROGRAM
+            coordination lock /not-killed -- bash program
+            expect_ended
+            grep -q 'State.*sleeping' /proc/$(cat daemon)/status && echo "the daemon runs"
+            kill -KILL $(cat daemon)
+            """);
+        // The children of the tool were the guard and the program.
+        Assert.Equal("ended ended the daemon runs\n", run.Text);
+    }
+
+    private Task<ToolRun> RunAsync(string script) => CoordinatingShell.RunAsync(servers[ServerKind.Silo], $"{Functions}\n{script}");
+}
