@@ -12,8 +12,9 @@ internal static class WalIndexFile
     // FS_IOC_GETFLAGS and FS_IOC_SETFLAGS.
     private const nuint GetFlags = 0x80086601;
     private const nuint SetFlags = 0x40086602;
-    // FS_COMPR_FL and FS_NOCOW_FL.
+    // FS_COMPR_FL, FS_NOCOMP_FL and FS_NOCOW_FL.
     private const int Compressed = 0x4;
+    private const int NeverCompressed = 0x400;
     private const int NoCopyOnWrite = 0x800000;
 
     /// <summary>After a failure, SQLite creates the file, or reports why it cannot.</summary>
@@ -43,8 +44,8 @@ internal static class WalIndexFile
         int flags = 0;
         if (Control(file, GetFlags, ref flags) != 0)
             return;
-        // A file inherits compression from its folder, and btrfs rejects the attribute until that is off.
-        flags &= ~Compressed;
+        // A file inherits either setting for compression from its folder, and btrfs rejects the attribute until both are cleared.
+        flags &= ~(Compressed | NeverCompressed);
         _ = Control(file, SetFlags, ref flags);
         flags |= NoCopyOnWrite;
         _ = Control(file, SetFlags, ref flags);

@@ -61,6 +61,31 @@ public sealed class SharedVolumeTests
         }
     }
 
+    [Theory]
+    [InlineData("+m")]
+    [InlineData("+c")]
+    public async Task Full_btrfs_ends_no_silo_with_either_setting_for_compression(string attribute)
+    {
+        await using var disks = await SmallDisks.StartAsync(ClusterMode.Standalone, hasValueFiles: false, fileSystem: "btrfs");
+        var silo = disks.Silos[0];
+        Assert.Equal(1, await disks.GrowAsync(0, 1));
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && rm -f ./*-shm && chattr $1 .", silo.DataDirectory, attribute);
+        await silo.StartAgainAsync();
+        // Without the attribute C, the next change of a mapped page would need space.
+        await SmallDisks.RunAsync("sh", "-c", "cd \"$0\" && ! lsattr ./*-shm | grep -v '^[^ ]*C'", silo.DataDirectory);
+
+        // The flood consists of zeros, which a compressing volume stores without limit.
+        await SmallDisks.RunAsync("chattr", "-c", silo.DataDirectory);
+        var flood = disks.FloodAsync(TimeSpan.FromSeconds(5));
+        for (; !flood.IsCompleted; await Task.Delay(100))
+            await TryWriteAsync(disks);
+        await flood;
+
+        disks.AssertAllRun();
+        await disks.AwaitGrowthAsync(name: 1);
+    }
+
     [Fact]
     public async Task Writes_get_a_change_file_before_their_trim()
     {
