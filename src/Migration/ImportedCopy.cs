@@ -2,6 +2,7 @@ using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Engine.Log;
 using Coordination.Migration.Files;
+using Coordination.Server.Sessions;
 using Coordination.Storage;
 
 namespace Coordination.Migration;
@@ -17,9 +18,8 @@ internal sealed record ImportedCopy(long? ImportedZxid, long LastZxid, long Last
     // to 0.5.0, which may have no counter.
     private const int MinCopiedEpoch = 1 << 24;
 
-    /// <summary>The counter that stores <see cref="ImportedZxid"/>. A counter reaches all silos and backups, in a format that all
-    /// versions read. The name is too long for a client.</summary>
-    public static string ZxidCounter { get; } = "imported zxid of ZooKeeper".PadRight(257, '.');
+    /// <summary>The counter that stores <see cref="ImportedZxid"/>.</summary>
+    public static string ZxidCounter => ImportGap.Counter;
 
     /// <summary>The counter that is 1 in the data of a follower, also after its takeover.</summary>
     public static string FollowerCounter { get; } = "follower of ZooKeeper".PadRight(257, '.');

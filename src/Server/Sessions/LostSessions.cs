@@ -6,9 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Sessions;
 
-/// <summary>Expires a session whose client has seen a zxid that a failover has lost, because its locks may be gone.</summary>
-/// <remarks>Only the gaps that failovers have recorded count. The log has other gaps, whose zxids a healthy client can know: for
-/// example, ZooKeeper reports the start of an epoch that has no transaction.</remarks>
+/// <summary>Expires a session whose client has seen a zxid that a failover or an import has lost, because its locks may be
+/// gone.</summary>
+/// <remarks>Only the <see cref="ImportGap"/> and the gaps that failovers have recorded count. The log has other gaps, whose zxids a
+/// healthy client can know: for example, ZooKeeper reports the start of an epoch that has no transaction.</remarks>
 internal sealed partial class LostSessions(
     ILog log, Replica replica, LogTailReader tail, SessionWriter writer, TimeProvider time, ILogger<LostSessions> logger)
 {
@@ -34,12 +35,26 @@ internal sealed partial class LostSessions(
     public ValueTask ExpireIfAffectedAsync(long id, byte[]? password, long seen)
     {
         int epoch = Zxid.EpochOf(replica.LastZxid);
-        if (log.Failovers is not { } failovers || Zxid.EpochOf(seen) >= epoch || FindAttachment(id, password) is not { } attached)
+        if (Zxid.EpochOf(seen) >= epoch || FindAttachment(id, password) is not { } attached)
+            return default;
+        long imported = ReadImportedZxid();
+        if (ImportGap.IsSeen(attached, seen, imported))
+        {
+            LogIncompleteImport(id, seen, imported);
+            return CloseAsync(id, attached);
+        }
+        if (log.Failovers is not { } failovers)
             return default;
         // Without a failover since the attachment, the database need not be asked.
         return epoch - Zxid.EpochOf(attached) < FailoverGap.SkippedEpochs
             ? default
             : ExpireIfInGapAsync(failovers, id, attached, seen, epoch);
+    }
+
+    private long ReadImportedZxid()
+    {
+        using (replica.Lock.EnterRead())
+            return replica.State.NextOfCounter(ImportGap.Counter);
     }
 
     private long? FindAttachment(long id, byte[]? password)
@@ -66,6 +81,11 @@ internal sealed partial class LostSessions(
         if (!known.Gaps.Any(gap => gap.Contains(seen) && attached <= gap.LastKept))
             return;
         LogExpiring(id, seen);
+        await CloseAsync(id, attached);
+    }
+
+    private async ValueTask CloseAsync(long id, long attached)
+    {
         if (!await writer.CloseAsync(id, attached))
             throw new ZnodeException(ErrorCode.SessionMoved, $"session 0x{id:x}");
     }
@@ -87,6 +107,12 @@ internal sealed partial class LostSessions(
         Level = LogLevel.Warning,
         Message = "Expiring session 0x{Id:x}: its client has seen zxid 0x{Seen:x}, which a failover of the database has lost")]
     private partial void LogExpiring(long id, long seen);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Expiring session 0x{Id:x}: its client has seen zxid 0x{Seen:x}, but the import from ZooKeeper ends at "
+            + "0x{Imported:x}. The import lacks acknowledged writes, so keep the folders of all ZooKeeper servers")]
+    private partial void LogIncompleteImport(long id, long seen, long imported);
 
     /// <param name="Epoch">The replica had reached this epoch before the read, so no gap up to it is missing.</param>
     private sealed record KnownGaps(int Epoch, IReadOnlyList<FailoverGap> Gaps);
