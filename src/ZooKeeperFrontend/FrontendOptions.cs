@@ -36,6 +36,9 @@ internal sealed record FrontendOptions
     /// <summary>Whether read-only clients are served while the silo serves no others; <c>readonlymode.enabled</c>.</summary>
     public bool AcceptsReadOnlySessions { get; init; } = true;
 
+    /// <summary>Whether every client receives QUOTAEXCEEDED, as from ZooKeeper; an explicit <c>enforceQuota</c>.</summary>
+    public bool AllClientsKnowQuotaError { get; init; }
+
     /// <summary>The number of a connection's writes in flight, or of its reads that are queued between them, at which the silo
     /// stops reading it.</summary>
     public int MaxWritesInFlight { get; init; } = 1000;

@@ -112,6 +112,9 @@ internal static class ServiceSettings
             MaxConnections = options[KnownOptions.MaxConnections],
             ConnectTimeout = options[KnownOptions.ConnectTimeout],
             AcceptsReadOnlySessions = options[KnownOptions.ReadOnlyMode],
+            // In a cluster, a silo with "false" can still receive the error from the silo that writes.
+            AllClientsKnowQuotaError =
+                KnownOptions.EnforceQuota.Text(options.Values) is not null && options[KnownOptions.EnforceQuota],
             MaxWritesInFlight = Math.Min(1000, options[KnownOptions.GlobalOutstandingLimit]),
             ConnectionTokens = options[KnownOptions.ConnectionThrottleTokens],
             ConnectionFillTime = options[KnownOptions.ConnectionThrottleFillTime],

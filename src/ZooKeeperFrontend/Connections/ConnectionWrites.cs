@@ -100,9 +100,11 @@ internal sealed class ConnectionWrites(
             if (outcome.IsUnknown || (outcome.Error == ErrorCode.ConnectionLoss && channel.WritesInFlight > 1))
                 channel.Abort();
             int start = _outbox.Buffer.Length;
-            WriteResponse.WriteFrame(_outbox.Buffer, write.Cxid!.Value, write.Operation, outcome);
             // Only clients that know our extensions number their writes. Others might not expect a record after an error.
-            if (outcome.Error == ErrorCode.SystemError && write.Once.IsGiven && FindShortage() is { } shortage)
+            bool knowsExtensions = write.Once.IsGiven;
+            WriteResponse.WriteFrame(
+                _outbox.Buffer, write.Cxid!.Value, write.Operation, outcome, knowsExtensions || options.AllClientsKnowQuotaError);
+            if (outcome.Error == ErrorCode.SystemError && knowsExtensions && FindShortage() is { } shortage)
             {
                 _outbox.Buffer.WriteString(shortage);
                 ResponseFrame.End(_outbox.Buffer, start);

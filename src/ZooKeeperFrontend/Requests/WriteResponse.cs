@@ -13,15 +13,19 @@ internal static class WriteResponse
         or ErrorCode.MarshallingError
         || (outcome.IsRepeat && outcome.Error != ErrorCode.Ok);
 
-    public static void WriteFrame(JuteBuffer buffer, int xid, WriteOperation operation, in WriteOutcome outcome)
+    /// <param name="knowsQuotaError">False for a client that may crash on QUOTAEXCEEDED, as ZooKeeper's clients before 3.7 and
+    /// kazoo up to 2.9 do. It receives SYSTEMERROR instead.</param>
+    public static void WriteFrame(
+        JuteBuffer buffer, int xid, WriteOperation operation, in WriteOutcome outcome, bool knowsQuotaError)
     {
+        var error = outcome.Error == ErrorCode.QuotaExceeded && !knowsQuotaError ? ErrorCode.SystemError : outcome.Error;
         // The header of a multi's response contains no error: its results do.
         bool isMulti = operation is MultiOperation && !HasNoResults(outcome);
-        int start = ResponseFrame.Begin(buffer, xid, outcome.Zxid, isMulti ? ErrorCode.Ok : outcome.Error);
+        int start = ResponseFrame.Begin(buffer, xid, outcome.Zxid, isMulti ? ErrorCode.Ok : error);
         if (operation is DeleteTreeOperation && outcome.Error == ErrorCode.Ok)
             buffer.WriteInt(outcome.Results.Length);
         else if (isMulti)
-            WriteMulti(buffer, (MultiOperation)operation, outcome);
+            WriteMulti(buffer, (MultiOperation)operation, outcome, error);
         else if (outcome.Error == ErrorCode.Ok && !outcome.Results.IsEmpty)
             WriteResult(buffer, operation, outcome.Results[0]);
         ResponseFrame.End(buffer, start);
@@ -42,16 +46,16 @@ internal static class WriteResponse
         }
     }
 
-    private static void WriteMulti(JuteBuffer buffer, MultiOperation multi, in WriteOutcome outcome)
+    private static void WriteMulti(JuteBuffer buffer, MultiOperation multi, in WriteOutcome outcome, ErrorCode failure)
     {
         int change = 0;
         for (int i = 0; i < multi.Operations.Length; i++)
         {
             var operation = multi.Operations[i];
-            if (outcome.Error != ErrorCode.Ok)
+            if (failure != ErrorCode.Ok)
             {
                 var error = i < outcome.FailedOperation ? ErrorCode.Ok
-                    : i == outcome.FailedOperation ? outcome.Error
+                    : i == outcome.FailedOperation ? failure
                     : ErrorCode.RuntimeInconsistency;
                 WriteMultiHeader(buffer, OperationCode.Error, done: false, (int)error);
                 buffer.WriteInt((int)error);

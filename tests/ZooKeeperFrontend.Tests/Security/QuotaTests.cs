@@ -9,7 +9,7 @@ public sealed class QuotaTests
     [SiloFact(Timeout = 180_000)]
     public async Task Hard_quota_rejects_writes_and_survives_a_kill()
     {
-        await using var silo = await SiloProcess.StartAsync();
+        await using var silo = await SiloProcess.StartAsync(new SiloOptions { Arguments = ["--enforce-quota", "true"] });
         await using (var client = await RawZooKeeperClient.ConnectAsync(silo.ClientEndPoint))
         {
             await client.CreateAsync("/tenant", [1, 2]);
@@ -43,7 +43,7 @@ public sealed class QuotaTests
             .Select(_ => client.CreateAsync("/tenant/n-", null, CreateMode.PersistentSequential)).ToArray();
         var replies = await Task.WhenAll(creates);
         Assert.Equal(100, replies.Count(static reply => reply.IsOk));
-        Assert.All(replies.Skip(100), static reply => Assert.Equal(ErrorCode.QuotaExceeded, reply.Error));
+        Assert.All(replies.Skip(100), static reply => Assert.Equal(ErrorCode.SystemError, reply.Error));
         Assert.Equal("count=101,bytes=0", await UsageAsync(client, "/tenant"));
     }
 
@@ -92,7 +92,7 @@ public sealed class QuotaTests
         await Wait.UntilAsync(async () => (usage = await UsageAsync(client, "/tenant")) != "count=3,bytes=1");
         Assert.Equal("count=2,bytes=0", usage);
         Assert.True((await client.CreateAsync("/tenant/c/child", null)).IsOk);
-        Assert.Equal(ErrorCode.QuotaExceeded, (await client.CreateContainerAsync("/tenant/d", null)).Error);
+        Assert.Equal(ErrorCode.SystemError, (await client.CreateContainerAsync("/tenant/d", null)).Error);
     }
 
     // Sends the requests of zkCli's setquota.
