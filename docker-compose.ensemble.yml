@@ -21,7 +21,7 @@ x-silo: &silo
 x-environment: &environment
   COORDINATION_ENSEMBLE: 1=silo1-inner:2888,2=silo2-inner:2888,3=silo3-inner:2888
   # Set it to true after the first start, so that servers with lost volumes cannot found a second ensemble.
-  COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-false}
+  COORDINATION_NO_FOUNDING: ${COORDINATION_NO_FOUNDING:-}
   # If it is empty, only an ensemble that this file has started with empty volumes uses value files.
   COORDINATION_VALUE_FILES: ${COORDINATION_VALUE_FILES:-}
   # docker/compose.sh turns these into the silo's addresses and its superuser, and reads the other files in /secrets.

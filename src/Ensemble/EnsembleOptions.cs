@@ -45,6 +45,9 @@ internal sealed record EnsembleOptions(EnsembleServer Self, IReadOnlyList<Ensemb
     /// <inheritdoc cref="Repairing.RepairOptions.NoFounding"/>
     public bool NoFounding { get; init; }
 
+    /// <inheritdoc cref="Repairing.RepairOptions.NoEmptyFounding"/>
+    public bool NoEmptyFounding { get; init; }
+
     /// <inheritdoc cref="Repairing.RepairOptions.AutoReplace"/>
     public bool AutoReplace { get; init; }
 

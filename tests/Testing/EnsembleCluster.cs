@@ -85,10 +85,11 @@ public sealed class EnsembleCluster : ITestCluster
             AddAddress();
         string[] election =
             Options.ElectionTimeout is { } timeout ? ["--election-timeout", Text((int)timeout.TotalMilliseconds)] : [];
+        string[] founding = index == 0 && _lines.Count < 3 ? ["--no-founding", "false"] : [];
         return _launcher.Launch(
             [
                 "--ensemble", string.Join(',', _lines.Select((line, each) => each == index ? line + suffix : line)),
-                "--server-id", Text(index + 1), "--ensemble-secret-file", SecretFile, .. election,
+                "--server-id", Text(index + 1), "--ensemble-secret-file", SecretFile, .. election, .. founding,
             ],
             FolderOf(index));
     }

@@ -31,7 +31,7 @@ public sealed class MissingHomeTests(Servers servers) : IClassFixture<Servers>
         await File.WriteAllTextAsync(command, $"""
             #!/bin/sh
             exec {WithoutHome} '{program.FileName}' '{program.ArgumentList[0]}' "$@" \
-              --ensemble 1=127.0.0.1:{FreePort.Take()} --server-id 1 --ensemble-secret-file '{secret}'
+              --ensemble 1=127.0.0.1:{FreePort.Take()} --server-id 1 --no-founding false --ensemble-secret-file '{secret}'
             """);
         File.SetUnixFileMode(command, UnixFileMode.UserRead | UnixFileMode.UserExecute);
 

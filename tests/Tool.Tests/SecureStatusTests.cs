@@ -18,7 +18,7 @@ public sealed class SecureStatusTests(Servers servers) : IClassFixture<Servers>
                 "--ensemble", $"1=127.0.0.1:{FreePort.Take()}", "--server-id", "1", "--advertised-client-address", "localhost",
                 "--secure-client-port", $"{securePort}", "--client-port-unification", isUnified ? "true" : "false",
                 "--tls-certificate", certificate, "--tls-key", key, "--tls-trust", servers.AuthorityFile,
-                "--tls-handshake-timeout", "30000",
+                "--tls-handshake-timeout", "30000", "--no-founding", "false",
             ],
         });
         string address = isUnified ? silo.HostAndPort.Replace("127.0.0.1", "localhost") : $"localhost:{securePort}";

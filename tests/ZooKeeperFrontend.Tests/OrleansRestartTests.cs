@@ -144,7 +144,7 @@ public sealed class OrleansRestartTests : IDisposable
         [
             "--data-dir", _folder.Path, "--ensemble", _ensemble, "--server-id", "1", "--election-timeout", "5000",
             "--http-port", "0", "--client-port", $"{_clientPort.Port}", "--silo-port", $"{_siloPort}",
-            "--gateway-port", $"{_gatewayPort}", "--silo-lease", "120000",
+            "--gateway-port", $"{_gatewayPort}", "--silo-lease", "120000", "--no-founding", "false",
         ];
         var values = OptionSources.Read(arguments, new Dictionary<string, string>(), []).Configuration;
         var setup = new SiloSetup(SiloOptionsReader.Read(values)) { ConfigureOrleans = configureOrleans };

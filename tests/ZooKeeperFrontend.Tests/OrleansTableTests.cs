@@ -78,7 +78,7 @@ public sealed class OrleansTableTests(OrleansTableTests.Server server) : IClassF
             string[] arguments =
             [
                 "--data-dir", _folder.Path, "--ensemble", $"1=localhost:{FreePort.Take()}", "--server-id", "1",
-                "--election-timeout", "5000",
+                "--no-founding", "false", "--election-timeout", "5000",
                 "--http-port", "0", "--client-port", $"{FreePort.Take()}", "--silo-port", $"{FreePort.Take()}",
                 "--gateway-port", "0", "--silo-lease", "120000",
             ];

@@ -45,6 +45,9 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
     private IEnumerable<EnsembleServer> OtherParticipants =>
         raft.Options.Servers.Where(server => server.Id != raft.Id.Server && server.Role == SiloRole.Participant);
 
+    private bool IsEmptyFounder => Kind == FolderKind.Empty && raft.Id.Server
+        == raft.Options.Servers.Where(static server => server.Role == SiloRole.Participant).Min(static server => server.Id);
+
     private ProbeResponse? FormerMember => reports.Latest.FirstOrDefault(static each => each.Report.Kind == FolderKind.Member);
 
     /// <inheritdoc cref="RepairRules.ListensBeforeFounding"/>
@@ -98,7 +101,7 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             return null;
         if (hasData && raft.Options.Origin is not null)
             return TryBootstrapAfterSwitch();
-        if (!hasData && (Kind != FolderKind.Empty || OtherParticipants.Any(server => server.Id < raft.Id.Server)))
+        if (!hasData && (!IsEmptyFounder || repair.NoEmptyFounding))
             return null;
         if (raft.Options.Servers.First(server => server.Id == raft.Id.Server).Role != SiloRole.Participant
             || _responses.Values.Any(static response => response.Report.Kind >= FolderKind.Standalone))
@@ -217,6 +220,11 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
             return $"server {switching.From.Server} replaces ZooKeeper in place, and this one does not. See {SwitchMember.Manual}";
         if (repair.NoFounding)
             return "this data folder belongs to no ensemble, no member of one answers, and --no-founding forbids a new one";
+        if (repair.NoEmptyFounding && IsEmptyFounder && _responses.Values.All(static each => each.Report.Kind == FolderKind.Empty))
+        {
+            return "this data folder is empty, and fewer than three voters are listed. If the ensemble exists, check --data-dir, "
+                + "and start its other servers. To bootstrap a new one, add --no-founding false for the first start only";
+        }
         if (OtherParticipants.Where(server => !_responses.ContainsKey(server.Id)).Select(static server => server.Id).ToList()
             is [_, ..] missing)
         {
@@ -234,6 +242,9 @@ internal sealed class Discovery(RaftDriver raft, PeerReports reports, RepairOpti
                 ? $"server {kinds[FolderKind.Joining].First()} was joining an ensemble whose data is lost. Move its folder aside"
             : kinds.Contains(FolderKind.AwaitsImport) && !kinds.Contains(FolderKind.Standalone)
                 ? "the dataDir has data of ZooKeeper. Stop one silo, and run 'coordination migrate import' into its emptied folder"
+            : repair.NoEmptyFounding && Kind == FolderKind.Empty && !kinds.Contains(FolderKind.Standalone)
+                ? "fewer than three voters are listed, so the voter with the lowest id needs --no-founding false to bootstrap a "
+                    + "new ensemble. Give that option for the first start only"
             : MayHaveFormerMembers ? "it founds one in a moment, unless the member of an existing one connects"
             : "the ensemble is being founded";
     }

@@ -10,6 +10,7 @@ namespace Coordination.Hosting.Options;
 internal static class EnsembleOptionsReader
 {
     private const int MaxSecretBytes = 64 << 10;
+    private const int MinVotersForImplicitFounding = 3;
 
     /// <exception cref="OptionException">A value is invalid, or two options contradict each other.</exception>
     public static EnsembleOptions Read(SiloOptions options)
@@ -47,6 +48,8 @@ internal static class EnsembleOptionsReader
             Tls = secretFile is null || options.SiloTls is not null ? null : new SecretTls(ReadSecret(secretFile)),
             LastEpoch = Engine.Zxid.EpochOf(options.FirstZxid),
             NoFounding = options[KnownOptions.NoFounding],
+            NoEmptyFounding = KnownOptions.NoFounding.Text(values) is null && !options.IsZooCfgOfOneServer
+                && servers.Count(static server => server.Role == SiloRole.Participant) < MinVotersForImplicitFounding,
             AutoReplace = options[KnownOptions.AutoReplace],
             IgnoresSuccessor = options[KnownOptions.IgnoreSuccessor],
             VerifyRate = options[KnownOptions.VerifyRate],

@@ -56,7 +56,7 @@ internal static class ZooCfgEnsemble
 
     private static SiloOptions WithSingleServer(ZooCfg file, SiloOptions options)
     {
-        options = WithServers(file, options);
+        options = WithServers(file, options) with { IsZooCfgOfOneServer = true };
         // The settings for the quorum count only now.
         ProtectiveSettings.ExpectApplied(file, options.Values, isFollower: false);
         EnsembleOptionsReader.Read(options);

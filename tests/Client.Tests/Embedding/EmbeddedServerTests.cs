@@ -144,7 +144,7 @@ public sealed class EmbeddedServerTests : EmbeddingTest
         var application = await StartAsync([], builder => builder.Configuration.AddJsonFile(file).AddCommandLine(
         [
             $"Coordination:Ensemble=1=127.0.0.1:{FreePort.Take()}", "Coordination:ServerId=1", "Coordination:EnsembleSecretFile=",
-            $"Coordination:DataDir={Folder.Combine("data")}", "Coordination:ClientPort=0",
+            $"Coordination:DataDir={Folder.Combine("data")}", "Coordination:ClientPort=0", "Coordination:NoFounding=false",
         ]));
         Assert.Equal(TimeSpan.FromSeconds(15), (await Wait.ForAsync(application.Client.ConnectedAsync())).Timeout);
     }

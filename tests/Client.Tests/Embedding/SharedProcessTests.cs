@@ -63,7 +63,8 @@ public sealed class SharedProcessTests : EmbeddingTest
         Assert.Empty(Sockets().Except(before));
 
         // A server of an ensemble only listens for the others.
-        var member = await StartAsync([$"DataDir={Folder.Combine("1")}", $"Ensemble=1=127.0.0.1:{FreePort.Take()}", "ServerId=1"]);
+        var member = await StartAsync(
+            [$"DataDir={Folder.Combine("1")}", $"Ensemble=1=127.0.0.1:{FreePort.Take()}", "ServerId=1", "NoFounding=false"]);
         await member.Client.CreateAsync("/jobs");
         Assert.Single(Sockets().Except(before));
 

@@ -110,7 +110,10 @@ public sealed class SiloProofTests
 
     /// <summary>Returns the arguments for an ensemble of one server that has no secret.</summary>
     internal static string[] WithoutSecret(int siloPort) =>
-        ["--ensemble", $"1=127.0.0.1:{FreePort.Take()}", "--server-id", "1", "--silo-port", $"{siloPort}", "--gateway-port", "0"];
+    [
+        "--ensemble", $"1=127.0.0.1:{FreePort.Take()}", "--server-id", "1", "--no-founding", "false",
+        "--silo-port", $"{siloPort}", "--gateway-port", "0",
+    ];
 
     /// <summary>Expects that a peer without a proof receives only the rejection.</summary>
     internal static async Task ExpectRejectionAsync(IPEndPoint siloPort)

@@ -46,6 +46,7 @@ public sealed class TlsSilo : IAsyncLifetime
                 "--client-port-unification", "true", "--http-tls", "true", "--http-port", $"{Ports["http"]}",
                 "--silo-tls", "true", "--silo-tls-trust", trust, "--silo-port", $"{Ports["silo"]}",
                 "--gateway-port", $"{Ports["gateway"]}", "--ensemble", $"1=127.0.0.1:{Ports["ensemble"]}", "--server-id", "1",
+                "--no-founding", "false",
             ],
         });
         Ports["unified"] = _process.ClientEndPoint.Port;

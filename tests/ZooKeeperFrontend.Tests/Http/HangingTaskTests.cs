@@ -192,7 +192,10 @@ public sealed class HangingTaskTests : IDisposable
         {
             "Postgres" => ["--database", database!.ConnectionString, "--forward-writes", "true"],
             "Ensemble" =>
-                ["--data-dir", _folder.Combine("data"), "--ensemble", _ensemble, "--server-id", "1", "--election-timeout", "1000"],
+            [
+                "--data-dir", _folder.Combine("data"), "--ensemble", _ensemble, "--server-id", "1", "--no-founding", "false",
+                "--election-timeout", "1000",
+            ],
             _ => ["--data-dir", _folder.Combine("data")],
         };
         string[] arguments =

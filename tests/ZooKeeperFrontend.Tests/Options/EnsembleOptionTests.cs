@@ -32,6 +32,15 @@ public sealed class EnsembleOptionTests : IDisposable
         Assert.Contains(message, Assert.Throws<OptionException>(() => Read(arguments)).Message);
     }
 
+    [Theory]
+    [InlineData("1=localhost:1", true)]
+    [InlineData("1=localhost:1,2=localhost:2", true)]
+    [InlineData("1=localhost:1,2=localhost:2,3=localhost:3:observer", true)]
+    [InlineData("1=localhost:1,2=localhost:2,3=localhost:3", false)]
+    [InlineData("1=localhost:1 --no-founding false", false)]
+    public void Empty_folder_needs_the_option_with_fewer_than_three_voters(string servers, bool waits) =>
+        Assert.Equal(waits, Read($"--server-id 1 --ensemble {servers}".Split(' ')).NoEmptyFounding);
+
     public void Dispose() => _folder.Dispose();
 
     private static Ensemble.EnsembleOptions Read(string[] arguments) => EnsembleOptionsReader.Read(
