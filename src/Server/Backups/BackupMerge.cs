@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
 using Coordination.Server.Sessions;
+using Coordination.Storage;
 using Coordination.Storage.Backups;
 
 namespace Coordination.Server.Backups;
@@ -19,6 +20,9 @@ internal sealed class BackupMerge(
     private readonly Dictionary<long, SessionRecord?> _sessions = [];
     private Dictionary<byte[], ZnodeChange>.AlternateLookup<ReadOnlySpan<byte>> _byPath;
     private BackupWriter? _writer;
+
+    /// <inheritdoc cref="BackupHeader.Failovers"/>
+    public IReadOnlyList<FailoverGap> Failovers { get; init; } = [];
 
     /// <summary>Why the destination cannot be written to; null if it can.</summary>
     /// <remarks>The checkpoint must not see this exception: it would take it for one about its content.</remarks>
@@ -38,7 +42,10 @@ internal sealed class BackupMerge(
             foreach (var (id, session) in changes.Sessions)
                 _sessions.Add(id, session);
         }
-        var header = new BackupHeader(isBehind ? changes.Target : state, time.GetUtcNow(), BackupOrigin.Store);
+        var header = new BackupHeader(isBehind ? changes.Target : state, time.GetUtcNow(), BackupOrigin.Store)
+        {
+            Failovers = Failovers,
+        };
         Try(() => _writer = new BackupWriter(destination, header));
     }
 

@@ -12,6 +12,8 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
 {
     // A change without its path, data and ACL, and its places in the tables of the builder and of the merge.
     private const long MemoryPerChange = 320;
+    // Each restart of the database adds one. Only those since the oldest file beside the backup matter.
+    private const int MaxFailovers = 1000;
 
     private static readonly TimeSpan _poll = TimeSpan.FromMilliseconds(250);
 
@@ -35,10 +37,11 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         var tail = await log.ReadTailAsync(cancellationToken);
         using var held = new BackupRoom.Lease(Room);
         var changes = await ReadChangesAsync(tail.Position, held, cancellationToken);
+        var failovers = await ReadFailoversAsync(cancellationToken);
 #pragma warning disable RS0030 // A backup blocks its own thread, and is not simulated.
         var pace = Replica is { } replica ? new BackupPace(() => replica.AppliedBytes, time, Thread.Sleep) : null;
 #pragma warning restore RS0030
-        using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken);
+        using var merge = new BackupMerge(changes, time, destination, pace, cancellationToken) { Failovers = failovers };
         try
         {
             await checkpoint.LoadAsync(merge, cancellationToken);
@@ -49,6 +52,12 @@ internal sealed class BackupProducer(ILogSource log, ICheckpointSource checkpoin
         }
         return merge.Complete();
     }
+
+    // Only in a silo: the tool also reads the tables of earlier releases, which it does not upgrade.
+    private async Task<FailoverGap[]> ReadFailoversAsync(CancellationToken cancellationToken) =>
+        Replica is not null && log is ILog { Failovers: { } history }
+            ? [.. (await history.ReadGapsAsync(cancellationToken)).TakeLast(MaxFailovers)]
+            : [];
 
     private async Task<CheckpointDelta> ReadChangesAsync(long through, BackupRoom.Lease held, CancellationToken cancellationToken)
     {

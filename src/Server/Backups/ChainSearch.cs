@@ -30,7 +30,7 @@ internal sealed class ChainSearch(BackupCatalog catalog, ReplayLimit limit, Acti
     public async Task<BackupChain> RunAsync(string? last, CancellationToken cancellationToken)
     {
         if (last is null)
-            catalog.CheckOneHistory(Now, OnWarning);
+            catalog.KeepOneHistory(Now, OnWarning, cancellationToken);
         if (Times is not null)
         {
             var files = last is null ? catalog.Files.Select(static file => (file, file.To.Position)) : FindHistory(Find(last));

@@ -8,6 +8,9 @@ namespace Coordination.Storage.Backups;
 /// <param name="Origin">How the znodes were read.</param>
 internal sealed record BackupHeader(CheckpointState State, DateTimeOffset Time, BackupOrigin Origin)
 {
+    /// <summary>The zxids that the database has skipped. They show which other files are of a history that it has lost.</summary>
+    public IReadOnlyList<FailoverGap> Failovers { get; init; } = [];
+
     public LogTail Tail => new(State.Position, State.Zxid, State.Checksum);
 }
 

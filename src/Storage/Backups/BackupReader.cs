@@ -164,7 +164,11 @@ internal sealed class BackupReader : IDisposable
         int formatLevel = record.ReadInt();
         long position = record.ReadLong();
         var checksum = new UInt128((ulong)record.ReadLong(), (ulong)record.ReadLong());
-        return new BackupHeader(new CheckpointState(position, zxid, checksum, epoch, formatLevel), time, origin);
+        var header = new BackupHeader(new CheckpointState(position, zxid, checksum, epoch, formatLevel), time, origin);
+        List<FailoverGap> failovers = [];
+        while (record.Remaining > 0)
+            failovers.Add(new FailoverGap(record.ReadLong(), record.ReadLong()));
+        return failovers.Count == 0 ? header : header with { Failovers = failovers };
     }
 
     private async ValueTask<(BackupBlockKind Kind, byte[] Payload)> ReadBlockAsync(CancellationToken cancellationToken)

@@ -36,6 +36,11 @@ internal sealed class BackupWriter : IDisposable
         _block.WriteLong(state.Position);
         _block.WriteLong((long)(state.Checksum >> 64));
         _block.WriteLong((long)(ulong)state.Checksum);
+        foreach (var gap in header.Failovers)
+        {
+            _block.WriteLong(gap.LastKept);
+            _block.WriteLong(gap.Next);
+        }
         EndBlock();
     }
 

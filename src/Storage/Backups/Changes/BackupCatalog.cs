@@ -17,10 +17,10 @@ internal sealed partial class BackupCatalog
 
     public string Service { get; }
 
-    /// <summary>The files that are not known to be damaged, ordered by their ends.</summary>
-    public List<CatalogFile> Files { get; } = [];
+    /// <summary>The files that are not known to be damaged or lost, ordered by their ends.</summary>
+    public List<CatalogFile> Files { get; private set; } = [];
 
-    /// <summary>A message for each other file.</summary>
+    /// <summary>A message for each damaged file.</summary>
     public List<string> Damage { get; } = [];
 
     /// <summary>The cluster and the id in the name of a scheduled file. Any other file counts as a service of its own.</summary>
@@ -48,7 +48,7 @@ internal sealed partial class BackupCatalog
                 catalog.Damage.Add(e.Message);
             }
         }
-        catalog.Files.Sort(static (one, other) => (one.To.Position, one.Time).CompareTo((other.To.Position, other.Time)));
+        catalog.SortFiles();
         var bounds = catalog._bounds;
         bounds.UnionWith(catalog.Files.SelectMany(static file => file.Checksums.Keys));
         var overlapping = catalog.Files.Where(file => bounds.GetViewBetween(file.From.Position, file.To.Position).Count > 2);
@@ -111,22 +111,26 @@ internal sealed partial class BackupCatalog
         }
     }
 
+    /// <summary>Leaves only the files of one history: without those that a failover of the database has lost.</summary>
     /// <param name="now">A later time is known to be wrong, and so says nothing about the history.</param>
-    /// <param name="warn">Receives a message if such a time would otherwise show a fork.</param>
-    /// <exception cref="InvalidBackupException">Two files contradict each other.</exception>
-    public void CheckOneHistory(DateTimeOffset now, Action<string> warn)
+    /// <param name="warn">Receives a message for each such loss, and if such a time would otherwise show a fork.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidBackupException">Two other files contradict each other.</exception>
+    public void KeepOneHistory(DateTimeOffset now, Action<string> warn, CancellationToken cancellationToken)
     {
-        var contradictions = Files.SelectMany(static file => file.Checksums).Distinct().CountBy(static known => known.Key)
-            .Where(static position => position.Value > 1).Select(static position => position.Key);
-        // No checksum spans a gap. But within one history, zxids and times rise with the positions.
-        var gaps = FindGaps().ToList();
-        var reversals = gaps
-            .Where(gap => gap.After.From.LastZxid <= gap.Before.To.LastZxid || GoesBack(FindCredible(gap.Before), gap.After))
-            .Select(static gap => gap.Before.To.Position);
-        foreach (var (before, _) in gaps.Where(gap => gap.Before.Time > now && GoesBack(gap.Before, gap.After)))
+        var all = Files;
+        List<string> losses = [];
+        Files = FailoverSearch.RemoveLost(all, losses.Add, cancellationToken);
+        SortFiles();
+        foreach (var (before, _) in FindGaps().Where(gap => gap.Before.Time > now && GoesBack(gap.Before, gap.After)))
             warn($"ignoring the time of {before}, which is in the future: a clock was wrong");
-        if (contradictions.Concat(reversals).Min(static position => (long?)position) is not { } fork)
+        if (FindFork(now) is not { } fork)
+        {
+            losses.ForEach(warn);
             return;
+        }
+        // If a copy has written some of the files, those that seem lost can be the original's.
+        Files = all;
         var continued = Files.SelectMany(static file => file.Checksums.Where(known => known.Key < file.To.Position)).ToHashSet();
         var ends = Files.Where(file => file.To.Position >= fork && !continued.Contains(new(file.To.Position, file.To.Checksum)))
             .DistinctBy(static file => file.To).OrderByDescending(static file => file.Time);
@@ -136,6 +140,21 @@ internal sealed partial class BackupCatalog
             + "A later zxid or time does not identify the original: look for these names in the --backup-dir of its servers, or "
             + "restore each history and compare the data. "
             + $"Choose the end of one history with --last FILE:{List(ends.Select(static file => file.ToString()))}");
+    }
+
+    private void SortFiles() =>
+        Files.Sort(static (one, other) => (one.To.Position, one.Time).CompareTo((other.To.Position, other.Time)));
+
+    // Returns the first position at which two files contradict each other.
+    private long? FindFork(DateTimeOffset now)
+    {
+        var contradictions = Files.SelectMany(static file => file.Checksums).Distinct().CountBy(static known => known.Key)
+            .Where(static position => position.Value > 1).Select(static position => position.Key);
+        // No checksum spans a gap. But within one history, zxids and times rise with the positions.
+        var reversals = FindGaps()
+            .Where(gap => gap.After.From.LastZxid <= gap.Before.To.LastZxid || GoesBack(FindCredible(gap.Before), gap.After))
+            .Select(static gap => gap.Before.To.Position);
+        return contradictions.Concat(reversals).Min(static position => (long?)position);
 
         CatalogFile? FindCredible(CatalogFile last) =>
             Files.FindLast(file => file.Time <= now && file.To.Position <= last.To.Position);

@@ -18,6 +18,9 @@ internal sealed class CatalogFile(string path, LogTail from, LogTail to, DateTim
 
     public bool IsBackup => From == To;
 
+    /// <inheritdoc cref="BackupHeader.Failovers"/>
+    public IReadOnlyList<FailoverGap> Failovers { get; private init; } = [];
+
     /// <summary>The log's checksums by position: at both ends, and wherever another file begins or ends between them.</summary>
     public Dictionary<long, UInt128> Checksums { get; } = new() { [from.Position] = from.Checksum, [to.Position] = to.Checksum };
 
@@ -31,12 +34,24 @@ internal sealed class CatalogFile(string path, LogTail from, LogTail to, DateTim
         }
         await using var stream = File.OpenRead(path);
         using var backup = await BackupReader.OpenAsync(stream, path, cancellationToken);
-        return new CatalogFile(path, backup.Header.Tail, backup.Header.Tail, backup.Header.Time);
+        return new CatalogFile(path, backup.Header.Tail, backup.Header.Tail, backup.Header.Time)
+        {
+            Failovers = backup.Header.Failovers,
+        };
     }
 
     /// <summary>Whether the file has the beginning or the end of another one, in the same history.</summary>
     public bool Contains(LogTail tail) => From.Position <= tail.Position && tail.Position <= To.Position
         && Checksums.TryGetValue(tail.Position, out var checksum) && checksum == tail.Checksum;
+
+    /// <summary>Returns the first part of a change file, as if the file ended with one of its rows.</summary>
+    public CatalogFile EndAt(LogTail end, DateTimeOffset endTime)
+    {
+        var part = new CatalogFile(Path, From, end, endTime) { _isVerified = _isVerified };
+        foreach (var (position, checksum) in Checksums.Where(known => known.Key < end.Position))
+            part.Checksums[position] = checksum;
+        return part;
+    }
 
     /// <summary>Reads the whole file once, and keeps the checksums at some positions.</summary>
     /// <exception cref="InvalidBackupException">It is damaged.</exception>
