@@ -9,7 +9,7 @@ using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Hosting;
 
-/// <summary>Verifies each scheduled backup, and runs the operator's program with it. In a cluster the leader does this.</summary>
+/// <summary>Verifies each scheduled backup, and runs the operator's program with it.</summary>
 /// <remarks>It is a task of its own, so that a program that hangs delays no backup.</remarks>
 internal sealed partial class BackupCopies(
     BackupProgram program, BackupFolder folder, BackupSchedule schedule, ScheduledBackups backups, ClusterView cluster,
@@ -35,7 +35,7 @@ internal sealed partial class BackupCopies(
                 await backups.WaitForBackupAsync(pause, cancellationToken);
                 try
                 {
-                    if (cluster.IsLeader && ClientWrites.AreIn(replica))
+                    if (ClientWrites.AreIn(replica))
                         await CopyAllAsync(task, cancellationToken);
                     task.Succeeded();
                     // A silo of a cluster may become the leader a moment after its start.
@@ -61,8 +61,9 @@ internal sealed partial class BackupCopies(
     private async Task CopyAllAsync(BackgroundTask task, CancellationToken cancellationToken)
     {
         ExceptionDispatchInfo? damage = null;
+        bool isLeader = cluster.IsLeader;
         // The latest first. The schedule may delete older ones meanwhile.
-        foreach (string file in folder.FindUncopied().Where(File.Exists))
+        foreach (string file in folder.FindUncopied(until: isLeader ? null : folder.OwnUntil).Where(File.Exists))
         {
             try
             {
@@ -78,7 +79,8 @@ internal sealed partial class BackupCopies(
             await BackupFolder.CopyAsync(file, () => program.RunAsync(file, task, cancellationToken));
             LogCopied(file);
         }
-        string? mark = folder.FindAbandoned();
+        // Only the leader can replace a backup that the program has lost.
+        string? mark = isLeader ? folder.FindAbandoned() : null;
         if (mark is not null)
             changes?.RemoveBackup(mark[..^BackupFolder.Copying.Length]);
         damage?.Throw();

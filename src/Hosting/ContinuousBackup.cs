@@ -8,7 +8,7 @@ using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Hosting;
 
-/// <summary>The leader's tasks for <c>--backup-changes</c>: one writes change files, and one passes them to the program.</summary>
+/// <summary>The tasks for change files: one writes them while this silo leads, and one passes them to the program.</summary>
 /// <remarks>They are apart from those for backups, so that the hour that a large backup can take delays no change file.</remarks>
 internal sealed partial class ContinuousBackup(
     ChangeRecorder recorder, ChangeFolder folder, ChangeOptions options, Replica replica, ClusterView cluster,
@@ -151,13 +151,18 @@ internal sealed partial class ContinuousBackup(
 
     private TimeSpan CopyNext(CancellationToken cancellationToken)
     {
-        if (!IsResponsible || FindNext() is not { } link)
+        if (FindNext(until: IsResponsible ? null : folder.OwnUntil) is not { } link)
             return Pause;
         try
         {
             ChangeReader.Verify(link.Path, cancellationToken);
             var task = tasks.Get(CopyTaskName);
             BackupFolder.CopyAsync(link.Path, () => program!.RunAsync(link.Path, task, cancellationToken)).GetAwaiter().GetResult();
+        }
+        // After a change of the leader, two silos with one folder can take the same file.
+        catch (IOException) when (File.Exists(link.Path + BackupFolder.Copied))
+        {
+            File.Delete(link.Path + BackupFolder.Copying);
         }
         // No retry can succeed. Without the file and its marks, the recorder writes its rows again.
         catch (Exception e) when (e is InvalidBackupException || !File.Exists(link.Path))
@@ -170,12 +175,12 @@ internal sealed partial class ContinuousBackup(
     }
 
     // The files after the latest copied backup come first, and in their order, so that the copies never have a gap there.
-    private ChainLink? FindNext()
+    private ChainLink? FindNext(DateTimeOffset? until)
     {
         var links = folder.List();
         uint chain = recorder.Chain;
         long start = links.FindLast(link => link is { IsBackup: true, IsCopied: true } && link.Chain == chain)?.To ?? 0;
-        var waiting = links.FindAll(static link => link is { IsBackup: false, IsCopied: false });
+        var waiting = links.FindAll(link => link is { IsBackup: false, IsCopied: false } && !(link.Time > until));
         return waiting.Find(link => link.Chain == chain && link.To > start) ?? waiting.FirstOrDefault();
     }
 

@@ -48,7 +48,7 @@ internal sealed partial class ScheduledBackups(
         if (settings.ChangeInterval is null)
             return;
         silo.Run(silo.Get<ContinuousBackup>().WriteAsync);
-        if (settings.HasProgram)
+        if (settings.CopiesChanges)
             silo.Run(silo.Get<ContinuousBackup>().CopyAsync);
     }
 
@@ -189,10 +189,13 @@ internal sealed partial class ScheduledBackups(
 /// <param name="Interval">The time between two backups.</param>
 /// <param name="Kept">How many scheduled backups are kept.</param>
 /// <param name="ChangeInterval">The time between two change files; null if there are none.</param>
-/// <param name="HasProgram">Whether a program copies the files.</param>
+/// <param name="HasProgram">Whether a program copies the backups.</param>
 internal sealed record BackupSchedule(TimeSpan Interval, int Kept, TimeSpan? ChangeInterval, bool HasProgram)
 {
     private static readonly TimeSpan _maxPoll = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether the program also receives the change files.</summary>
+    public bool CopiesChanges { get; init; }
 
     /// <summary>The time between two backups if a chain needs a new one.</summary>
     public TimeSpan ShortestInterval => ChangeInterval < Interval ? ChangeInterval.Value : Interval;

@@ -24,7 +24,9 @@ public sealed class PageCommandTests(Servers servers) : IClassFixture<Servers>
 
     [Theory]
     [InlineData("docs/reference/options.md", "--client-address 0.0.0.0", "coordination ls / --servers 127.0.0.2:2181", "zookeeper")]
-    [InlineData(Backup, "--backup-interval", "await sh -c 'ls backups/*.backup'; coordination verify backups/*.backup", " znodes")]
+    [InlineData(
+        Backup, "--backup-interval",
+        "coordination create /a; await sh -c 'ls backups/*.backup'; coordination verify backups/*.backup", "6 znodes")]
     [InlineData(
         Backup, "--backup-changes", "coordination create /a; await sh -c 'ls backups/*.backup'; coordination verify backups",
         "6 znodes")]

@@ -71,8 +71,8 @@ backup:
   enabled: false
   intervalMinutes: 1440
   keep: 7
-  # Also writes the changes of each minute, so that a restore loses only those of the last one.
-  changes: false
+  # The silos also write the changes of each minute, unless this is false. A backup-program in options gets them only with true.
+  changes: null
   # The leader writes the backups, so all pods mount one volume. By default the chart creates a claim, and never deletes it.
   existingClaim: ""
   size: 10Gi

@@ -84,12 +84,16 @@ internal static class ServiceSettings
         string? program = options[KnownOptions.BackupProgram];
         var schedule = new BackupSchedule(
             options[KnownOptions.BackupInterval], options[KnownOptions.BackupKeep], options[KnownOptions.BackupChanges],
-            HasProgram: program is not null);
+            HasProgram: program is not null)
+        {
+            // A program with one fixed target would overwrite its backup with a change file.
+            CopiesChanges = program is not null && KnownOptions.BackupChanges.IsRequested(options.Values),
+        };
         services.AddSingleton(folder).AddSingleton(schedule).AddSingleton<ScheduledBackups>();
         if (schedule.ChangeInterval is { } interval)
         {
-            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram)).AddChecks<BackupChecks>();
-            services.AddSingleton<UnsavedRows>();
+            services.AddSingleton(new ChangeFolder(folder, schedule.HasProgram) { CopiesChanges = schedule.CopiesChanges });
+            services.AddSingleton<UnsavedRows>().AddChecks<BackupChecks>();
             services.AddSingleton<ChangeRecorder>().AddSingleton<ContinuousBackup>().AddSingleton(provider =>
             {
                 var checkpointer = provider.GetRequiredService<Checkpointer>();

@@ -42,7 +42,7 @@ internal static class SiloOptionsReader
             CheckClusterOptions(options);
         if (options[KnownOptions.AuditFile] is not null && !options[KnownOptions.AuditEnable])
             throw new OptionException("--audit-file needs --audit-enable true");
-        if (options[KnownOptions.BackupChanges] is not null && options[KnownOptions.BackupDir] is null)
+        if (KnownOptions.BackupChanges.IsRequested(values) && options[KnownOptions.BackupDir] is null)
             throw new OptionException("--backup-changes needs --backup-dir");
         if (options[KnownOptions.BackupProgram] is { } program)
         {

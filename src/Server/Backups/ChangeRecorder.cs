@@ -31,6 +31,9 @@ internal sealed class ChangeRecorder(
     private LogTail _searched;
     // Whether the last check has found no backup from which the files lead to _end.
     private bool _hasGap;
+    // Whether the first change file of the folder waits for a backup, and begins there. An earlier file would look as if the files
+    // after the previous backup were lost, although that backup never had any.
+    private bool _awaitsBackup;
     // The last backup that was written for a gap, until it or a later file is copied.
     private (long Position, DateTimeOffset Name)? _uncopiedRepair;
     // Since the last file: whether the last check has found unreadable rows, and whether a backup has replaced such rows.
@@ -59,6 +62,8 @@ internal sealed class ChangeRecorder(
         lock (_gate)
         {
             var end = _end ?? Begin(cancellationToken);
+            if (_awaitsBackup)
+                return false;
             try
             {
                 FindUnsaved(cancellationToken);
@@ -131,9 +136,11 @@ internal sealed class ChangeRecorder(
             // The last file can also be that of another leader.
             if (!_hasGap || log.IsShared)
                 _due = Math.Max(_due, state.Position);
+            if (_awaitsBackup || _hasUnreadableRows)
+                SkipTo(new LogTail(state.Position, state.Zxid, state.Checksum));
+            _awaitsBackup = false;
             if (!_hasUnreadableRows)
                 return false;
-            SkipTo(new LogTail(state.Position, state.Zxid, state.Checksum));
             (_hasUnreadableRows, _hasSkippedRows) = (false, true);
             return true;
         }
@@ -147,6 +154,7 @@ internal sealed class ChangeRecorder(
             Uncopied.Stop();
             _source.ForgetFailures();
             (_end, _uncopiedRepair, _hasUnreadableRows, _hasSkippedRows) = (null, null, false, false);
+            _awaitsBackup = false;
             FollowLeader();
         }
     }
@@ -168,6 +176,7 @@ internal sealed class ChangeRecorder(
         Uncopied.Start();
         folder.DeleteIncomplete();
         var (links, now) = (folder.List().FindAll(static link => !link.IsLost), time.GetUtcNow());
+        _awaitsBackup = links.Count == 0 && folder.IsDestinationWithBackup(now);
         // A backup from a wrong clock must not hide the later ones.
         uint? latest = links.Where(static link => link.IsBackup).MaxBy(link => (link.Time <= now, link.Time))?.Chain;
         var last = ChainLink.FindEnd(links.Where(link => link.Chain == latest));

@@ -22,8 +22,10 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
     private const int ServiceIdLength = 4;
 
+    private readonly Lock _ownGate = new();
     // Chosen at the first use: the start of a silo must not wait for the folder.
     private string? _service = services is [var only] ? only : null;
+    private long _ownUntil = DateTimeOffset.UtcNow.UtcTicks;
 
     public string Location => Path.GetFullPath(path);
 
@@ -34,6 +36,11 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
 
     /// <summary>The end of the file names, which distinguishes services of one name. Other files are ignored.</summary>
     public string Service => _service ?? FindService() ?? services[0];
+
+    /// <summary>The latest time in the name of a file that this silo can have written, also before its start.</summary>
+    /// <remarks>A silo copies the files up to this time even if another silo leads, because the leader may have another folder. It
+    /// leaves later files alone, because they are those of a leader that shares the folder.</remarks>
+    public DateTimeOffset OwnUntil => new(Volatile.Read(ref _ownUntil), TimeSpan.Zero);
 
     private string Ending => $"-{Service}{Suffix}";
 
@@ -73,8 +80,19 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
         .Except(ExtraTimes()).Where(time => time <= now).Max(static time => (DateTimeOffset?)time);
 
     /// <summary>Lists the backups that were not copied, the latest first.</summary>
-    public List<string> FindUncopied() =>
-        [.. Files(Ending).Select(static file => Path.GetFullPath(file.Path)).Where(static file => !File.Exists(file + Copied))];
+    /// <param name="until">Later backups are left out; null for no limit.</param>
+    public List<string> FindUncopied(DateTimeOffset? until = null) =>
+    [
+        .. Files(Ending).Where(file => !(file.Time > until)).Select(static file => Path.GetFullPath(file.Path))
+            .Where(static file => !File.Exists(file + Copied)),
+    ];
+
+    /// <summary>Raises <see cref="OwnUntil"/> for a file that this silo writes.</summary>
+    public void NoteOwn(DateTimeOffset time)
+    {
+        lock (_ownGate)
+            Volatile.Write(ref _ownUntil, Math.Max(_ownUntil, time.UtcTicks));
+    }
 
     /// <summary>Returns the mark of a backup that the program has moved without success, unless a later one was copied.</summary>
     public string? FindAbandoned()
@@ -108,6 +126,7 @@ internal sealed class BackupFolder(string path, string name, params string[] ser
     public async Task<string> WriteAsync(DateTimeOffset time, Func<Stream, Task> write, bool isExtra = false)
     {
         PrivateFiles.CreateFolder(path);
+        NoteOwn(time);
         // A silo that was killed may have left one.
         foreach (var (left, _) in Files(Ending + Temporary))
             File.Delete(left);

@@ -36,6 +36,7 @@ internal sealed class InjectedFaults : IDisposable
     [
         "--backup-dir", Backups, "--backup-interval", "3000", "--secure-client-port", $"{FreePort.Take()}",
         "--tls-certificate", Certificate, "--tls-key", _folder.Combine("key.pem"), "--tls-client-auth", "none",
+        "--backup-changes", "false",
     ];
 
     public async Task BreakAsync(ITestCluster cluster, TimeSpan flushDelay)

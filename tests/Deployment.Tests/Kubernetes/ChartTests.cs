@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Coordination.Deployment.Tests.Packages;
 
 namespace Coordination.Deployment.Tests.Kubernetes;
@@ -268,10 +269,11 @@ public sealed class ChartTests
     }
 
     [Theory]
-    [InlineData("backup.enabled=true", false)]
-    [InlineData("backup.enabled=true,backup.changes=true", true)]
-    public async Task Changes_are_backed_up_if_requested(string setting, bool isSet) => Assert.Equal(
-        isSet, $"{Find(await RenderAsync("--set", setting), "StatefulSet")}".Contains("--backup-changes=true"));
+    [InlineData("backup.enabled=true", "")]
+    [InlineData("backup.enabled=true,backup.changes=true", "--backup-changes=true")]
+    [InlineData("backup.enabled=true,backup.changes=false", "--backup-changes=false")]
+    public async Task Silos_get_the_choice_of_change_files_only_if_it_is_set(string setting, string option) => Assert.Equal(
+        option, Regex.Match($"{Find(await RenderAsync("--set", setting), "StatefulSet")}", @"--backup-changes=\w*").Value);
 
     [Fact]
     public async Task All_ports_listen_on_IPv6_if_requested()

@@ -150,7 +150,7 @@ securityContext:
   {{- if .enabled }}
     {{- $interval := mul .intervalMinutes 60000 | toString }}
     {{- $_ := merge $options (dict "backup-dir" "/backups" "backup-interval" $interval "backup-keep" (toJson .keep)) }}
-    {{- if .changes }}{{ $_ := set $options "backup-changes" "true" }}{{ end }}
+    {{- if kindIs "bool" .changes }}{{ $_ := set $options "backup-changes" (toString .changes) }}{{ end }}
   {{- end }}
 {{- end }}
 {{- range $name, $value := .Values.options }}

@@ -12,6 +12,12 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     // An empty file with this suffix adds the backup of its time to a chain.
     private const string Start = ".start";
 
+    /// <summary>Whether the program also receives the change files. Otherwise the folder itself is their destination.</summary>
+    public bool CopiesChanges { get; init; } = true;
+
+    /// <inheritdoc cref="BackupFolder.OwnUntil"/>
+    public DateTimeOffset OwnUntil => backups.OwnUntil;
+
     /// <summary>Measures the volume of a folder.</summary>
     public Func<string, DiskSpace> MeasureSpace { get; init; } = static path => DiskSpace.Measure(path, logFile: null);
 
@@ -31,6 +37,7 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
     public LogTail Write(uint chain, DateTimeOffset time, LogTail from, IEnumerable<LogRow> rows)
     {
         PrivateFiles.CreateFolder(backups.Location);
+        backups.NoteOwn(time);
         // A former leader can still be writing.
         string written = $"{backups.StemOf(time)}-{Guid.NewGuid():n}{ChangeHeader.Suffix}{BackupFolder.Temporary}";
         try
@@ -63,6 +70,10 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
         string file = backups.StemOf(time) + BackupFolder.Suffix;
         return File.Exists(file) || File.Exists(file + BackupFolder.Copying);
     }
+
+    /// <summary>Whether this folder is the destination of the change files, and has a backup from before a time.</summary>
+    public bool IsDestinationWithBackup(DateTimeOffset now) =>
+        !(hasProgram && CopiesChanges) && backups.FindLatest(now) is not null;
 
     /// <summary>Removes a backup that cannot be copied from its chain.</summary>
     public void RemoveBackup(string backup) =>
@@ -99,12 +110,13 @@ internal sealed class ChangeFolder(BackupFolder backups, bool hasProgram)
             return null;
         }
         string file = from == to ? backups.StemOf(time) + BackupFolder.Suffix : path;
+        bool needsProgram = hasProgram && (from == to || CopiesChanges);
         return new ChainLink(path, time, chain, from, to, checksum)
         {
             Exists = files.Contains(file),
             IsExtra = files.Contains(file + BackupFolder.Extra),
-            IsCopying = hasProgram && files.Contains(file + BackupFolder.Copying),
-            IsCopied = files.Contains(hasProgram ? file + BackupFolder.Copied : file),
+            IsCopying = needsProgram && files.Contains(file + BackupFolder.Copying),
+            IsCopied = files.Contains(needsProgram ? file + BackupFolder.Copied : file),
         };
     }
 }

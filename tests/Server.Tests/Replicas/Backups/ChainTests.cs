@@ -104,6 +104,78 @@ public sealed class ChainTests : IAsyncLifetime
         Assert.Equal("a b c d e f", await RestoreAsync(new ReplayLimit(Time: _service.Time.GetUtcNow()), last: original));
     }
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(1, 5)]
+    [InlineData(1000, 5)]
+    public async Task Failover_continues_the_history_without_its_lost_rows(int epochs, int furtherLostWrites)
+    {
+        // Only the file with the lost rows has this write.
+        await _service.WriteAsync(Writes.Create("/d"));
+        var moment = new ReplayLimit(Time: _service.Time.GetUtcNow());
+        await using var standby = await _service.CloneAsync();
+        for (int i = 0; i < furtherLostWrites; i++)
+            await _service.WriteAsync(Writes.Set("/a", "lost"));
+        await _service.SaveAsync("/lost");
+        string lost = Copies("*.changes")[^1];
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        await standby.SkipAsync(epochs);
+        await standby.SaveAsync("/e");
+
+        Assert.Equal("a b c d e", await RestoreAsync());
+        Assert.Contains(Path.GetFileName(lost), Assert.Single(_warnings));
+        Assert.Equal("a b c d", await RestoreAsync(moment));
+        Assert.Equal("a b c d lost", await RestoreAsync(last: lost));
+        File.Delete(Copies("*.backup")[^1]);
+        Assert.Equal("a b c d e", await RestoreAsync());
+        Assert.Empty(_losses);
+    }
+
+    [Fact]
+    public async Task Second_failover_keeps_the_rows_that_only_the_first_has_lost()
+    {
+        await using var first = await _service.CloneAsync();
+        await _service.SaveAsync("/d");
+        await using var second = await _service.CloneAsync();
+        await _service.SaveAsync("/lost");
+        await first.SkipAsync(epochs: 5);
+        await first.SaveAsync("/first");
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        await second.SkipAsync(epochs: 10);
+        await second.SaveAsync("/second");
+        Array.ForEach(Copies("*.backup")[1..], File.Delete);
+
+        Assert.Equal("a b c d second", await RestoreAsync());
+        Assert.Empty(_losses);
+    }
+
+    [Fact]
+    public async Task Skip_without_a_loss_continues_the_chain()
+    {
+        await _service.SkipAsync(epochs: 1000);
+        _service.Lead("first");
+        await _service.SaveAsync("/d");
+
+        Assert.Equal("a b c d", await RestoreAsync());
+        Assert.Single(Copies("*.backup"));
+        Assert.Empty(_losses.Concat(_warnings));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Copy_of_an_ensemble_or_of_a_running_database_is_no_failover(bool isEnsemble)
+    {
+        await using var clone = await _service.CloneAsync();
+        await _service.SaveAsync("/d");
+        await clone.SkipAsync(epochs: 1000, isEnsemble);
+        if (!isEnsemble)
+            await _service.SaveAsync("/e");
+        await clone.SaveAsync("/staging");
+
+        Assert.Contains("have a fork", (await Assert.ThrowsAsync<InvalidBackupException>(() => RestoreAsync())).Message);
+    }
+
     [Fact]
     public async Task Time_in_the_future_is_ignored_with_a_warning_and_needs_a_choice_when_it_has_passed()
     {

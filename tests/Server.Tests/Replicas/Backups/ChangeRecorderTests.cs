@@ -1,5 +1,6 @@
 using Coordination.Server.Backups;
 using Coordination.Storage;
+using Coordination.Storage.Backups.Changes;
 
 namespace Coordination.Server.Tests.Replicas.Backups;
 
@@ -83,6 +84,30 @@ public sealed class ChangeRecorderTests : IAsyncLifetime
         Assert.True(clone.Recorder.NeedsBackup(default));
         _service.Lead("second");
         Assert.True(Recorder.NeedsBackup(default));
+    }
+
+    [Fact]
+    public async Task First_change_file_after_backups_without_any_begins_at_a_new_backup()
+    {
+        _service.Lead("local", copiesChanges: false);
+        await _service.BackUpAsync();
+        File.Delete(Assert.Single(_service.Find("*.start")));
+        await _service.WriteAsync(Writes.Set("/a", "before the restart"));
+        _service.Time.Advance(TimeSpan.FromHours(1));
+        _service.Lead("local", copiesChanges: false);
+
+        foreach (string value in (string[])["before the backup", "after the backup"])
+        {
+            await _service.WriteAsync(Writes.Set("/a", value));
+            await _service.RecordAsync();
+        }
+
+        var catalog = await BackupCatalog.ReadAsync(_service.PathOf("local"), service: null, default);
+        var (before, after) = Assert.Single(catalog.FindGaps());
+        Assert.True(before.IsBackup && after.IsBackup);
+        Assert.Equal(_service.Replica.Tail, catalog.Files[^1].To);
+        Array.ForEach(_service.Find("*.backup"), static file => File.WriteAllText($"{file}.copied", ""));
+        Assert.True(Recorder.IsCopiedThrough(_service.Replica.Tail.Position, default));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using Coordination.Engine;
 using Coordination.Engine.Checkpoint;
+using Coordination.Engine.Log;
 using Coordination.Engine.Requests;
 using Coordination.Protocol;
 using Coordination.Server.Backups;
@@ -65,11 +67,12 @@ internal sealed class RecordedService : IAsyncDisposable
     public long BytesOf(string pattern) => Find(pattern).Sum(static file => new FileInfo(file).Length);
 
     /// <summary>Continues as a new leader, which keeps two backups in a folder.</summary>
-    public void Lead(string folder, string service = "5f0c9a1e")
+    public void Lead(string folder, string service = "5f0c9a1e", bool copiesChanges = true)
     {
         _backups = new BackupFolder(PathOf(folder), "shop", service);
         var changes = new ChangeFolder(_backups, hasProgram: true)
         {
+            CopiesChanges = copiesChanges,
             MeasureSpace = _ => new DiskSpace(VolumeSize, ReportedSpace?.Invoke() ?? VolumeSize - BytesOf("*"), LogFile: 0),
         };
         var options = new ChangeOptions(Interval, KeptBackups: 2, () => LogRetention);
@@ -86,6 +89,26 @@ internal sealed class RecordedService : IAsyncDisposable
         await clone._writer.CatchUpAsync();
         clone._writer.Pipeline.Batches.Revalidate([]);
         return clone;
+    }
+
+    /// <summary>Appends the row with which a database continues after a failover, or an ensemble after an election.</summary>
+    public async Task SkipAsync(int epochs, bool isEnsemble = false)
+    {
+        Time.Advance(TimeSpan.FromSeconds(1));
+        var tail = Replica.Tail;
+        List<LogRow> rows = [EpochRow.SkipTo(tail, Zxid.FirstOf(Zxid.EpochOf(tail.LastZxid) + epochs), _clock.GetUtcNow())];
+        if (isEnsemble)
+        {
+            long zxid = rows[0].LastZxid + 1;
+            using var batch = new BatchWriter();
+            batch.BeginEntry(new EntryHeader(zxid, _clock.GetUtcNow().ToUnixTimeMilliseconds(), 0, 0));
+            batch.WriteEnsemble("the silos"u8);
+            batch.EndEntry(zxid);
+            rows.Add(rows[0].AsTail().Next(zxid, zxid, batch.Body.ToArray()));
+        }
+        Assert.True(await Log.AppendAsync(rows, tail));
+        await _writer.CatchUpAsync();
+        _writer.Pipeline.Batches.Revalidate([]);
     }
 
     /// <returns>The zxid.</returns>
