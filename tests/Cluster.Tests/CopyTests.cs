@@ -61,7 +61,8 @@ public sealed class CopyTests
         await using var old = await EnsembleCluster.StartAsync(ClusterOptions.Default);
         await old.CreateAsync(1, "/old");
         await Task.WhenAll(old.Silos.Select(static silo => silo.KillAsync()));
-        Assert.Equal(0, (await EnsembleChecks.RunToolAsync("ensemble", "recover", "--data-dir", old.FolderOf(0))).ExitCode);
+        var recovery = await EnsembleChecks.RunToolAsync("ensemble", "recover", "--data-dir", old.FolderOf(0), "--wait", "0");
+        Assert.Equal(0, recovery.ExitCode);
         await using var successor = old.LaunchWithList(0, old.LineOf(0));
         await successor.WaitUntilStartedAsync();
 

@@ -30,9 +30,9 @@ public sealed class DatabaseRecoveryTests
         database.Restore();
         await database.StartAgainAsync();
 
-        var run = await ToolRun.RunAsync("", [.. recover, "--silo-lease", "1"]);
+        var run = await ToolRun.RunAsync("", [.. recover, "--silo-lease", "1", "--wait", "0"]);
         Assert.True(run.ExitCode == 0, run.Error);
-        Assert.StartsWith("ended all sessions (0)", (await ToolRun.RunAsync("", recover)).Text);
+        Assert.StartsWith("ended all sessions (0)", (await ToolRun.RunAsync("", [.. recover, "--wait", "0"])).Text);
 
         await silo.StartAgainAsync();
         await Assert.ThrowsAsync<SessionExpiredException>(() => cluster.MoveAsync(later, 0));

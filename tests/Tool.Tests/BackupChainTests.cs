@@ -54,7 +54,7 @@ public sealed class BackupChainTests : IDisposable
     }
 
     [Fact]
-    public async Task Gap_in_an_earlier_chain_fails_verify_only_on_request()
+    public async Task Earlier_gap_fails_verify_unless_it_is_between_two_backups()
     {
         await using var silo = await StartAsync("--backup-changes", "1s", "--backup-interval", "6000");
         await SaveAsync(silo.ConnectionString, "/shop");
@@ -67,11 +67,12 @@ public sealed class BackupChainTests : IDisposable
         await silo.StopAsync();
         Assert.Empty((await RunAsync(0, "", "verify", Bucket, "--fail-on-gap")).Error);
 
-        Array.ForEach(early, File.Delete);
+        // The rest of the first chain stays.
+        Array.ForEach(early[..^1], File.Delete);
 
-        await RunAsync(0, "", "verify", Bucket);
-        Assert.Contains("cannot restore the time between", (await RunAsync(4, "", "verify", Bucket, "--fail-on-gap")).Error);
+        Assert.Contains("cannot restore the time between", (await RunAsync(4, "", "verify", Bucket)).Error);
         Array.ForEach(Copies("*.changes"), File.Delete);
+        await RunAsync(0, "", "verify", Bucket);
         Assert.Contains("cannot restore the time between", (await RunAsync(4, "", "verify", Bucket, "--fail-on-gap")).Error);
         Assert.Contains("needs a folder", (await RunAsync(2, "", "verify", Copies("*.backup")[0], "--fail-on-gap")).Error);
     }
@@ -102,7 +103,7 @@ public sealed class BackupChainTests : IDisposable
     }
 
     [Theory]
-    [InlineData("")]
+    [InlineData("false")]
     [InlineData("true")]
     public async Task Empty_service_copies_nothing_until_the_first_write(string changes)
     {
@@ -113,7 +114,8 @@ public sealed class BackupChainTests : IDisposable
         Assert.Empty(Copies("*"));
         await SaveAsync(silo.HostAndPort, "/shop");
         Assert.Single(Copies("*.backup"));
-        if (changes == "")
+        Assert.DoesNotContain("uncopied-writes", await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout));
+        if (changes == "false")
         {
             Assert.All(Directory.GetFiles(_files.Combine("local")), static file => Assert.Contains(".backup", file));
             return;
@@ -121,6 +123,121 @@ public sealed class BackupChainTests : IDisposable
         await SaveAsync(silo.HostAndPort, "/shop/first");
         Assert.Single(Copies("*.changes"));
         Assert.Equal(60, await ReadMetricAsync("backup_changes_interval_seconds"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Change_files_are_written_by_default_but_not_passed_to_the_program(bool hasProgram)
+    {
+        string local = _files.Combine("local");
+        await using var silo = await BackupSilo.StartProcessAsync(hasProgram ? Prepare() : ["--backup-dir", local]);
+        await CreateAsync(silo.HostAndPort, "/shop");
+        await silo.ExpectOutputAsync(hasProgram ? "The backup program has succeeded" : "Wrote the backup");
+        await CreateAsync(silo.HostAndPort, "/shop/last");
+        string findings = await FourLetterWord.AskAsync(silo.ClientEndPoint, "diag", Wait.Timeout);
+        Assert.Equal(hasProgram, findings.Contains("--backup-program receives no change files"));
+
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+
+        Assert.DoesNotContain("can lack the writes", silo.Output);
+        Assert.Contains(": 7 znodes", (await RunAsync(0, "", "verify", local)).Text);
+        if (hasProgram)
+            Assert.EndsWith(".backup", Assert.Single(Copies("*")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Former_leader_copies_the_files_that_it_has_left(bool restarts)
+    {
+        string program = Prepare()[^1];
+        var options = ClusterOptions.LongTimeouts with
+        {
+            Arguments = silo => ["--backup-dir", _files.Combine($"{silo}"), "--backup-program", program, "--backup-changes", "1s"],
+        };
+        await using var cluster = await TestCluster.StartAsync(ClusterMode.Ensemble, options);
+        int former = await cluster.FindLeaderAsync();
+        var (leader, other, folder) = (cluster.Silos[former], cluster.Silos[(former + 1) % 3], _files.Combine($"{former}"));
+        await File.WriteAllTextAsync(_files.Combine("fault"), "exit 1");
+        await CreateAsync(leader.HostAndPort, "/shop");
+        await leader.ExpectOutputAsync("Cannot copy a backup");
+        await CreateAsync(leader.HostAndPort, "/shop/first");
+        await leader.ExpectOutputAsync("Cannot copy a change file");
+        if (restarts)
+            await leader.KillAsync();
+        else
+            await RunAsync(0, other.HostAndPort, "ensemble", "transfer", $"{((former + 1) % 3) + 1}");
+        await Wait.UntilAsync(async () => await cluster.TryFindLeaderAsync(silo => silo != former) is not null);
+        if (restarts)
+            await leader.StartAgainAsync();
+
+        File.Delete(_files.Combine("fault"));
+
+        string[] left = [.. Directory.GetFiles(folder, "*.backup"), .. Directory.GetFiles(folder, "*.changes")];
+        await Wait.UntilAsync(
+            () => left.All(file => File.Exists(Path.Combine(Bucket, Path.GetFileName(file)))), () => cluster.Output);
+        Assert.NotEqual(former, await cluster.FindLeaderAsync());
+    }
+
+    [Fact]
+    public async Task Followers_leave_the_files_in_a_shared_folder_to_the_leader()
+    {
+        string[] arguments = [.. Prepare(), "--backup-changes", "1s"];
+        await using var cluster =
+            await TestCluster.StartAsync(ClusterMode.Ensemble, ClusterOptions.LongTimeouts with { Arguments = _ => arguments });
+        // Each copy takes longer than the pause after which the other silos list the folder.
+        await File.WriteAllTextAsync(_files.Combine("fault"), "echo \"$1\" >>runs; sleep 2");
+        // The names have whole seconds, and a silo cannot know who has written the files from before its start.
+        await Task.Delay(TimeSpan.FromSeconds(1));
+
+        await SaveAsync(cluster.Silos[0].HostAndPort, "/shop");
+        await SaveAsync(cluster.Silos[0].HostAndPort, "/shop/first");
+
+        Assert.Distinct(await File.ReadAllLinesAsync(_files.Combine("runs")));
+    }
+
+    [Theory]
+    [InlineData("1s")]
+    [InlineData("false")]
+    public async Task Restore_follows_the_database_after_a_failover_and_names_the_loss(string changes)
+    {
+        await using var primary = await PostgresServer.StartAsync();
+        await using var standby = await PostgresServer.StartStandbyAsync(primary);
+        await using var silo = await BackupSilo.StartProcessAsync(
+        [
+            "--database", $"Host=127.0.0.1:{primary.Port},127.0.0.1:{standby.Port};Username=coordination;Database=postgres",
+            "--silo-port", $"{FreePort.Take()}", .. Prepare(), "--backup-changes", changes,
+            "--backup-interval", changes == "false" ? "1s" : "1h",
+        ]);
+        await SaveAsync(silo.HostAndPort, "/shop");
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        await primary.StopAsync();
+        await primary.StartAgainAsync();
+        await silo.StartAgainAsync();
+        await SaveAsync(silo.HostAndPort, "/shop/kept");
+        Assert.Empty((await RunAsync(0, "", "verify", Bucket)).Error);
+        Assert.True(changes == "false" || Copies("*.backup").Length == 1, "a restart of the database has broken the chain");
+
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+        await standby.CatchUpWithAsync(primary);
+        await standby.StopFollowingAsync();
+        await silo.StartAgainAsync();
+        await CreateAsync(silo.HostAndPort, [.. Enumerable.Range(0, 30).Select(static number => $"/shop/lost{number}")]);
+        await SaveAsync(silo.HostAndPort, "/shop/lost-last");
+        await silo.KillAsync();
+        await primary.KillAsync();
+        await standby.PromoteAsync();
+        await silo.StartAgainAsync();
+        await SaveAsync(silo.HostAndPort, "/shop/later");
+        Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
+
+        var verified = await RunAsync(0, "", "verify", Bucket);
+        string lost = Regex.Match(verified.Error, @"has lost the writes after zxid .* which end with (\S+)").Groups[1].Value;
+        Assert.Contains($"which end with {lost}", (await RestoreAsync(0, "restored")).Error);
+        await using var restored = await BackupSilo.StartInAsync(_files.Combine("restored"));
+        Assert.Equal("/shop shop\n/shop/kept kept\n/shop/later later\n", await ReadAsync(restored.ConnectionString, "/shop"));
+        Assert.Contains(": 38 znodes", (await RestoreAsync(0, "lost", "--last", lost)).Text);
     }
 
     [Theory]
@@ -246,7 +363,7 @@ public sealed class BackupChainTests : IDisposable
 
         async Task<long> FindFirstZxidAsync(string source, string folder, params string[] arguments)
         {
-            var run = await RunAsync(0, "", ["restore", source, "--data-dir", _files.Combine(folder), .. arguments]);
+            var run = await RunAsync(0, "", ["restore", source, "--data-dir", _files.Combine(folder), "--wait", "0", .. arguments]);
             return Convert.ToInt64(Regex.Match(run.Text, @"begin at (\w+)").Groups[1].Value, 16);
         }
     }
@@ -280,7 +397,7 @@ public sealed class BackupChainTests : IDisposable
     private string[] Copies(string pattern) => [.. Directory.GetFiles(Bucket, pattern).OrderBy(File.GetLastWriteTimeUtc)];
 
     private Task<ToolRun> RestoreAsync(int exitCode, string folder, params string[] arguments) =>
-        RunAsync(exitCode, "", ["restore", Bucket, "--data-dir", _files.Combine(folder), .. arguments]);
+        RunAsync(exitCode, "", ["restore", Bucket, "--data-dir", _files.Combine(folder), "--wait", "0", .. arguments]);
 
     private async Task<double> ReadMetricAsync(string name)
     {

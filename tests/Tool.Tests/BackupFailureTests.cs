@@ -56,7 +56,8 @@ public sealed class BackupFailureTests(BackupFailureTests.Backup backup) : IClas
         var run = await ToolRun.RunShellAsync(
             "", $"unshare -rm bash -c 'mount -t tmpfs -o size=1m none {Data} "
             + $"&& {{ coordination backup {Data}/file --data-dir {backup.DataFolder}; echo $?; "
-            + $"coordination restore {backup.File} --data-dir {Data}/restored; echo $?; find {Data} -type f -size +0; }}'");
+            + $"coordination restore {backup.File} --data-dir {Data}/restored --wait 0; echo $?; "
+            + $"find {Data} -type f -size +0; }}'");
         Assert.Equal("1\n1\n", run.Text);
         Assert.Equal(2, run.Error.TrimEnd().Split('\n').Length);
     }
@@ -68,7 +69,8 @@ public sealed class BackupFailureTests(BackupFailureTests.Backup backup) : IClas
         for (int milliseconds = 100; ; milliseconds += 50)
         {
             await ToolRun.RunShellAsync(
-                "", $"timeout -s KILL {milliseconds / 1000.0} {ToolRun.CommandLine} restore {backup.File} --data-dir {Data}");
+                "",
+                $"timeout -s KILL {milliseconds / 1000.0} {ToolRun.CommandLine} restore {backup.File} --data-dir {Data} --wait 0");
             // The last step of a restore. The process may be killed after it.
             if (File.Exists(Path.Combine(Data, "log.db")))
                 break;

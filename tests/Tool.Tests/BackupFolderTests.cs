@@ -43,7 +43,7 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         {
             string file = _files.Combine(data);
             Expect(0, await ToolRun.RunAsync("", "backup", file, "--data-dir", _silo.DataDirectory));
-            Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", file + "-data"));
+            Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", file + "-data", "--wait", "0"));
             await using var restored = await BackupSilo.StartInAsync(file + "-data");
             Assert.Equal($"/a {data}\n", await ReadAsync(restored.ConnectionString, "/a"));
         }
@@ -74,7 +74,8 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         await _silo.KillAsync();
         Assert.Equal(hasReferences, ValueFiles.Length > 0);
         string restored = _files.Combine("data");
-        Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", restored, "--log", _silo.DataDirectory, "--until", zxid));
+        Expect(0, await ToolRun.RunAsync(
+            "", "restore", file, "--data-dir", restored, "--log", _silo.DataDirectory, "--until", zxid, "--wait", "0"));
         await using var silo = await BackupSilo.StartInAsync(restored);
         await using (var client = await ConnectAsync(silo.ConnectionString))
             Assert.Equal(["kept", "later", "zookeeper"], (await client.GetChildrenAsync("/")).Value.Order());
@@ -112,7 +113,7 @@ public sealed partial class BackupFolderTests : IAsyncLifetime
         await Wait.UntilAsync(async () => (await FourLetterWord.AskAsync(_silo.ClientEndPoint, "diag", Wait.Timeout))
             .Contains($"{Path.GetFileName(file)} does not match", StringComparison.Ordinal));
         await BackupSilo.RunAsync(_silo.HostAndPort, "backup", _files.Combine("file"));
-        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"), "--wait", "0");
         await using var restored = await BackupSilo.StartInAsync(_files.Combine("data"));
         Assert.Equal("/a intact\n", await ReadAsync(restored.ConnectionString, "/a"));
     }

@@ -49,7 +49,7 @@ public sealed class BackupProgramTests : IDisposable
             Directory.Delete(Backups, recursive: true);
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(bucket, "shop")));
             string restore = code["sh"].Single(static block => block.Contains("rclone copy s3:"));
-            restore = restore.Replace("rclone", rclone);
+            restore = restore.Replace("rclone", rclone).Replace("restore backups", "restore backups --wait 0");
             Expect(0, await ToolRun.RunShellAsync("", $"cd '{_files.Path}'\n{restore}"));
             await FetchAsAfterDisasterAsync(port);
 

@@ -24,7 +24,8 @@ public sealed class BackupServerTests : IDisposable
         await BackupSilo.RunAsync("", "backup", _files.Combine("direct"), "--database", database, "--cluster", cluster.Name);
         await BackupSilo.RunAsync(servers[1], "create", "/later");
         string[] target = ["--database", database, "--cluster", "restored"];
-        await BackupSilo.RunAsync("", ["restore", _files.Combine("file"), .. target, "--log", database, "--log-cluster", cluster.Name]);
+        await BackupSilo.RunAsync(
+            "", ["restore", _files.Combine("file"), .. target, "--log", database, "--log-cluster", cluster.Name, "--wait", "0"]);
         var again = await ToolRun.RunAsync("", ["restore", _files.Combine("file"), .. target]);
         Expect(1, again);
         Assert.Contains("is not empty", again.Error);
@@ -33,7 +34,7 @@ public sealed class BackupServerTests : IDisposable
         Assert.Equal(await BackupSilo.ReadAsync(servers[0]), await BackupSilo.ReadAsync(restored.HostAndPort));
         await BackupSilo.RunAsync(restored.HostAndPort, "create", "/new");
 
-        await BackupSilo.RunAsync("", "restore", _files.Combine("direct"), "--data-dir", _files.Combine("data"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("direct"), "--data-dir", _files.Combine("data"), "--wait", "0");
         await using var standalone = await BackupSilo.StartInAsync(_files.Combine("data"));
         Assert.Equal("/a a\n/a/b b\n", await ReadAsync(standalone.ConnectionString, "/a"));
     }
@@ -51,7 +52,7 @@ public sealed class BackupServerTests : IDisposable
         Expect(1, run);
         Assert.Equal($"coordination: {file} is incomplete: it ends after {content.Length - 1} bytes, before the end of the backup\n", run.Error);
         await File.WriteAllBytesAsync(file, content);
-        Expect(0, await ToolRun.RunAsync("", "restore", file, "--database", database.ConnectionString));
+        Expect(0, await ToolRun.RunAsync("", "restore", file, "--database", database.ConnectionString, "--wait", "0"));
     }
 
     [Fact]
@@ -70,7 +71,7 @@ public sealed class BackupServerTests : IDisposable
         Expect(0, backup);
         Assert.Contains("its znodes were read one after the other", backup.Error);
         Expect(0, await ToolRun.RunAsync("", "verify", file));
-        Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", _files.Combine("data")));
+        Expect(0, await ToolRun.RunAsync("", "restore", file, "--data-dir", _files.Combine("data"), "--wait", "0"));
         await using var silo = await BackupSilo.StartInAsync(_files.Combine("data"));
         string[] find = ["find", "/moved", "--output", "json"];
         Assert.Equal((await ToolRun.RunAsync(zooKeeper, find)).Text, (await ToolRun.RunAsync(silo.ConnectionString, find)).Text);
@@ -102,7 +103,7 @@ public sealed class BackupServerTests : IDisposable
         Expect(5, await ToolRun.RunAsync(source.HostAndPort, "backup", partial));
         string[][] commands =
         [
-            ["verify"], ["inspect"], ["restore", "--data-dir", _files.Combine("data")],
+            ["verify"], ["inspect"], ["restore", "--wait", "0", "--data-dir", _files.Combine("data")],
             ["restore", "--resume", "--servers", source.HostAndPort],
         ];
         foreach (string[] command in commands)
@@ -121,6 +122,7 @@ public sealed class BackupServerTests : IDisposable
         int port = FreePort.Take();
         await using var silo = await BackupSilo.StartAsync(
             "--backup-dir", folder, "--backup-interval", "1000", "--backup-keep", "2", "--http-port", port.ToString(CultureInfo.InvariantCulture));
+        await CreateAsync(silo.ConnectionString, "/shop");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         string[] kept = [];
         await Wait.UntilAsync(() => (kept = List()).Length == 2);

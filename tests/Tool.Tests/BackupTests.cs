@@ -24,7 +24,7 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
         await CreateAsync(server, "/saved", "/saved/a");
         await BackupSilo.RunAsync(server, "backup", _files.Combine("file"));
         await BackupSilo.RunAsync("", "verify", _files.Combine("file"));
-        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("file"), "--data-dir", _files.Combine("data"), "--wait", "0");
         await using var restored = await BackupSilo.StartInAsync(_files.Combine("data"));
         Assert.Equal("/saved saved\n/saved/a a\n", await ReadAsync(restored.ConnectionString, "/saved"));
     }
@@ -47,7 +47,7 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
             // The writers would only slow down the checks.
             await stopping.CancelAsync();
             await Task.WhenAll(writing);
-            await BackupSilo.RunAsync("", "restore", file, "--data-dir", _files.Combine($"{backup}"));
+            await BackupSilo.RunAsync("", "restore", file, "--data-dir", _files.Combine($"{backup}"), "--wait", "0");
             await using var restored = await BackupSilo.StartInAsync(_files.Combine($"{backup}"));
             await using var client = await ConnectAsync(restored.ConnectionString);
             foreach (var (path, version) in before)
@@ -57,7 +57,7 @@ public sealed partial class BackupTests(BackupTests.Source source) : IClassFixtu
 
         await BackupSilo.RunAsync(server, "backup", _files.Combine("last"));
         await BackupSilo.RunAsync("", "verify", _files.Combine("last"));
-        await BackupSilo.RunAsync("", "restore", _files.Combine("last"), "--data-dir", _files.Combine("last-data"));
+        await BackupSilo.RunAsync("", "restore", _files.Combine("last"), "--data-dir", _files.Combine("last-data"), "--wait", "0");
         await using var last = await BackupSilo.StartInAsync(_files.Combine("last-data"));
         Assert.Equal(await BackupSilo.ReadAsync(server), await BackupSilo.ReadAsync(last.ConnectionString));
     }

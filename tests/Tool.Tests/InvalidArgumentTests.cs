@@ -65,6 +65,7 @@ public sealed class InvalidArgumentTests
         "restore file --data-dir new --above 0x7fffffff00000000",
         "--above 0x7fffffff00000000 is too high: too few zxids are left above it")]
     [InlineData("restore file --servers 127.0.0.1:1 --above 0x5", "--above needs --data-dir or --database")]
+    [InlineData("restore file --servers 127.0.0.1:1 --wait 0", "--wait needs --data-dir or --database")]
     [InlineData("backup file --accept-loss", "--accept-loss needs --data-dir")]
     [InlineData("ensemble recover --data-dir a --data-dir ''", "--data-dir needs a value")]
     [InlineData("find / --modified-within '1 month'", "--modified-within needs a number from 0, not '1 month'." + Units)]

@@ -46,8 +46,9 @@ public sealed class RepeatedWorkTests : IAsyncLifetime
     [Fact]
     public async Task Restore_names_what_can_repeat_and_pauses_the_jobs()
     {
-        Assert.Matches(Warnings, (await RunAsync(0, "", "restore", Backup, "--data-dir", _files.Combine("running"))).Error);
-        var paused = await RunAsync(0, "", "restore", Backup, "--data-dir", _files.Combine("paused"), "--pause-jobs", "-o", "json");
+        string[] restore = ["restore", Backup, "--wait", "0", "--data-dir"];
+        Assert.Matches(Warnings, (await RunAsync(0, "", [.. restore, _files.Combine("running")])).Error);
+        var paused = await RunAsync(0, "", [.. restore, _files.Combine("paused"), "--pause-jobs", "-o", "json"]);
         Assert.Equal("""["/shop/payroll","/shop/report"]""", JsonNode.Parse(paused.Text)!["jobs"]!.ToJsonString());
 
         await using var restored = await BackupSilo.StartInAsync(_files.Combine("paused"));

@@ -38,7 +38,7 @@ public sealed class TerminalTests
         backup file --digest super:secret
         inspect file
         verify file
-        restore file --data-dir data
+        restore file --data-dir data --wait 0
         migrate check zoo.cfg
         """;
 

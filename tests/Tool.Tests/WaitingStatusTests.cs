@@ -11,7 +11,7 @@ public sealed class WaitingStatusTests
         await using var ensemble = await EnsembleCluster.StartAsync(ClusterOptions.LongTimeouts);
         string[] addresses = [.. ensemble.Silos.Select(static silo => silo.HostAndPort)];
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.KillAsync()));
-        DataTesting.Expect(0, await ToolRun.RunAsync("", "ensemble", "recover", "--data-dir", ensemble.FolderOf(0)));
+        DataTesting.Expect(0, await ToolRun.RunAsync("", "ensemble", "recover", "--data-dir", ensemble.FolderOf(0), "--wait", "0"));
         Directory.Delete(ensemble.FolderOf(1), recursive: true);
         foreach (var silo in ensemble.Silos)
             silo.LaunchAgain();

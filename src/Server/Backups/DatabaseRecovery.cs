@@ -9,14 +9,17 @@ namespace Coordination.Server.Backups;
 internal sealed class DatabaseRecovery(IDataStore store, ISiloTable silos, SiloLease lease, TimeProvider time)
 {
     /// <summary>An interrupted run can be repeated.</summary>
+    /// <param name="waitForLocks">Receives the longest session timeout. The sessions end when it returns.</param>
     /// <returns>Null if a silo runs.</returns>
     /// <exception cref="LogCorruptException">The data is damaged. Nothing was changed.</exception>
-    public async Task<RecoveredDatabase?> RunAsync(CancellationToken cancellationToken)
+    public async Task<RecoveredDatabase?> RunAsync(
+        Func<TimeSpan, CancellationToken, Task> waitForLocks, CancellationToken cancellationToken)
     {
         var listed = await silos.ReadAsync(cancellationToken);
         if (await HasHeartbeatsAsync(listed, cancellationToken))
             return null;
         var replica = await ReplicaLoader.LoadAsync(Guid.Empty, store.Log, store.Checkpoint, listener: null, cancellationToken);
+        await waitForLocks(SessionTimeouts.LongestOf(replica), cancellationToken);
         var (tail, now) = (replica.Tail, time.GetUtcNow());
         int epoch = NewLog.NextEpoch(Zxid.EpochOf(tail.LastZxid), now, await ReadTimeAsync(tail, cancellationToken));
         var result = new RecoveredDatabase(tail.LastZxid, Zxid.FirstOf(epoch), replica.State.Sessions.Count);

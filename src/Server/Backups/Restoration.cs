@@ -41,6 +41,9 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
     /// <summary>The number of restored znodes. Valid after all changes were read.</summary>
     public long Znodes { get; private set; }
 
+    /// <summary>Those of the sessions that the restore ends. Complete after all changes were read.</summary>
+    public SessionTimeouts Timeouts { get; } = new();
+
     /// <summary>Creates the content. Its changes read the backup to its end, and so can be read once.</summary>
     /// <exception cref="InvalidBackupException">A newer version has made the backup, or no log can continue it.</exception>
     public async Task<RestoredContent> CreateAsync(CancellationToken cancellationToken)
@@ -81,6 +84,7 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
         while (await backup.ReadAsync(cancellationToken) is { } rows)
         {
             NoteEphemerals(rows.Znodes);
+            Timeouts.Add(rows);
             yield return Delta(state, rows.Znodes, rows.Counters);
         }
         await foreach (var replayed in ReplayAsync(cancellationToken))
@@ -101,6 +105,7 @@ internal sealed class Restoration(BackupReader backup, TimeProvider time)
         {
             builder.Fold(row.Position, row.Checksum, row.Body, last);
             Count(row, last);
+            Timeouts.Add(row);
             LastZxid = builder.Zxid;
             if (last < row.LastZxid)
                 break;

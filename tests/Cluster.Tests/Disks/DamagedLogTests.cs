@@ -91,7 +91,7 @@ public sealed partial class DamagedLogTests : IDisposable
         Assert.Matches(Advice(), output);
         string[] advised = Advice().Match(output).Groups[1].Value.Split(' ');
         string[] save = [.. advised.Select(word => word switch { "FILE" => backup, "DIR" => _data.Path, _ => word })];
-        foreach (string[] command in (string[][])[save, ["restore", backup, "--data-dir", restored]])
+        foreach (string[] command in (string[][])[save, ["restore", backup, "--data-dir", restored, "--wait", "0"]])
         {
             var run = await ToolRun.RunAsync(servers: "", command);
             Assert.True(run.ExitCode == 0, run.Error);

@@ -41,7 +41,7 @@ public sealed class OutputFaultTests : IDisposable
             ("backup out/file", "file"),
             ("export /config out/file.yaml", "file.yaml"),
             ("migrate export out", null),
-            ("restore good.backup --data-dir out/data", null),
+            ("restore good.backup --data-dir out/data --wait 0", null),
         ];
         foreach (var (command, replaced) in commands)
         {
@@ -148,7 +148,7 @@ public sealed class OutputFaultTests : IDisposable
         await using (var writer = await RawZooKeeperClient.ConnectAsync(member.ClientEndPoint))
             Assert.True((await writer.CreateAsync("/kept", null)).IsOk);
         await member.KillAsync();
-        string recover = $"ensemble recover --data-dir '{member.DataDirectory}'";
+        string recover = $"ensemble recover --data-dir '{member.DataDirectory}' --wait 0";
         foreach (var call in (FileCalls[])[Write, Flush])
             Assert.Contains("predecessors", await AssertFailsAsync(member, recover, call, "*/predecessors", FaultInjection.All));
         // The folder is still that of a member.
@@ -168,7 +168,8 @@ public sealed class OutputFaultTests : IDisposable
     public async Task Failed_scheduled_backup_keeps_the_good_one()
     {
         string backups = _folder.Combine("backups");
-        await using var silo = await StartAsync("--backup-dir", backups, "--backup-interval", "1s", "--backup-keep", "1");
+        await using var silo = await StartAsync(
+            "--backup-dir", backups, "--backup-interval", "1s", "--backup-keep", "1", "--backup-changes", "false");
         await silo.ExpectOutputAsync("Wrote the backup");
         (FileCalls Call, string Pattern, int Count)[] faults =
         [
@@ -256,7 +257,7 @@ public sealed class OutputFaultTests : IDisposable
         Assert.Empty(Directory.GetFiles(backups, "*.tmp"));
 
         // A read error is no damage: the next attempt can have all writes.
-        const string restore = "restore backups --data-dir out";
+        const string restore = "restore backups --data-dir out --wait 0";
         Assert.Contains(".changes", await AssertFailsAsync(silo, $"{restore} --accept-loss", Read, changes, FaultInjection.All));
         Assert.False(Directory.Exists(_folder.Combine("out")));
         Assert.Contains(": 11 znodes", (await RunAsync(silo, restore)).Text);

@@ -56,7 +56,7 @@ public sealed class SharedVolumeTests
         foreach (long zxid in (long[])[moments[10], moments[^2], moments[^1]])
         {
             var run = await ToolRun.RunAsync(
-                "", "restore", backups, "--data-dir", disks.PathOf($"restored-{zxid}"), "--until", $"0x{zxid:x}");
+                "", "restore", backups, "--data-dir", disks.PathOf($"restored-{zxid}"), "--until", $"0x{zxid:x}", "--wait", "0");
             Assert.True(run.ExitCode == 0 && run.Text.Contains($"0x{zxid:x}", StringComparison.Ordinal), run.Text + run.Error);
         }
     }
@@ -105,7 +105,8 @@ public sealed class SharedVolumeTests
         long last = await WriteAsync(disks);
         Assert.Equal(0, await silo.TerminateAsync(Wait.Timeout));
         Assert.Single(Directory.GetFiles(disks.PathOf("backups"), "*.backup"));
-        var run = await ToolRun.RunAsync("", "restore", disks.PathOf("backups"), "--data-dir", disks.PathOf("restored"));
+        var run = await ToolRun.RunAsync(
+            "", "restore", disks.PathOf("backups"), "--data-dir", disks.PathOf("restored"), "--wait", "0");
         Assert.True(run.ExitCode == 0 && run.Text.Contains($"0x{last:x}", StringComparison.Ordinal), run.Text + run.Error);
     }
 
@@ -114,7 +115,8 @@ public sealed class SharedVolumeTests
     {
         await using var disks = await SmallDisks.StartAsync(
             ClusterMode.Standalone, hasValueFiles: false, fileSystem: "ext4",
-            arguments: static root => ["--backup-dir", Path.Combine(root, "data/backups"), "--backup-interval", "1h"]);
+            arguments: static root =>
+                ["--backup-dir", Path.Combine(root, "data/backups"), "--backup-interval", "1h", "--backup-changes", "false"]);
         var (silo, backups) = (disks.Silos[0], disks.PathOf("data/backups"));
         await silo.ExpectOutputAsync("Wrote the backup");
         Assert.Equal(50, await disks.GrowAsync(0, 50));

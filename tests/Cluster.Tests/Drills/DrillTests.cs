@@ -44,7 +44,8 @@ public sealed class DrillTests(ITestOutputHelper output)
         string addFiles = steps[5].Replace("scp OLD-SERVER:/var/lib/coordination-backups", "cp disks/*");
         if (doCopiesFail)
             await RunAsync(site, $"bash -c '{addFiles}'");
-        string report = await RunAsync(site, steps[6].Replace(DataFolder, ensemble.FolderOf(1)).Replace("root:", "\"$(id -u)\""));
+        string restore = WithoutWait(steps[6]).Replace(DataFolder, ensemble.FolderOf(1));
+        string report = await RunAsync(site, restore.Replace("root:", "\"$(id -u)\""));
         await Task.WhenAll(ensemble.Silos.Select(static silo => silo.StartAgainAsync()));
         await Wait.UntilAsync(async () => (await site.RunAsync(steps[8])).ExitCode == 0, () => ensemble.Output);
         await CheckAsync(site, ensemble, disaster, log, report);
@@ -65,11 +66,13 @@ public sealed class DrillTests(ITestOutputHelper output)
         }
 
         await using var cluster = await PostgresCluster.StartAsync(options with { Silos = 0 });
-        string restore = await DocumentationPage.ReadBlockAsync(Page, "restore backups --database");
+        string restore = WithoutWait(await DocumentationPage.ReadBlockAsync(Page, "restore backups --database"));
         string report = await RunAsync(site, Regex.Replace(restore, "'Host=.*'", $"'{cluster.Database.ConnectionString}'"));
         await Task.WhenAll(cluster.AddSiloAsync(), cluster.AddSiloAsync(), cluster.AddSiloAsync());
         await CheckAsync(site, cluster, disaster, log, report);
     }
+
+    private static string WithoutWait(string commands) => commands.Replace("restore backups", "restore backups --wait 0");
 
     // The commands of the steps, by their numbers.
     private static async Task<Dictionary<int, string>> ReadStepsAsync()

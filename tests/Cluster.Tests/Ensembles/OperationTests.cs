@@ -194,7 +194,8 @@ public sealed class OperationTests(ITestOutputHelper output)
         Assert.Contains(
             "nothing was changed", (await RunToolAsync("ensemble", "recover", "--data-dir", folder, "--dry-run")).Output);
         Assert.Contains(
-            "only the servers 1, 3 have are lost", (await RunToolAsync("ensemble", "recover", "--data-dir", folder)).Output);
+            "only the servers 1, 3 have are lost",
+            (await RunToolAsync("ensemble", "recover", "--data-dir", folder, "--wait", "0")).Output);
         await using (var silo = await SiloProcess.StartAsync(standalone))
         {
             Assert.Equal(["ensemble", "standalone", "zookeeper"], (await silo.ListAsync()).Order());

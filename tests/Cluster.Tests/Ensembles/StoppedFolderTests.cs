@@ -20,22 +20,32 @@ public sealed class StoppedFolderTests
         await ensemble.Silos[2].ListAsync();
         await References.ExpectAsync(ensemble.Silos);
         string night = ensemble.PathOf("night");
-        Assert.Contains("is in use by a server", (await RunAsync(0, "backup", night, "--data-dir", first)).Error);
+        Assert.Matches("is in use by a server.*--servers", (await RunAsync(1, "backup", night, "--data-dir", first)).Error);
+        Assert.False(File.Exists(night));
+        await RunAsync(0, "backup", night, "--servers", ensemble.Silos[0].HostAndPort);
         Assert.Equal(0, await ensemble.Silos[2].TerminateAsync(Wait.Timeout));
         await ensemble.CreateAsync(0, "/last");
         await Task.WhenAll(ensemble.Silos.Take(2).Select(static silo => silo.KillAsync()));
 
         string[] export = ["migrate", "export", ensemble.PathOf("back"), "-o", "json", "--data-dir", behind];
-        Assert.Contains(Warning, $"{JsonOf(await RunAsync(0, [.. export, "--dry-run"]))["warnings"]}");
+        string[] restore = ["restore", night, "--data-dir", ensemble.PathOf("new"), "--wait", "0", "--log", behind];
+        foreach (string[] command in (string[][])[export, restore, ["backup", ensemble.PathOf("new"), "--data-dir", behind]])
+        {
+            Assert.Matches($"1 of 3.*{Warning}.*--accept-loss", (await RunAsync(1, command)).Error);
+            Assert.False(Path.Exists(ensemble.PathOf("new")) || Path.Exists(ensemble.PathOf("back")));
+        }
+        Assert.Contains(Warning, $"{JsonOf(await RunAsync(0, [.. export, "--dry-run", "--accept-loss"]))["warnings"]}");
         var exported = await RunAsync(0, [.. export, "--data-dir", first]);
         Assert.DoesNotContain(Warning, exported.Error);
         Assert.NotEqual(0, (int)JsonOf(exported)["sessions"]!);
         Assert.Contains("/last", File.ReadAllText(Directory.GetFiles(ensemble.PathOf("back/version-2")).Single()));
-        var restored = await RunAsync(0, "restore", night, "--data-dir", ensemble.PathOf("new"), "--log", behind, "--log", first);
+        var restored = await RunAsync(0, [.. restore, "--log", first]);
         Assert.Contains($"up to zxid {JsonOf(exported)["zxid"]}", restored.Text);
 
         string[] recover = ["ensemble", "recover", "-o", "json", "--data-dir", behind];
-        var majority = JsonOf(await RunAsync(0, [.. recover, "--data-dir", first]));
+        var keeping = await RunAsync(0, [.. recover, "--data-dir", first]);
+        Assert.DoesNotContain("Waiting", keeping.Error);
+        var majority = JsonOf(keeping);
         Assert.Equal((first, true), ($"{majority["dataDir"]}", (bool)majority["hasAllWrites"]!));
         var session = new ConnectParameters
         {
@@ -50,7 +60,7 @@ public sealed class StoppedFolderTests
         }
 
         Assert.True((bool)JsonOf(await RunAsync(0, [.. recover, "--keep-sessions", "--dry-run"]))["keepsSessions"]!);
-        Assert.Contains(Warning, (await RunAsync(0, [.. recover, "--allow-founding"])).Error);
+        Assert.Contains(Warning, (await RunAsync(0, [.. recover, "--allow-founding", "--wait", "0"])).Error);
         string list = $"1=127.0.0.1:{FreePort.Take()},2=127.0.0.1:{FreePort.Take()}";
         await using var founder = LaunchWithoutFounding(behind, list, id: 2);
         await founder.ExpectOutputAsync("needs an answer from all participants");
@@ -75,7 +85,7 @@ public sealed class StoppedFolderTests
         wal[wal.AsSpan().IndexOf("/damaged"u8)] ^= 1;
         File.WriteAllBytes(Path.Combine(source, "log.db-wal"), wal);
 
-        string[] restore = ["restore", night, "--data-dir", target, "--log", source];
+        string[] restore = ["restore", night, "--data-dir", target, "--log", source, "--wait", "0"];
         string[][] commands = [restore, ["backup", target, "--data-dir", source], ["ensemble", "recover", "--data-dir", source]];
         foreach (string[] command in commands)
         {

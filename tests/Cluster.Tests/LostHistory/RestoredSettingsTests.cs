@@ -27,7 +27,7 @@ public sealed class RestoredSettingsTests
         await WithoutServiceAsync(database.Restore);
         string[] recover = ["database", "recover", "--database", database.ConnectionString, "--cluster", cluster.Name];
         if (recovers)
-            Assert.Equal(0, (await ToolRun.RunAsync("", [.. recover, "--silo-lease", "1"])).ExitCode);
+            Assert.Equal(0, (await ToolRun.RunAsync("", [.. recover, "--silo-lease", "1", "--wait", "0"])).ExitCode);
         await silo.StartAgainAsync();
         // Without the command, these writes get the lost zxids, so that no stream can report the loss.
         await using var writer = await cluster.ConnectAsync(0);

@@ -31,7 +31,7 @@ public sealed class CleanupJobTests
 
         using var saved = new TemporaryDirectory();
         await RunAsync(silo, "backup", saved.Combine("backup"), "--digest", "super:secret");
-        await RunAsync(silo, "restore", saved.Combine("backup"), "--data-dir", saved.Combine("data"));
+        await RunAsync(silo, "restore", saved.Combine("backup"), "--data-dir", saved.Combine("data"), "--wait", "0");
         await Migrate.ExpectAsync(0, null, "export", saved.Combine("back"), "--data-dir", saved.Combine("data"));
         string snapshot = Assert.Single(Directory.GetFiles(saved.Combine("back"), "snapshot.*", SearchOption.AllDirectories));
         Assert.Contains("/later", File.ReadAllText(snapshot));

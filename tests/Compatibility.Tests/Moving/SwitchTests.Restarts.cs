@@ -167,7 +167,8 @@ public sealed partial class SwitchTests
         await late.ExpectOutputAsync("coordination ensemble recover");
 
         await ensemble.KillAsync();
-        var recovery = await ToolRun.RunAsync("", "ensemble", "recover", "--data-dir", FolderOf(kept), "--allow-founding");
+        var recovery = await ToolRun.RunAsync(
+            "", "ensemble", "recover", "--data-dir", FolderOf(kept), "--allow-founding", "--wait", "0");
         Assert.True(recovery.ExitCode == 0, recovery.Error);
         Array.ForEach(ensemble.Servers, static server => server.LaunchAgain());
         await ExpectZnodesAsync(late, "/before", "/on-silos");

@@ -15,7 +15,7 @@ public abstract class ToolFileTests(string release)
         await using (var backup = File.Create(file))
             await compressed.CopyToAsync(backup);
         await RunAsync("", "verify", file);
-        await RunAsync("", "restore", file, "--data-dir", folder.Combine("data"));
+        await RunAsync("", "restore", file, "--data-dir", folder.Combine("data"), "--wait", "0");
         await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Combine("data") });
         await ReleasedContents.Read($"{Release}/folder.json.gz").ExpectAsync(silo, isRestored: true);
     }
@@ -61,7 +61,7 @@ public abstract class ToolFileTests(string release)
             using var folder = new TemporaryDirectory();
             await ReleasedContents.ExtractAsync($"{Release}/values-backups.tgz", backups);
             await RunAsync("", "verify", backups.Path);
-            await RunAsync("", "restore", backups.Path, "--data-dir", folder.Path);
+            await RunAsync("", "restore", backups.Path, "--data-dir", folder.Path, "--wait", "0");
             await using var silo = await SiloProcess.StartAsync(new SiloOptions { DataDirectory = folder.Path });
             await ReleasedContents.Read($"{Release}/values-folder.json.gz").ExpectAsync(silo, isRestored: true);
         }

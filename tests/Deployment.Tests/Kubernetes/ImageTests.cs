@@ -33,7 +33,7 @@ public sealed class ImageTests(TestCluster cluster)
             coordination create /shop
             coordination status
             coordination backup /tmp/shop --data-dir /data
-            sh /entrypoint.sh restore /tmp/shop --data-dir /tmp/restored
+            sh /entrypoint.sh restore /tmp/shop --data-dir /tmp/restored --wait 0
             sh /entrypoint.sh coordination verify /tmp/shop
             """));
         await place.RunAsync("kubectl delete statefulset coordination --cascade=foreground");

@@ -41,7 +41,7 @@ public sealed class ReleaseTests : IDisposable
             await RunAsync(0, "backup", "/data/backup", "--data-dir", "/data/first");
         }
         await RunAsync(0, "verify", "/data/backup");
-        await RunAsync(0, "restore", "/data/backup", "--data-dir", "/data/restored");
+        await RunAsync(0, "restore", "/data/backup", "--data-dir", "/data/restored", "--wait", "0");
         await using (var silo = new RunningProgram(InRoot([.. serve, "/data/restored"])))
         {
             await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);

@@ -116,7 +116,8 @@ public sealed class PlatformTests(PackedTool tool, ITestOutputHelper output) : I
         await File.WriteAllBytesAsync(_folder.Combine("cut"), (await File.ReadAllBytesAsync(_folder.Combine("whole")))[..^1000]);
         await RunAsync(1, await tool.StartInfoAsync(Wine, tool.Assembly, "restore", "cut", "--data-dir", "restored"));
         Assert.False(Directory.Exists(_folder.Combine("restored")));
-        await RunAsync(0, await tool.StartInfoAsync(Wine, tool.Assembly, "restore", "whole", "--data-dir", "restored"));
+        await RunAsync(
+            0, await tool.StartInfoAsync(Wine, tool.Assembly, "restore", "whole", "--data-dir", "restored", "--wait", "0"));
     }
 
     private static string[] Connecting(string servers) => ["--servers", servers, "--timeout", "90"];

@@ -2,9 +2,10 @@ using System.CommandLine;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary><c>--accept-loss</c>, without which a command rejects a damaged source.</summary>
+/// <summary><c>--accept-loss</c>, without which a command rejects a source that can lack writes.</summary>
 internal sealed class AcceptLossOption : Option<bool>
 {
     public AcceptLossOption()
-        : base("--accept-loss") => Description = "read a source up to its damage or gap, although later writes are lost";
+        : base("--accept-loss") =>
+        Description = "use a source although it can lack writes: after damage or a gap, or a minority of an ensemble";
 }

@@ -9,7 +9,7 @@ namespace Coordination.Tool.Commands.Backups;
 internal sealed class BackupCommand
 {
     private readonly Argument<string> _file = FileArgument.Create("the file to write or replace; - for standard output");
-    private readonly SourceOptions _store = new("read this data folder instead, also while its silo runs");
+    private readonly SourceOptions _store = new("read this data folder instead, also while a standalone silo runs");
 
     public static Command Create()
     {

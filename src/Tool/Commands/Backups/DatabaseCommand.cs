@@ -16,13 +16,14 @@ internal sealed class DatabaseCommand
     private readonly Option<string> _cluster = StoreOptions.CreateCluster("--cluster", "the name of the cluster in the database");
     private readonly Option<double> _lease = DurationOption.Create(
         "--silo-lease", "the lease of the silos: so long it watches for heartbeats", minimum: 1, defaultValue: 10, maximum: 600);
+    private readonly Option<double?> _wait = SessionWait.CreateOption();
 
     public static Command Create()
     {
         var database = new DatabaseCommand();
         var recover = new Command("recover", "End all sessions and raise the zxids after a restore. No silo may run.")
         {
-            database._database, database._cluster, database._lease,
+            database._database, database._cluster, database._lease, database._wait,
         };
         BackupCommands.SetAction(recover, database.RecoverAsync);
         return new Command("database", "Prepare a restored PostgreSQL database for its silos.") { recover };
@@ -31,6 +32,7 @@ internal sealed class DatabaseCommand
     private async Task<int> RecoverAsync(CommandScope scope)
     {
         var (arguments, token) = (scope.Arguments, scope.CancellationToken);
+        var wait = new SessionWait(arguments.GetValue(_wait));
         if (arguments.GetValue(_database) is not [_, ..] given)
             throw new ToolException(ExitCode.Usage, "--database needs a value");
         string cluster = arguments.GetValue(_cluster)!;
@@ -43,7 +45,8 @@ internal sealed class DatabaseCommand
         await using var database =
             await PostgresDatabase.OpenAsync(connection, cluster, Genesis.State, Genesis.Znodes(), isAssumedDurable: true, token);
         var lease = new SiloLease(TimeSpan.FromSeconds(arguments.GetValue(_lease)));
-        var recovered = await new DatabaseRecovery(database, database.Silos, lease, TimeProvider.System).RunAsync(token)
+        var recovery = new DatabaseRecovery(database, database.Silos, lease, TimeProvider.System);
+        var recovered = await recovery.RunAsync(wait.RunAsync, token)
             ?? throw new ToolException(
                 ExitCode.ConditionFailed, $"a silo is running on {database.Description}. Stop all silos, and repeat the command");
         var (last, first) = (ZnodeText.Hex(recovered.LastZxid), ZnodeText.Hex(recovered.FirstZxid));

@@ -47,6 +47,7 @@ internal sealed class RestoreCommand
     private readonly Option<bool> _pausesJobs = new("--pause-jobs") { Description = "restore all recurring jobs as paused" };
     private readonly AcceptLossOption _acceptsLoss = new();
     private readonly AllowFoundingOption _allowsFounding = new();
+    private readonly Option<double?> _wait = SessionWait.CreateOption();
     private readonly Option<bool> _resumes =
         new("--resume") { Description = "with --servers: continue an interrupted restore, and overwrite existing znodes" };
 
@@ -67,6 +68,7 @@ internal sealed class RestoreCommand
         command.Options.Add(restore._pausesJobs);
         command.Options.Add(restore._acceptsLoss);
         command.Options.Add(restore._allowsFounding);
+        command.Options.Add(restore._wait);
         command.Options.Add(restore._resumes);
         BackupCommands.SetAction(command, restore.RunAsync);
         return command;
@@ -75,6 +77,7 @@ internal sealed class RestoreCommand
     private async Task<int> RunAsync(CommandScope scope)
     {
         var arguments = scope.Arguments;
+        var wait = new SessionWait(arguments.GetValue(_wait));
         string file = arguments.GetValue(_file)!;
         var target = _store.Read(arguments);
         var log = ReadLog(arguments);
@@ -92,6 +95,8 @@ internal sealed class RestoreCommand
             throw new ToolException(ExitCode.Usage, "--pause-jobs needs --data-dir or --database");
         if (!target.IsGiven && arguments.GetValue(_above) is not null)
             throw new ToolException(ExitCode.Usage, "--above needs --data-dir or --database");
+        if (!target.IsGiven && arguments.GetValue(_wait) is not null)
+            throw new ToolException(ExitCode.Usage, "--wait needs --data-dir or --database");
         bool acceptsLoss = arguments.GetValue(_acceptsLoss);
         var times = limit.Time is { } time ? new TimeSearch(time, DateTimeOffset.UtcNow) : null;
         var catalog = await _chain.ReadCatalogAsync(scope, file);
@@ -120,7 +125,12 @@ internal sealed class RestoreCommand
             Log = source?.Log,
             Until = limit.Zxid,
         };
-        await RestoreAsync(scope, restoration, target, catalog?.Service);
+        // The sessions of the old service include those that were opened after the restored moment.
+        if (wait.NeedsTimeouts && chain is not null)
+            await restoration.Timeouts.AddFilesAfterAsync(chain, catalog!, scope.CancellationToken);
+        if (wait.NeedsTimeouts && source is not null && limit != default)
+            await restoration.Timeouts.AddLogAsync(source.Log, chain?.Last.To ?? input.Backup.Header.Tail, scope.CancellationToken);
+        await RestoreAsync(scope, restoration, target, catalog?.Service, wait);
         return BackupSummary.ReportOmission(input.Backup);
     }
 
@@ -190,7 +200,8 @@ internal sealed class RestoreCommand
         };
     }
 
-    private async Task RestoreAsync(CommandScope scope, Restoration restoration, StoreLocation target, string? service)
+    private async Task RestoreAsync(
+        CommandScope scope, Restoration restoration, StoreLocation target, string? service, SessionWait wait)
     {
         var work = new RepeatableWork();
         var pause = scope.Arguments.GetValue(_pausesJobs) ? new JobPause(work.Jobs) : null;
@@ -202,7 +213,9 @@ internal sealed class RestoreCommand
         };
         try
         {
-            await StoreFiles.CreateAsync(target, content, "znodes restored", scope.CancellationToken);
+            await StoreFiles.CreateAsync(
+                target, content, "znodes restored", scope.CancellationToken,
+                beforeCompletion: () => wait.RunAsync(restoration.Timeouts.Longest, scope.CancellationToken));
         }
         catch (LogHistoryChangedException e)
         {

@@ -9,8 +9,7 @@ namespace Coordination.Tool.Commands.Backups;
 /// <summary>Opens and creates the data of a service without a server.</summary>
 internal static class StoreFiles
 {
-    /// <summary>Opens and verifies stored data. A known loss is an error unless it is accepted, and a possible one is a
-    /// warning.</summary>
+    /// <summary>Opens and verifies stored data. A known or possible loss is an error unless it is accepted.</summary>
     public static async Task<StoreReader> OpenAsync(
         StoreLocation location, Action<string> warn, CancellationToken cancellationToken)
     {
@@ -20,7 +19,15 @@ internal static class StoreFiles
                 ConnectionStringCheck.ExpectValid(database, location.Cluster, Messages.Warning), location.Cluster, cancellationToken);
         }
         var folders = FolderSet.Open(location.Folders, location.NeedsCheckpoint, OnDamage, cancellationToken);
-        WarnOfMinority(folders, warn);
+        if (DescribeMinority(folders) is { } minority)
+        {
+            if (location is { NeedsMajority: true, AcceptsLoss: false })
+            {
+                folders.Dispose();
+                throw new ToolException(ExitCode.Failure, $"{minority}. {AdviseOn(folders, location)}");
+            }
+            warn(minority);
+        }
         return StoreReader.Of(folders, folders.Chosen.Checkpoint);
 
         void OnDamage(string damage)
@@ -32,21 +39,23 @@ internal static class StoreFiles
         }
     }
 
-    public static void WarnOfMinority(FolderSet folders, Action<string> warn)
+    /// <summary>Says why the folders of an ensemble can lack acknowledged writes; null if they are a stopped majority.</summary>
+    public static string? DescribeMinority(FolderSet folders)
     {
         if (folders.Ensemble?.Membership is not { } members || folders.Voters >= members.Quorum)
-            return;
+            return null;
         string cause = folders.Folders.FirstOrDefault(static folder => folder.IsInUse) is { } used
             ? $"{used.Path} is in use by a server of an ensemble"
             : $"the intact folders are those of {folders.Voters} of {members.Voters.Length} voting servers";
-        warn($"{cause}, so the last acknowledged writes can be missing. The folders of a stopped majority have all of them");
+        return $"{cause}, so the last acknowledged writes can be missing. The folders of a stopped majority have all of them";
     }
 
     /// <summary>Creates a data folder or fills a database, and shows the progress in the given unit.</summary>
+    /// <remarks><paramref name="beforeCompletion"/> runs when all content is written, but no silo can use it yet.</remarks>
     public static async Task CreateAsync(
-        StoreLocation target, RestoredContent content, string unit, CancellationToken cancellationToken)
+        StoreLocation target, RestoredContent content, string unit, CancellationToken cancellationToken,
+        Func<Task>? beforeCompletion = null)
     {
-        using var progress = new Progress(unit);
         var counted = content with { Changes = CountAsync() };
         if (target.Database is { } database)
         {
@@ -60,12 +69,26 @@ internal static class StoreFiles
 
         async IAsyncEnumerable<CheckpointDelta> CountAsync()
         {
-            await foreach (var delta in content.Changes.WithCancellation(cancellationToken))
+            using (var progress = new Progress(unit))
             {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return delta;
-                progress.Add(delta.Znodes.Count);
+                await foreach (var delta in content.Changes.WithCancellation(cancellationToken))
+                {
+                    cancellationToken.ThrowIfCancellationRequested();
+                    yield return delta;
+                    progress.Add(delta.Znodes.Count);
+                }
             }
+            if (beforeCompletion is not null)
+                await beforeCompletion();
         }
+    }
+
+    private static string AdviseOn(FolderSet folders, StoreLocation location)
+    {
+        // Only 'restore --log' needs no checkpoint, and it cannot read a running server.
+        string remedy = !folders.Folders.Any(static folder => folder.IsInUse) ? "Name such folders"
+            : location.NeedsCheckpoint ? "Ask the running server, with --servers HOST:PORT instead of --data-dir"
+            : "Stop the servers";
+        return $"{remedy}, or add --accept-loss";
     }
 }

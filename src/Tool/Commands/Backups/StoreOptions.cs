@@ -44,8 +44,11 @@ internal sealed record StoreLocation(IReadOnlyList<string> Folders, string? Data
 
     public bool IsGiven => Folders.Count > 0 || Database is not null;
 
-    /// <summary>Whether damaged folders are read as far as possible.</summary>
+    /// <summary>Whether a minority of folders suffices, and damaged folders are read as far as possible.</summary>
     public bool AcceptsLoss { get; init; }
+
+    /// <summary>False if the result does not replace the source, so that a minority of an ensemble's folders suffices.</summary>
+    public bool NeedsMajority { get; init; } = true;
 
     /// <summary>False if only the log is read.</summary>
     public bool NeedsCheckpoint { get; init; } = true;

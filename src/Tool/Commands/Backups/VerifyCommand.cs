@@ -24,7 +24,7 @@ internal static class VerifyCommand
 
     private static readonly Option<bool> _failsOnGap = new("--fail-on-gap")
     {
-        Description = "in a folder: exit with 4 if any moment since the first backup cannot be restored",
+        Description = "in a folder: also exit with 4 if the time between two backups has no change files at all",
     };
 
     public static Command Create()
@@ -122,7 +122,7 @@ internal static class VerifyCommand
             znodes, [.. chain.Files.Select(static file => file.Name)]);
         Report(scope, result);
         int exitCode = BackupSummary.ReportOmission(input.Backup);
-        if (exitCode == ExitCode.Success && failsOnGap && gaps.Count > 0)
+        if (exitCode == ExitCode.Success && gaps.Count > 0)
             throw new ToolException(ExitCode.ConditionFailed, "the latest state can be restored, but not every earlier moment");
         return exitCode;
     }

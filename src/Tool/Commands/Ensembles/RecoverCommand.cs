@@ -22,6 +22,7 @@ internal sealed class RecoverCommand
     private readonly Option<bool> _keepsSessions =
         new("--keep-sessions") { Description = "keep sessions although writes may be lost; a lock can then have two holders" };
     private readonly AllowFoundingOption _allowsFounding = new();
+    private readonly Option<double?> _wait = SessionWait.CreateOption();
     private readonly Option<bool> _isDryRun = new("--dry-run") { Description = "verify and show the result, and change nothing" };
 
     public static Command Create()
@@ -29,7 +30,7 @@ internal sealed class RecoverCommand
         var recover = new RecoverCommand();
         var command = new Command("recover", "Take a data folder out of its ensemble, for a new ensemble or a standalone silo.")
         {
-            recover._folders, recover._keepsSessions, recover._allowsFounding, recover._isDryRun,
+            recover._folders, recover._keepsSessions, recover._allowsFounding, recover._wait, recover._isDryRun,
         };
         BackupCommands.SetAction(command, recover.RunAsync);
         return command;
@@ -38,6 +39,7 @@ internal sealed class RecoverCommand
     private async Task<int> RunAsync(CommandScope scope)
     {
         var (arguments, token) = (scope.Arguments, scope.CancellationToken);
+        var wait = new SessionWait(arguments.GetValue(_wait));
         string[] paths = arguments.GetValue(_folders)!;
         if (paths.Contains(""))
             throw new ToolException(ExitCode.Usage, "--data-dir needs a value");
@@ -51,12 +53,16 @@ internal sealed class RecoverCommand
             recovery.Server, ZnodeText.Hex(recovery.Tail.LastZxid), ZnodeText.Hex(recovery.CommittedZxid),
             IsRecovered: !arguments.GetValue(_isDryRun), folders.Chosen.Path, folders.HasAllWrites, replica.State.Sessions.Count,
             keepsSessions);
+        // Before the wait, during which the operator can still interrupt the command.
+        if (StoreFiles.DescribeMinority(folders) is { } minority)
+            Messages.Warning(minority);
+        if (result.IsRecovered && !keepsSessions)
+            await wait.RunAsync(SessionTimeouts.LongestOf(replica), token);
         var now = DateTimeOffset.UtcNow;
         var rows = RecoveryRows.Create(replica, NewLog.NextEpoch(recovery.LastEpoch, now), endsSessions: !keepsSessions, now);
         token.ThrowIfCancellationRequested();
         if (result.IsRecovered)
             await recovery.CompleteAsync(rows, arguments.GetValue(_allowsFounding));
-        StoreFiles.WarnOfMinority(folders, Messages.Warning);
         if (scope.IsJson)
             JsonOutput.Write(result);
         else
@@ -83,7 +89,7 @@ internal sealed class RecoverCommand
             : $"later writes that only the servers {others} have {are} lost");
         output.WriteLine(result.KeepsSessions
             ? $"all sessions ({result.Sessions}) {are} kept"
-            : $"all sessions ({result.Sessions}) {are} ended: start one session timeout after the old servers have stopped");
+            : $"all sessions ({result.Sessions}) {are} ended");
         output.WriteLine(result.IsRecovered
             ? $"{folder} has left its ensemble: start it alone, or with --ensemble and empty folders on all other servers"
             : $"nothing was changed: without --dry-run, {folder} leaves its ensemble");

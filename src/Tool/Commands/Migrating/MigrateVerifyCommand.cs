@@ -100,7 +100,7 @@ internal sealed class MigrateVerifyCommand
     private static async Task<ZnodeSource> ReadStoreAsync(
         StoreLocation location, MigrationResult result, CancellationToken cancellationToken)
     {
-        await using var store = await StoreFiles.OpenAsync(location, result.Warn, cancellationToken);
+        await using var store = await StoreFiles.OpenAsync(location with { NeedsMajority = false }, result.Warn, cancellationToken);
         var replica = await ReplicaLoader.LoadAsync(Guid.Empty, store.Log, store.OpenCheckpoint(), null, cancellationToken);
         return ComparedZnode.From(replica.State.Tree);
     }
