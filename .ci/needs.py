@@ -16,7 +16,7 @@ WITH_ONLY_THE_SDK = {"Client.Documentation.PageTests"}
 PACKAGES = {
     "gcc libc6-dev procps postgresql iproute2 curl openssl python3-kazoo python3-pure-sasl": WITH_SERVERS,
     "default-jdk-headless libzookeeper-java libcurator-recipes-java": WITH_SERVERS,
-    "pgbouncer": "Storage Cluster",
+    "pgbouncer pgpool2": "Storage",
     "python3-pytest python3-mock python3-objgraph libzookeeper-mt-dev": "ForeignClients",
     "krb5-kdc krb5-admin-server krb5-user python3-kerberos": "Compatibility.Kerberos Compatibility.Moving",
     "fish tmux zsh": "Tool",

@@ -77,6 +77,9 @@ internal sealed class CoordinationState
     /// <summary>The silo incarnation that began the epoch; empty if the checkpoint already contains the epoch.</summary>
     public Guid EpochSilo { get; private set; }
 
+    /// <summary>When the epoch began, in milliseconds since 1970; null if the checkpoint already contains the epoch.</summary>
+    public long? EpochTime { get; private set; }
+
     /// <summary>The format level that all silos support.</summary>
     public int FormatLevel { get; private set; } = LogFormat.InitialLevel;
 
@@ -285,6 +288,7 @@ internal sealed class CoordinationState
             case EntryKind.Epoch:
                 Epoch = change.Number;
                 EpochSilo = change.Silo;
+                EpochTime = header.Time;
                 break;
             case EntryKind.FormatLevel:
                 LogFormat.Check(change.Number);

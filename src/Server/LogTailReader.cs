@@ -45,7 +45,7 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
     /// <exception cref="LogHistoryChangedException">The log no longer contains what this silo has applied.</exception>
     public async ValueTask SyncAsync(CancellationToken cancellationToken)
     {
-        var tail = await _request.SendAsync(() => ReadTailAsync(CancellationToken.None).AsTask()).WaitAsync(cancellationToken);
+        var tail = await _request.SendAsync(ReadTailOfPrimaryAsync).WaitAsync(cancellationToken);
         var (zxid, earlierReads) = (tail.LastZxid, Volatile.Read(ref _reads));
         RequestCatchUp(zxid);
         while (replica.LastZxid < zxid)
@@ -79,6 +79,12 @@ internal sealed class LogTailReader(ILog log, Replica replica, WritePipeline pip
         {
             cancellationToken.ThrowIfCancellationRequested();
         }
+    }
+
+    private async Task<LogTail> ReadTailOfPrimaryAsync()
+    {
+        await log.ConfirmPrimaryAsync();
+        return await ReadTailAsync(CancellationToken.None);
     }
 
     private void RequestCatchUp(long zxid)

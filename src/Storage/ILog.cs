@@ -88,6 +88,11 @@ internal interface ILog : ILogSource, IAsyncDisposable
     /// <exception cref="ArgumentException">A row cannot follow its predecessor.</exception>
     ValueTask<bool> AppendAsync(IReadOnlyList<LogRow> rows, LogTail expected);
 
+    /// <summary>Waits until the database has recently committed for this silo. A primary that was replaced by its synchronous
+    /// standby still answers reads of the tail, but it cannot commit.</summary>
+    /// <exception cref="LogUnavailableException">The commit has failed.</exception>
+    ValueTask ConfirmPrimaryAsync() => ValueTask.CompletedTask;
+
     /// <summary>Commits a transaction that changes nothing, so that the caller can measure a shared database. It waits for no other
     /// silo. Only the thread that appends may call it, without the append lock.</summary>
     /// <exception cref="LogUnavailableException">The commit has failed.</exception>

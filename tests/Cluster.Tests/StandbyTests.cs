@@ -48,13 +48,12 @@ public sealed class StandbyTests(ITestOutputHelper output)
         cluster.AssertAllRun();
     });
 
-    /// <remarks>The client's silo has the row early. An interrupted commit is visible without the standby, as guarantees.md
-    /// says, so the test then expects only that the write is applied once.</remarks>
+    /// <remarks>An interrupted commit is visible in the database although the standby lacks it.</remarks>
     [Theory]
     [InlineData(null)]
     [InlineData("pg_cancel_backend")]
     [InlineData("pg_terminate_backend")]
-    public Task Early_row_that_waits_for_the_standby_reaches_no_client(string? interrupt) => Timing.RepeatOnceAsync(async () =>
+    public async Task Row_that_the_standby_lacks_reaches_no_client(string? interrupt)
     {
         await using var cluster = await PostgresCluster.StartAsync(ClusterOptions.LongTimeouts with { ForwardsWrites = true });
         int writer = await LogGrainTerms.FindWriterAsync(cluster.Silos);
@@ -76,8 +75,10 @@ public sealed class StandbyTests(ITestOutputHelper output)
         var setting = client.SetDataAsync("/value", [1]);
         const string waitingAppend = "wait_event = 'SyncRep' AND query LIKE 'INSERT INTO log%'";
         await WaitForSessionAsync(waitingAppend);
-        var waiting = Stopwatch.StartNew();
-        await Wait.UntilAsync(() => HasQuestionTimedOut() || waiting.Elapsed > s_timeout);
+        if (interrupt is not null)
+            await cluster.Database.QueryAsync($"SELECT {interrupt}(pid) FROM pg_stat_activity WHERE {waitingAppend}");
+        // Longer than the wait for a commit, and than each interval in which a silo reads the log.
+        await Task.Delay(s_timeout);
 
         Assert.False(setting.IsCompletedSuccessfully, "a write is answered that no standby has");
         foreach (var watcher in watchers)
@@ -86,8 +87,6 @@ public sealed class StandbyTests(ITestOutputHelper output)
             Assert.False(watcher.Notifications.TryPeek(out _), "a write that no standby has causes an event");
         }
 
-        if (interrupt is not null)
-            await cluster.Database.QueryAsync($"SELECT {interrupt}(pid) FROM pg_stat_activity WHERE {waitingAppend}");
         await cluster.Database.WaitForStandbyAsync("");
         foreach (var watcher in watchers)
         {
@@ -96,16 +95,40 @@ public sealed class StandbyTests(ITestOutputHelper output)
             Assert.Equal(1, (await watcher.ExistsAsync("/value")).Value.Version);
         }
         cluster.AssertAllRun();
-        if (!HasQuestionTimedOut())
-            throw new TimingException($"a pause has kept the row from arriving early:\n{cluster.Output}");
-
-        bool HasQuestionTimedOut() => cluster.Database.Output.Contains("pg_advisory_xact_lock_shared", StringComparison.Ordinal);
 
         Task WaitForSessionAsync(string condition) => Wait.UntilAsync(
             () => DatabaseQuery.QueryAsync<bool>(
                 cluster.Database, $"SELECT EXISTS (SELECT FROM pg_stat_activity WHERE {condition})"),
             s_maxWait, () => $"no session has {condition}");
-    });
+    }
+
+    /// <summary>Each turn then includes a confirmation that takes longer than the usual wait for a turn.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Busy_silo_does_not_keep_others_from_writing_with_a_distant_standby(bool forwardsWrites)
+    {
+        var options = ClusterOptions.LongTimeouts with { Silos = 2, ForwardsWrites = forwardsWrites };
+        await using var cluster = await PostgresCluster.StartAsync(options);
+        await using var standby = await PostgresServer.StartStandbyAsync(cluster.Database);
+        await using var link = new TcpProxy(cluster.Database.EndPoint) { Delay = TimeSpan.FromMilliseconds(40) };
+        await standby.SetAsync("primary_conninfo", $"host=127.0.0.1 port={link.EndPoint.Port} user=coordination");
+        await cluster.Database.WaitForStandbyAsync("*");
+        await using var busy = await cluster.ConnectAsync(0);
+        await using var other = await cluster.ConnectAsync(1);
+        using var stopping = new CancellationTokenSource();
+        var load = Task.WhenAll(Enumerable.Range(0, 8).Select(async _ =>
+        {
+            while (!stopping.IsCancellationRequested)
+                Assert.True((await busy.SetDataAsync("/", [1])).IsOk);
+        }));
+
+        for (int write = 0; write < 10; write++)
+            Assert.True((await other.SetDataAsync("/", [2]).WaitAsync(TimeSpan.FromSeconds(10))).IsOk);
+
+        await stopping.CancelAsync();
+        await load;
+    }
 
     private static Task<long> CountConnectionsAsync(PostgresCluster cluster) => DatabaseQuery.QueryAsync<long>(
         cluster.Database, "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'");

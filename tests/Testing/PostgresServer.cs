@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 
 namespace Coordination.Testing;
@@ -30,6 +31,8 @@ public sealed class PostgresServer : IAsyncDisposable
 
     public int Port { get; }
 
+    public IPEndPoint EndPoint => new(IPAddress.Loopback, Port);
+
     public string ConnectionString => $"Host=127.0.0.1;Port={Port};Username=coordination;Database=postgres";
 
     public string Output => _output.All;
@@ -47,6 +50,9 @@ public sealed class PostgresServer : IAsyncDisposable
     public static Task<PostgresServer> StartAsync(IReadOnlyDictionary<string, string>? environment = null) =>
         StartAsync(new PostgresServer(environment: environment));
 
+    /// <summary>Creates a server with a system identifier of its own. All other servers of a test run are copies of one.</summary>
+    public static Task<PostgresServer> StartUnrelatedAsync() => StartAsync(new PostgresServer(), data: InitializeAsync());
+
     /// <summary>Creates a server that also accepts connections from a network.</summary>
     /// <param name="network">The network, as CIDR.</param>
     public static Task<PostgresServer> StartForAsync(string network) => StartAsync(
@@ -60,11 +66,11 @@ public sealed class PostgresServer : IAsyncDisposable
         await RunAsync("pg_ctl", ["reload", "-D", DataFolder]);
     }
 
-    private static async Task<PostgresServer> StartAsync(PostgresServer server, string access = "")
+    private static async Task<PostgresServer> StartAsync(PostgresServer server, string access = "", Task<string>? data = null)
     {
         try
         {
-            string newData = await s_newData.Value;
+            string newData = await (data ?? s_newData.Value);
             ServerUser.Open(server._directory);
             Copy(newData, server.DataFolder);
             await File.AppendAllTextAsync(Path.Combine(server.DataFolder, "pg_hba.conf"), access);
@@ -146,8 +152,23 @@ public sealed class PostgresServer : IAsyncDisposable
             "-v", "ON_ERROR_STOP=1", "-f", path, "postgres"]);
     }
 
+    /// <summary>Returns a script that replaces a schema with its present content.</summary>
+    public async Task<byte[]> DumpAsync(string schema)
+    {
+        string path = Path.Combine(_directory.Path, "dump.sql");
+        await RunAsync("pg_dump", [
+            "-h", "127.0.0.1", "-p", Port.ToString(CultureInfo.InvariantCulture), "-U", "coordination", "--clean", "--if-exists",
+            "-n", schema, "-f", path, "postgres"]);
+        return await File.ReadAllBytesAsync(path);
+    }
+
     /// <summary>Makes a backup. The server must be stopped.</summary>
-    public void Keep() => Copy(DataFolder, BackupFolder);
+    public void Keep()
+    {
+        if (Directory.Exists(BackupFolder))
+            Directory.Delete(BackupFolder, recursive: true);
+        Copy(DataFolder, BackupFolder);
+    }
 
     /// <summary>Restores the backup. The server must be stopped.</summary>
     public void Restore()

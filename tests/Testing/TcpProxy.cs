@@ -58,6 +58,9 @@ public sealed class TcpProxy : IAsyncDisposable
     /// <summary>Forwards new connections to another server.</summary>
     public void Redirect(IPEndPoint target) => _target = target;
 
+    /// <summary>Chooses the server of each new connection, instead of the fixed one.</summary>
+    public Func<IPEndPoint>? Balance { get; init; }
+
     /// <summary>Holds back all data until <see cref="Restore"/>, without closing connections.</summary>
     public void Silence()
     {
@@ -154,7 +157,7 @@ public sealed class TcpProxy : IAsyncDisposable
 
     private async Task ServeAsync(Socket client)
     {
-        var target = _target;
+        var target = Balance?.Invoke() ?? _target;
         var server = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {

@@ -8,6 +8,7 @@ public static class UnixSignal
     public const int HangUp = 1;
     public const int Interrupt = 2;
     public const int Quit = 3;
+    public const int Kill = 9;
     public const int Terminate = 15;
     public const int Continue = 18;
     public const int Stop = 19;
@@ -17,7 +18,7 @@ public static class UnixSignal
     {
         SkipException.ThrowIf(OperatingSystem.IsWindows(), "needs signals");
         SkipException.ThrowIf(signal is Stop or Continue && !OperatingSystem.IsLinux(), "needs the signal numbers of Linux");
-        if (Kill(processId, signal) != 0)
+        if (SendSignal(processId, signal) != 0)
         {
             throw new InvalidOperationException(
                 $"kill({processId}, {signal}): {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
@@ -26,5 +27,5 @@ public static class UnixSignal
 
     [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Kill(int processId, int signal);
+    private static extern int SendSignal(int processId, int signal);
 }

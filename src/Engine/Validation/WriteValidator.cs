@@ -49,7 +49,7 @@ internal sealed class WriteValidator
     /// <summary>The zxid of the last validated entry, or of the last applied one if none is in flight.</summary>
     public long LastZxid { get; private set; }
 
-    /// <summary>Whether the log contains an epoch that this silo incarnation began.</summary>
+    /// <summary>Whether the log contains an epoch that this silo incarnation began, or continues as its own.</summary>
     internal bool HasBegunEpoch { get; set; }
 
     /// <summary>Whether there is enough memory for the tree to grow. If not, creates and growing sets of clients fail with
@@ -89,18 +89,23 @@ internal sealed class WriteValidator
     /// none or if the current one is exhausted.</summary>
     public bool BeginsEpoch { get; set; } = true;
 
-    private bool NeedsEpoch => (!_isEpochOurs && (BeginsEpoch || Zxid.EpochOf(LastZxid) == 0)) || Zxid.IsLastOfEpoch(LastZxid);
+    /// <summary>A silo whose first write is this close to the beginning of the current epoch continues that epoch. After a loss of
+    /// rows, the time then shows how many epochs they can have begun.</summary>
+    public long MinEpochMilliseconds { get; init; }
 
     /// <summary>Creates a validator for the requests of all silos. It has the quota settings of this one, because the usage in
     /// flight is correct only if all requests count.</summary>
-    public WriteValidator CreateForLeader(bool beginsEpoch) =>
-        new(_state, _silo, _quotas) { BeginsEpoch = beginsEpoch, ReserveBytes = ReserveBytes };
+    public WriteValidator CreateForLeader(bool beginsEpoch) => new(_state, _silo, _quotas)
+    {
+        BeginsEpoch = beginsEpoch,
+        MinEpochMilliseconds = MinEpochMilliseconds,
+        ReserveBytes = ReserveBytes,
+    };
 
     /// <summary>Appends an entry that changes nothing to a batch. An entry that begins an epoch may precede it.</summary>
     public void AddNothing(long time, BatchWriter batch)
     {
-        if (NeedsEpoch)
-            BeginEpoch(time, batch);
+        BeginEpochIfDue(time, batch);
         batch.BeginEntry(new EntryHeader(++LastZxid, time, 0, 0));
         batch.WriteNothing();
         batch.EndEntry(LastZxid);
@@ -114,8 +119,7 @@ internal sealed class WriteValidator
     /// again.</remarks>
     public ValidationResult Validate(WriteRequest request, long time, BatchWriter batch)
     {
-        if (NeedsEpoch)
-            BeginEpoch(time, batch);
+        BeginEpochIfDue(time, batch);
         _context.BeginEntry(batch, new EntryHeader(LastZxid + 1, time, request.Caller.SessionId, request.Cxid ?? _writerMark));
         WriteOrigin(batch, request.Caller);
         var error = _sessions.CheckCaller(request.Caller);
@@ -189,6 +193,19 @@ internal sealed class WriteValidator
 
     // A silo incarnation begins one epoch, and another when the counter is exhausted. Silos that take turns writing do not
     // begin one each time: the log already prevents duplicate zxids, and the 32-bit epochs would run out.
+    private void BeginEpochIfDue(long time, BatchWriter batch)
+    {
+        bool isFirstWrite = !_isEpochOurs && (BeginsEpoch || Zxid.EpochOf(LastZxid) == 0);
+        if (isFirstWrite && MinEpochMilliseconds > 0 && time - _state.EpochTime < MinEpochMilliseconds)
+        {
+            HasBegunEpoch = true;
+            _isEpochOurs = true;
+            isFirstWrite = false;
+        }
+        if (isFirstWrite || Zxid.IsLastOfEpoch(LastZxid))
+            BeginEpoch(time, batch);
+    }
+
     private void BeginEpoch(long time, BatchWriter batch)
     {
         int epoch = Zxid.EpochOf(LastZxid) + 1;

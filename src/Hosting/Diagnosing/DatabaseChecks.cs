@@ -87,11 +87,19 @@ internal sealed class DatabaseChecks(
                 Causes.UnsafeDatabase, "A setting of the database can lose data, or let a paused silo block the others.",
                 $"It reports {state.UnsafeSettings}.", "Restore PostgreSQL's default.");
         }
+        if (state.OnlyAsynchronousStandbys > 0 && !options[KnownOptions.DatabaseAssumeDurable])
+        {
+            yield return Finding.Warning(
+                Causes.UnsafeDatabase, "No standby of the database is synchronous, so a failover can lose acknowledged writes.",
+                $"It reports {Count(state.OnlyAsynchronousStandbys)} in pg_stat_replication, and no synchronous_standby_names.",
+                "Set synchronous_standby_names, or Patroni's synchronous_mode. For a managed service that replicates its storage "
+                + "synchronously, set --database-assume-durable.");
+        }
         if (state.IsReadOnly)
         {
             yield return Finding.Critical(
                 Causes.LogNotWritable, "The database is read-only, so writes fail.", "It reports transaction_read_only=on.",
-                "Reset default_transaction_read_only, or promote the standby; the silos then continue by themselves.");
+                "Reset default_transaction_read_only; the silos then continue by themselves.");
         }
     }
 }

@@ -27,6 +27,8 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
 
     public override TimeSpan? SyncLimit => SharedLog.SyncLimitOf(Options);
 
+    public override TimeSpan MinEpochLength => EpochSkip.MinEpochLength;
+
     public override bool UsesLogGrain => Options[KnownOptions.ForwardWrites];
 
     public override Type[] ServicesForOrleans =>
@@ -70,7 +72,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
     public override void AddServices(IServiceCollection services)
     {
         services.AddSharedLog(_database.Silos, SyncLimit!.Value).AddSingleton<ModeHealth, DatabaseHealth>();
-        services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>();
+        services.AddSingleton(_database).AddChecks<DatabaseChecks>().AddSingleton<LogGrainStatus>().AddSingleton<StoredTime>();
         services.AddUnprovedSilos(isProofRequired: Options.SiloTls is null);
         if (UsesLogGrain)
             services.AddSingleton(_database.Commits).AddLogGrainWriting(_database.TicketKey);
@@ -86,6 +88,7 @@ internal sealed class PostgresMode(SiloSetup setup, string connectionString) : S
         tasks.Get<BackgroundTasks>().Add(_database.PausedSessions.Health);
         tasks.Run(_database.PausedSessions.RunAsync);
         tasks.Run(tasks.Get<DatabaseChecks>().RunAsync);
+        tasks.Run(tasks.Get<StoredTime>().RunAsync);
         if (UsesLogGrain)
         {
             tasks.Run(tasks.Get<RowPoller>().RunAsync);

@@ -40,6 +40,9 @@ internal abstract class SiloMode(SiloSetup setup) : IDisposable
     /// <summary>Whether the first write of a silo incarnation begins an epoch.</summary>
     public virtual bool BeginsEpoch => Options.PeerType == SiloRole.Participant;
 
+    /// <summary>The time after the beginning of an epoch in which a silo begins no other.</summary>
+    public virtual TimeSpan MinEpochLength => TimeSpan.Zero;
+
     /// <summary>Whether the tool needs the <see cref="LocalSuperuser"/> even if a superuser is configured.</summary>
     public virtual bool NeedsLocalSuperuser => false;
 

@@ -69,6 +69,7 @@ internal static class ServiceSettings
             {
                 IsTimeToLiveEnabled = options[KnownOptions.ExtendedTypesEnabled],
                 BeginsEpoch = mode.BeginsEpoch,
+                MinEpochMilliseconds = (long)mode.MinEpochLength.TotalMilliseconds,
                 ReserveBytes = provider.GetRequiredService<MemoryLimits>().Reserve,
             };
             return new WritePipeline(

@@ -226,4 +226,6 @@ internal sealed partial class SiloLiveness(
 
 /// <summary>The other silos own the sessions of this one, which has to restart with a new identity.</summary>
 internal sealed class SiloDeclaredDeadException()
-    : Exception("the other silos declared this silo dead after its lease expired; it has to be started again");
+    : Exception(
+        "the other silos declared this silo dead after its lease expired, or a failover or a restore has lost its entry; it has to "
+        + "be started again");

@@ -7,7 +7,7 @@ namespace Coordination.Server.LogGrain;
 
 /// <summary>Keeps polls waiting at the log grain, which answers them with rows.</summary>
 internal sealed partial class RowPoller(
-    GrainCaller caller, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILogger<RowPoller> logger)
+    GrainCaller caller, ICommitWait commits, ClusterView cluster, MemoryLimits limits, TimeProvider time, ILogger<RowPoller> logger)
 {
     /// <summary>Follows the id of the host in a poll that asks for early rows.</summary>
     public const byte EarlyRowsFlag = 1;
@@ -93,6 +93,7 @@ internal sealed partial class RowPoller(
             asked = _host;
             acceptsEarlyRows = _earlyRowsPausedAt is not { } paused || time.GetElapsedTime(paused) >= _earlyRowsPause;
         }
+        acceptsEarlyRows &= commits.IsFasterThanWriter;
         byte[] content = acceptsEarlyRows ? [.. asked.ToByteArray(), EarlyRowsFlag] : asked.ToByteArray();
         var (reply, sender) = await caller.CallAsync(MessageKind.Poll, content, cancellationToken);
         lock (_lock)

@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Sessions;
 
-/// <summary>Expires a session whose client has seen a zxid that a failover or an import has lost, because its locks may be
+/// <summary>Expires a session whose client has seen a zxid that the database or an import has lost, because its locks may be
 /// gone.</summary>
-/// <remarks>Only the <see cref="ImportGap"/> and the gaps that failovers have recorded count. The log has other gaps, whose zxids a
-/// healthy client can know: for example, ZooKeeper reports the start of an epoch that has no transaction.</remarks>
+/// <remarks>Only the <see cref="ImportGap"/> and the gaps that the database has recorded count. The log has other gaps, whose zxids
+/// a healthy client can know: for example, ZooKeeper reports the start of an epoch that has no transaction.</remarks>
 internal sealed partial class LostSessions(
     ILog log, Replica replica, LogTailReader tail, SessionWriter writer, TimeProvider time, ILogger<LostSessions> logger)
 {
@@ -45,10 +45,8 @@ internal sealed partial class LostSessions(
         }
         if (log.Failovers is not { } failovers)
             return default;
-        // Without a failover since the attachment, the database need not be asked.
-        return epoch - Zxid.EpochOf(attached) < FailoverGap.SkippedEpochs
-            ? default
-            : ExpireIfInGapAsync(failovers, id, attached, seen, epoch);
+        // Each gap ends with a new epoch. Without one since the attachment, the database need not be asked.
+        return Zxid.EpochOf(attached) >= epoch ? default : ExpireIfInGapAsync(failovers, id, attached, seen, epoch);
     }
 
     private long ReadImportedZxid()
@@ -105,7 +103,7 @@ internal sealed partial class LostSessions(
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Expiring session 0x{Id:x}: its client has seen zxid 0x{Seen:x}, which a failover of the database has lost")]
+        Message = "Expiring session 0x{Id:x}: its client has seen zxid 0x{Seen:x}, which a failover or a restore has lost")]
     private partial void LogExpiring(long id, long seen);
 
     [LoggerMessage(

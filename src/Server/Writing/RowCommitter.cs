@@ -46,6 +46,8 @@ internal sealed partial class RowCommitter(
             _hasLock = false;
             if (isAppended)
                 return true;
+            // While a standby is missing, this silo cannot apply the row that has taken the position.
+            stopping.ThrowIfCancellationRequested();
             _contention.Conflicted();
         }
     }

@@ -29,13 +29,14 @@ internal sealed class StoreReader : IAsyncDisposable
     public static async Task<StoreReader> OpenDatabaseAsync(
         string connectionString, string cluster, CancellationToken cancellationToken)
     {
-        var connections = await PostgresConnections.ToAsync(connectionString, SchemaName.Of(cluster), cancellationToken);
+        var connections = await PostgresConnections.ToAsync(
+            connectionString, SchemaName.Of(cluster), cancellationToken, onlyReads: true);
         if (!await PostgresDatabase.ExistsAsync(connectionString, SchemaName.Of(cluster), cancellationToken))
         {
             await connections.DisposeAsync();
             throw new DatabaseException($"{connections.Description} has no data of a coordination service");
         }
-        var log = new PostgresLog(connections, Guid.Empty, cluster) { IsReadOnly = true };
+        var log = new PostgresLog(connections, Guid.Empty, cluster);
         return new StoreReader(log, () => new PostgresCheckpoint(connections)) { _opened = { log, connections } };
     }
 

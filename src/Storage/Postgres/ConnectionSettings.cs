@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
@@ -80,8 +81,8 @@ internal static class ConnectionSettings
             (given.LoadBalanceHosts, "Load Balance Hosts", primary),
             (Has("Host Recheck Seconds"), "Host Recheck Seconds", primary),
             (IsOtherSchema(options["search_path"]), "the option search_path", schema),
-            (options["synchronous_commit"] is "off" or "false" or "no" or "0", "the option synchronous_commit",
-                "an acknowledged write must be durable"),
+            (options["synchronous_commit"] is "off" or "false" or "no" or "0" or "local" or "remote_write",
+                "the option synchronous_commit", "an acknowledged write must be durable"),
             .. SessionSettings.Required.Select(
                 required => (Differs(options[required.Name], required.Value), $"the option {required.Name}", needed)),
         ];
@@ -121,6 +122,16 @@ internal static class ConnectionSettings
     }
 
     public static bool IsSocket(string host) => host.StartsWith('@') || Path.IsPathRooted(host);
+
+    /// <summary>Returns the address of one server; null for a Unix socket.</summary>
+    public static DnsEndPoint? EndPointOf(NpgsqlConnectionStringBuilder server)
+    {
+        if (server.Host is not { Length: > 0 } host || IsSocket(host))
+            return null;
+        return Uri.TryCreate($"tcp://{WithPort(host, server.Port)}", UriKind.Absolute, out var address)
+            ? new DnsEndPoint(address.IdnHost, address.Port)
+            : null;
+    }
 
     private static string[] SplitHosts(NpgsqlConnectionStringBuilder settings) =>
         (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries);

@@ -22,6 +22,14 @@ internal sealed record DatabaseState
         FROM pg_class AS log WHERE log.oid = 'log'::regclass
         """;
 
+    // The senders of logical replication are connected to a database.
+    private const string StandbyQuery =
+        """
+        SELECT count(*) FROM pg_stat_replication AS sender JOIN pg_stat_activity AS activity USING (pid)
+        WHERE activity.datid IS NULL AND sender.application_name NOT IN ('pg_basebackup', 'pg_receivewal')
+          AND current_setting('synchronous_standby_names') = ''
+        """;
+
     private static readonly string[] _durableTables =
         [.. SchemaPreparation.FirstTables, .. PostgresSchemaSteps.Additions.Select(static part => part.Table)];
 
@@ -45,6 +53,9 @@ internal sealed record DatabaseState
     /// <summary>Whether most rows in the table of the log are deleted, and wait for vacuum.</summary>
     public bool IsLogMostlyDead { get; init; }
 
+    /// <summary>The number of connected standbys if none of them is synchronous, and otherwise 0.</summary>
+    public long OnlyAsynchronousStandbys { get; init; }
+
     public VacuumHolders Holders { get; init; }
 
     public static async ValueTask<DatabaseState> ReadAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
@@ -64,6 +75,7 @@ internal sealed record DatabaseState
     private static async ValueTask<DatabaseState> QueryAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         var holders = await VacuumHolders.ReadAsync(connection, cancellationToken);
+        long standbys = await CountStandbysAsync(connection, cancellationToken);
         await using var command = new NpgsqlCommand(Query, connection);
         command.Parameters.Add(new NpgsqlParameter<string[]> { TypedValue = _durableTables });
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
@@ -77,7 +89,22 @@ internal sealed record DatabaseState
             LogBytes = reader.GetInt64(4),
             NextTransaction = reader.GetInt64(5),
             IsLogMostlyDead = reader.GetBoolean(6),
+            OnlyAsynchronousStandbys = standbys,
             Holders = holders,
         };
+    }
+
+    private static async ValueTask<long> CountStandbysAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var command = new NpgsqlCommand(StandbyQuery, connection);
+            return (long)(await command.ExecuteScalarAsync(cancellationToken))!;
+        }
+        catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            // Each role may read these lists by default, but an administrator can revoke that.
+            return 0;
+        }
     }
 }

@@ -9,28 +9,30 @@ internal static class LogQueries
     private const int ChunkBytes = 1 << 20;
     // The length of a row above 2 kB is read without its body, so this takes well under a second.
     private const int MeasuredRows = 4096;
-    private const string TailText = "SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1";
 
-    public static async ValueTask<LogTail> ReadTailAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
-    {
-        await using var command = new NpgsqlCommand(TailText, connection);
-        return await ReadOneAsync(command, cancellationToken) ?? default;
-    }
+    private static readonly string _tailText = OwnSession.WithProof(
+        "SELECT position, last_zxid, checksum FROM log ORDER BY position DESC LIMIT 1");
 
-    public static LogTail ReadTail(NpgsqlConnection connection)
+    private static readonly string _trimmedText = OwnSession.WithProof(
+        "SELECT forgotten_position, forgotten_zxid, forgotten_checksum FROM log_state");
+
+    private static readonly string _rowText = OwnSession.WithProof(
+        "SELECT position, last_zxid, checksum FROM log WHERE position = $1");
+
+    public static async ValueTask<(LogTail Tail, SessionFacts Facts)> ReadTailAsync(
+        NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        using var command = new NpgsqlCommand(TailText, connection) { CommandTimeout = PostgresConnections.QuickSeconds };
-        using var reader = command.ExecuteReader();
-        return reader.Read() ? TailOf(reader) : default;
+        await using var command = new NpgsqlCommand(_tailText, connection);
+        var (tail, facts) = await ReadOneAsync(command, cancellationToken);
+        return (tail ?? default, facts);
     }
 
     /// <summary>Reads the last trimmed row; the default value if there is none.</summary>
     public static async ValueTask<LogTail> ReadLastTrimmedAsync(
         NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand(
-            "SELECT forgotten_position, forgotten_zxid, forgotten_checksum FROM log_state", connection);
-        return await ReadOneAsync(command, cancellationToken)
+        await using var command = new NpgsqlCommand(_trimmedText, connection);
+        return (await ReadOneAsync(command, cancellationToken)).Row
             ?? throw new LogCorruptException("the row of the table log_state is missing");
     }
 
@@ -38,42 +40,21 @@ internal static class LogQueries
     public static async ValueTask<LogTail?> ReadAtAsync(
         NpgsqlConnection connection, long position, CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand(
-            "SELECT position, last_zxid, checksum FROM log WHERE position = $1", connection);
+        await using var command = new NpgsqlCommand(_rowText, connection);
         command.Parameters.Add(PostgresValues.Number(position));
-        return await ReadOneAsync(command, cancellationToken);
-    }
-
-    /// <summary>Waits until a committed row is on the synchronous standbys.</summary>
-    /// <remarks>If the commit of the row was interrupted while it waited for a standby, the row is visible but may be on no
-    /// standby. The row lock is a later write, so its commit waits until the standbys have both. The lock conflicts with itself, so
-    /// repeated calls do not accumulate waiting commits, but it does not conflict with the lock of the next append.</remarks>
-    /// <returns>False if the row is missing.</returns>
-    /// <exception cref="NpgsqlException">The statement failed, or its wait was interrupted.</exception>
-    public static async ValueTask<bool> ConfirmAsync(
-        NpgsqlConnection connection, LogRow row, CancellationToken cancellationToken)
-    {
-        await using var command = new NpgsqlCommand(
-            $"SELECT true FROM log WHERE position = $1 AND checksum = $2 AND {DurableCommit.Condition} FOR NO KEY UPDATE",
-            connection);
-        command.Parameters.Add(PostgresValues.Number(row.Position));
-        command.Parameters.Add(PostgresValues.Checksum(row.Checksum));
-        using var warnings = new CommitWarnings(connection);
-        bool isThere = await command.ExecuteScalarAsync(cancellationToken) is true;
-        warnings.ThrowIfAny();
-        return isThere;
+        return (await ReadOneAsync(command, cancellationToken)).Row;
     }
 
     /// <summary>Checks that a prefix is part of this log, and that no row after it was trimmed.</summary>
     /// <returns>The log's tail.</returns>
     /// <exception cref="LogHistoryChangedException">The check failed.</exception>
-    public static async ValueTask<LogTail> CheckPrefixAsync(
+    public static async ValueTask<(LogTail Tail, SessionFacts Facts)> CheckPrefixAsync(
         NpgsqlConnection connection, LogTail prefix, CancellationToken cancellationToken)
     {
         // In this order, a row that is trimmed concurrently is reported as trimmed, and not as another history.
         var here = await ReadAtAsync(connection, prefix.Position, cancellationToken);
         var trimmed = await ReadLastTrimmedAsync(connection, cancellationToken);
-        var tail = await ReadTailAsync(connection, cancellationToken);
+        var (tail, facts) = await ReadTailAsync(connection, cancellationToken);
         if (prefix.Position > tail.Position)
         {
             throw new LogHistoryChangedException(
@@ -87,7 +68,7 @@ internal static class LogQueries
             throw Missing(prefix.Position);
         if (here.Value.Checksum != prefix.Checksum)
             throw new LogHistoryChangedException($"the row at position {prefix.Position} is not the one that was applied");
-        return tail;
+        return (tail, facts);
     }
 
     /// <summary>Reads at least one row after a prefix, and checks each against the chain.</summary>
@@ -123,6 +104,10 @@ internal static class LogQueries
             ? row
             : throw new LogCorruptException($"the row at position {row.Position} is corrupt: it does not match its checksum");
     }
+
+    /// <summary>Reads the columns position, last_zxid and checksum; null if the query has found no row.</summary>
+    public static LogTail? TailOf(NpgsqlDataReader reader) =>
+        reader.IsDBNull(0) ? null : new LogTail(reader.GetInt64(0), reader.GetInt64(1), PostgresValues.ReadChecksum(reader, 2));
 
     /// <summary>Finds the last rows before a position whose bodies together have at most <paramref name="bytes"/>. It measures a
     /// bounded number of rows, since measuring the whole log could exceed the command timeout.</summary>
@@ -185,15 +170,14 @@ internal static class LogQueries
         throw start < trimmed.Position ? Trimmed(start, trimmed) : Missing(start + 1);
     }
 
-    private static async ValueTask<LogTail?> ReadOneAsync(NpgsqlCommand command, CancellationToken cancellationToken)
+    private static async ValueTask<(LogTail? Row, SessionFacts Facts)> ReadOneAsync(
+        NpgsqlCommand command, CancellationToken cancellationToken)
     {
         command.CommandTimeout = PostgresConnections.QuickSeconds;
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        return await reader.ReadAsync(cancellationToken) ? TailOf(reader) : null;
+        await reader.ReadAsync(cancellationToken);
+        return (TailOf(reader), OwnSession.Check(command.Connection!, reader));
     }
-
-    private static LogTail TailOf(NpgsqlDataReader reader) =>
-        new(reader.GetInt64(0), reader.GetInt64(1), PostgresValues.ReadChecksum(reader, 2));
 
     private static LogCorruptException Missing(long position) => new($"the row at position {position} is missing");
 

@@ -88,13 +88,29 @@ internal static class LoginRace
 /// <summary>An open connection, and the source to which it returns.</summary>
 internal readonly record struct Login(NpgsqlConnection Connection, NpgsqlDataSource Source)
 {
-    public static async Task<Login> OpenAsync(NpgsqlDataSource source) =>
-        new(await source.OpenConnectionAsync().ConfigureAwait(false), source);
+    // A load balancer that prefers no server chooses the primary in one of them.
+    private const int BalancedAttempts = 20;
+
+    public static Task<Login> OpenAsync(NpgsqlDataSource source) => OpenAsync(source, blocks: false);
 
     /// <summary>Opens a connection for blocking calls, which are slower on a socket that was once used asynchronously.</summary>
     public static Task<Login> OpenBlockingAsync(NpgsqlDataSource source) => Task.Factory.StartNew(
-        () => new Login(source.OpenConnection(), source), CancellationToken.None, TaskCreationOptions.LongRunning,
-        TaskScheduler.Default);
+        () => OpenAsync(source, blocks: true), CancellationToken.None, TaskCreationOptions.LongRunning,
+        TaskScheduler.Default).Unwrap();
+
+    private static async Task<Login> OpenAsync(NpgsqlDataSource source, bool blocks)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return new Login(blocks ? source.OpenConnection() : await source.OpenConnectionAsync().ConfigureAwait(false), source);
+            }
+            catch (BalancedSessionException) when (attempt < BalancedAttempts)
+            {
+            }
+        }
+    }
 }
 
 /// <summary>The sources of a <see cref="LoginRace"/> with one server.</summary>

@@ -7,12 +7,14 @@ namespace Coordination.Storage.Postgres;
 /// <remarks>One connection is enough for both: a silo sends notices while it appends itself, and waits for commits while it
 /// forwards its writes. Neither may delay a heartbeat or a read of the log's end.</remarks>
 /// <param name="source">Opens the connection, without a pool.</param>
+/// <param name="confirmation">Confirms the rows that it finds.</param>
 /// <param name="lockKey">The key of the cluster's advisory lock.</param>
-internal sealed class NoticeConnection(PostgresSource source, long lockKey) : ICommitWait, IAsyncDisposable
+internal sealed class NoticeConnection(PostgresSource source, StandbyConfirmation confirmation, long lockKey)
+    : ICommitWait, IAsyncDisposable
 {
     // The second statement has a snapshot of its own, so it sees the append that the first has waited for.
-    private const string ReadText =
-        "SELECT position, last_zxid, checksum FROM log WHERE position <= $1 ORDER BY position DESC LIMIT 1";
+    private static readonly string _readText = OwnSession.WithProof(
+        "SELECT position, last_zxid, checksum FROM log WHERE position <= $1 ORDER BY position DESC LIMIT 1");
 
     // Longer than the timeout of a statement.
     private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(10);
@@ -20,6 +22,8 @@ internal sealed class NoticeConnection(PostgresSource source, long lockKey) : IC
     private readonly SemaphoreSlim _free = new(1);
     private readonly CancellationTokenSource _closing = new();
     private Session? _session;
+
+    public bool IsFasterThanWriter => !confirmation.IsRequired;
 
     /// <summary>Connects in advance, so that the first notice needs no login.</summary>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
@@ -30,8 +34,15 @@ internal sealed class NoticeConnection(PostgresSource source, long lockKey) : IC
     public Task NotifyAsync(string channel, long zxid, CancellationToken cancellationToken) =>
         RunAsync("cannot send a notice", (session, token) => session.NotifyAsync(channel, zxid, token), cancellationToken);
 
-    public Task<LogTail> WaitForCommitAsync(long first, long through, CancellationToken cancellationToken) =>
-        RunAsync("cannot wait for a commit", (session, token) => session.WaitAsync(first, through, token), cancellationToken);
+    public async Task<LogTail> WaitForCommitAsync(long first, long through, CancellationToken cancellationToken)
+    {
+        var (row, facts) = await RunAsync(
+            "cannot wait for a commit", (session, token) => session.WaitAsync(first, through, token), cancellationToken);
+        // A commit also releases its lock if it is interrupted.
+        if (facts.HasSynchronousStandby)
+            await confirmation.RequireAsync(row, cancellationToken);
+        return row;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -115,7 +126,7 @@ internal sealed class NoticeConnection(PostgresSource source, long lockKey) : IC
             _notify = new NpgsqlCommand("SELECT pg_notify($1, $2)", connection) { Parameters = { _channel, _zxid } };
             _wait = new NpgsqlBatch(connection);
             _wait.BatchCommands.Add(new NpgsqlBatchCommand(PositionLock.Await(lockKey, "$1")) { Parameters = { _first } });
-            _wait.BatchCommands.Add(new NpgsqlBatchCommand(ReadText) { Parameters = { _through } });
+            _wait.BatchCommands.Add(new NpgsqlBatchCommand(_readText) { Parameters = { _through } });
         }
 
         /// <inheritdoc cref="PostgresSource.Generation"/>
@@ -147,7 +158,8 @@ internal sealed class NoticeConnection(PostgresSource source, long lockKey) : IC
             return _notify.ExecuteNonQueryAsync(cancellationToken);
         }
 
-        public async Task<LogTail> WaitAsync(long first, long through, CancellationToken cancellationToken)
+        public async Task<(LogTail Row, SessionFacts Facts)> WaitAsync(
+            long first, long through, CancellationToken cancellationToken)
         {
             _first.TypedValue = first;
             _through.TypedValue = through;
@@ -155,9 +167,8 @@ internal sealed class NoticeConnection(PostgresSource source, long lockKey) : IC
             await _wait.PrepareAsync(cancellationToken);
             await using var reader = await _wait.ExecuteReaderAsync(cancellationToken);
             await reader.NextResultAsync(cancellationToken);
-            return await reader.ReadAsync(cancellationToken)
-                ? new LogTail(reader.GetInt64(0), reader.GetInt64(1), PostgresValues.ReadChecksum(reader, 2))
-                : default;
+            await reader.ReadAsync(cancellationToken);
+            return (LogQueries.TailOf(reader) ?? default, OwnSession.Check(_connection, reader));
         }
 
         public async ValueTask DisposeAsync()

@@ -1,19 +1,25 @@
+using System.Diagnostics;
+
 namespace Coordination.Storage.Postgres;
 
 /// <summary>Appends rows, and reads the rows of other silos, over one connection. It replaces the connection after a
 /// failure.</summary>
-internal sealed class PostgresAppender(PostgresSource source, long lockKey, AppendLockLimits limits) : IDisposable
+internal sealed class PostgresAppender(PostgresConnections connections, long lockKey, AppendLockLimits limits) : IDisposable
 {
     // After so many appends, PostgreSQL has ended the session of a paused silo that had the lock.
     private const int AppendsAfterTimeout = 8;
 
     private readonly Lock _gate = new();
+    private readonly long _probeKey = Random.Shared.NextInt64();
     private AppendConnection? _connection;
     private int _appendsIgnoringLock;
 
     // Whether the last append has an unknown outcome. The retry must ignore the lock: if another silo has it, the row may be
     // committed nevertheless.
     private bool _isOutcomeUnknown;
+
+    /// <summary>Whether the server of the last read has a synchronous standby.</summary>
+    public bool HasSynchronousStandby { get; private set; }
 
     /// <summary>Inserts all rows after their predecessor, or none. They are durable when this returns.</summary>
     /// <returns>False if nothing was inserted: the tail is another, the rows exist, or another silo has the append lock.</returns>
@@ -49,8 +55,9 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
     public bool TryTakeLock(in LogTail after, out LogRange? missed)
     {
-        var (isTaken, rows) = RunWithRetry(after, static (connection, after) =>
-            (connection.TryTakeLock(after, out var missed), missed));
+        var present = HasSynchronousStandby ? limits.With(connections.Confirmation.Duration) : limits;
+        var (isTaken, rows) = RunWithRetry(
+            after, (connection, after) => (connection.TryTakeLock(after, present, out var missed), missed));
         missed = rows;
         if (!isTaken)
             _appendsIgnoringLock = AppendsAfterTimeout;
@@ -68,7 +75,7 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
         {
             try
             {
-                Open().ProbeCommit();
+                Open().ProbeCommit(_probeKey);
             }
             catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
             {
@@ -110,7 +117,10 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
         isInserted = false;
         try
         {
+            long began = Stopwatch.GetTimestamp();
             isInserted = connection.Insert(rows, expected, checksLock && !_isOutcomeUnknown);
+            if (isInserted)
+                connections.Confirmation.NoteOwn(rows[^1].LastZxid, began);
             _isOutcomeUnknown = false;
             return null;
         }
@@ -134,7 +144,10 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
             {
                 try
                 {
-                    return run(Open(), after);
+                    var connection = Open();
+                    var result = run(connection, after);
+                    HasSynchronousStandby = connection.Facts.HasSynchronousStandby;
+                    return result;
                 }
                 catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
                 {
@@ -151,10 +164,15 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
     {
         try
         {
-            return _connection ??= AppendConnection.Open(source, lockKey, limits);
+            // Another connection has found a newer primary. The old one may still accept rows.
+            if (_connection?.Moves != connections.Dedicated.Moves)
+                Close();
+            return _connection ??= AppendConnection.Open(connections, lockKey);
         }
         catch (Exception failure) when (PostgresFailures.IsUnavailable(failure))
         {
+            if (failure is WrongServerException)
+                connections.Dedicated.Renew();
             throw PostgresFailures.Of(failure, "cannot connect to the database");
         }
     }
@@ -163,7 +181,7 @@ internal sealed class PostgresAppender(PostgresSource source, long lockKey, Appe
     {
         Close();
         if (PostgresFailures.IsLost(failure))
-            source.Renew();
+            connections.Dedicated.Renew();
     }
 
     private void Close()

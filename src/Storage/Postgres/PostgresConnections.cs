@@ -30,11 +30,11 @@ internal sealed class PostgresConnections : IAsyncDisposable
 
     private readonly PostgresServers _servers;
 
-    private PostgresConnections(PostgresServers servers, string? options, string cluster)
+    private PostgresConnections(PostgresServers servers, string? options, string cluster, bool onlyReads)
     {
         _servers = servers;
-        var settings = new SessionSettings(cluster, options, _maxLockWait);
-        var quickSettings = new SessionSettings(cluster, options, MaxQuickLockWait);
+        var settings = new SessionSettings(cluster, options, _maxLockWait) { OnlyReads = onlyReads };
+        var quickSettings = new SessionSettings(cluster, options, MaxQuickLockWait) { OnlyReads = onlyReads };
         Pool = servers.CreatePool(PoolSize, _maxPoolWait, settings, Prepare);
         Tail = servers.CreatePool(1, _maxQuickPoolWait, quickSettings, Prepare);
         // Orleans' tables contain nothing that was acknowledged to a client. If they waited for a standby that is away, each write
@@ -52,6 +52,8 @@ internal sealed class PostgresConnections : IAsyncDisposable
             server.CommandTimeout = AppendSeconds;
             ConnectionSettings.SetDefault(server, "Read Buffer Size", BufferSize);
         });
+        Adoption = new ServerAdoption(servers.Closing);
+        Confirmation = new StandbyConfirmation(Tail);
     }
 
     /// <summary>Connections for the checkpoint, and for earlier rows of the log.</summary>
@@ -71,6 +73,10 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// <summary>Connections for Orleans' ADO.NET providers.</summary>
     public PostgresPool Orleans { get; }
 
+    public ServerAdoption Adoption { get; }
+
+    public StandbyConfirmation Confirmation { get; }
+
     /// <summary>The server, the database and the schema, for the operator.</summary>
     public required string Description { get; init; }
 
@@ -80,28 +86,29 @@ internal sealed class PostgresConnections : IAsyncDisposable
     /// first.</remarks>
     /// <exception cref="DatabaseException">The connection string is invalid, or the database cannot be used.</exception>
     public static async Task<PostgresConnections> ToAsync(
-        string connectionString, string cluster, CancellationToken cancellationToken)
+        string connectionString, string cluster, CancellationToken cancellationToken, bool onlyReads = false)
     {
         try
         {
-            return await CheckAsync(To(connectionString, cluster), cancellationToken);
+            return await CheckAsync(To(connectionString, cluster, onlyReads), cancellationToken);
         }
         catch (DatabaseException failure) when (
             ScramPassword.IsWrong(failure.GetBaseException()) && ScramPassword.TryNormalize(connectionString) is { } normalized)
         {
-            return await CheckAsync(To(normalized, cluster), cancellationToken);
+            return await CheckAsync(To(normalized, cluster, onlyReads), cancellationToken);
         }
     }
 
     /// <summary>Creates the sources of connections. Does not connect.</summary>
     /// <exception cref="DatabaseException">The connection string is invalid.</exception>
-    public static PostgresConnections To(string connectionString, string cluster)
+    public static PostgresConnections To(string connectionString, string cluster, bool onlyReads = false)
     {
         try
         {
             var settings = ConnectionSettings.Complete(connectionString);
             string description = $"{ConnectionSettings.Describe(settings)} schema {cluster}";
-            return new PostgresConnections(new PostgresServers(settings), settings.Options, cluster) { Description = description };
+            var servers = new PostgresServers(settings);
+            return new PostgresConnections(servers, settings.Options, cluster, onlyReads) { Description = description };
         }
         catch (Exception failure) when (failure is ArgumentException or FormatException or NotSupportedException)
         {

@@ -26,10 +26,11 @@ internal sealed class PostgresDatabase : IDataStore
     {
         TicketKey = ticketKey;
         _connections = connections;
-        _notices = new PostgresNotices(connections.Dedicated, cluster);
-        Silos = new PostgresSiloTable(connections.Silos);
+        _notices = new PostgresNotices(connections.Dedicated, connections.Confirmation, cluster);
+        var silos = new PostgresSiloTable(connections.Silos);
+        Silos = silos;
         PausedSessions = new PausedSessions(connections);
-        _log = new PostgresLog(connections, incarnation, cluster);
+        _log = new PostgresLog(connections, incarnation, cluster) { Silos = silos };
         _checkpoint = new PostgresCheckpoint(connections);
     }
 
@@ -79,7 +80,7 @@ internal sealed class PostgresDatabase : IDataStore
             await using var connection = await database._connections.Pool.OpenConnectionAsync(cancellationToken);
             await LogQueries.CheckPrefixAsync(
                 connection, new LogTail(state.Position, state.Zxid, state.Checksum), cancellationToken);
-            await Task.Run(() => PostgresTimeline.TryAdopt(connection), CancellationToken.None);
+            await Task.Run(() => database._connections.Adoption.Run(connection), CancellationToken.None);
             return database;
         }
         catch (Exception failure) when (failure is NpgsqlException or LogUnavailableException)
@@ -99,7 +100,8 @@ internal sealed class PostgresDatabase : IDataStore
     /// <exception cref="DatabaseException">The database cannot be used.</exception>
     public static async Task<bool> ExistsAsync(string connectionString, string cluster, CancellationToken cancellationToken)
     {
-        await using var connections = await PostgresConnections.ToAsync(connectionString, cluster, cancellationToken);
+        await using var connections = await PostgresConnections.ToAsync(
+            connectionString, cluster, cancellationToken, onlyReads: true);
         try
         {
             await using var connection = await connections.Pool.OpenConnectionAsync(cancellationToken);
@@ -166,6 +168,11 @@ internal sealed class PostgresDatabase : IDataStore
             return state;
         },
         cancellationToken);
+
+    /// <inheritdoc cref="ServerAdoption.StoreTimeAsync"/>
+    /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>
+    public ValueTask<bool> StoreTimeAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
+        "cannot store the time", connection => ServerAdoption.StoreTimeAsync(connection, cancellationToken), cancellationToken);
 
     /// <inheritdoc cref="ColumnCompression.TryEnableAsync"/>
     /// <exception cref="LogUnavailableException">The database cannot be reached.</exception>

@@ -36,9 +36,9 @@ internal static class PostgresFailures
     };
 
     /// <summary>Whether a new connection, to this server or another, may succeed: this one is broken, or its server does not
-    /// respond or has become a standby.</summary>
+    /// respond or is not the primary.</summary>
     public static bool IsLost(Exception failure) => IsBroken(failure)
-        || failure is TimeoutException or NpgsqlException { InnerException: TimeoutException }
+        || failure is TimeoutException or NpgsqlException { InnerException: TimeoutException } or WrongServerException
             or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction };
 
     /// <summary>Whether a running server has rejected a new connection, for example because it has too many, or for its

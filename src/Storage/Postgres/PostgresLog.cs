@@ -13,14 +13,12 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
 
     private readonly PostgresConnections _connections;
     private readonly PostgresAppender _appender;
-    // The last session that has checked the timeline for a read of the tail. The pool of one connection guards it.
-    private (string? Host, int Port, int Process) _checkedSession;
 
     public PostgresLog(PostgresConnections connections, Guid incarnation, string cluster)
     {
         _connections = connections;
-        _appender = new PostgresAppender(connections.Dedicated, PostgresSchema.KeyOf(cluster), AppendLockLimits.ForSilo());
-        AppendLock = new PostgresAppendLock(this, _appender);
+        _appender = new PostgresAppender(connections, PostgresSchema.KeyOf(cluster), AppendLockLimits.ForSilo());
+        AppendLock = new PostgresAppendLock(this, _appender, connections.Confirmation);
         Incarnation = incarnation;
     }
 
@@ -32,12 +30,12 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
 
     public IFailoverHistory Failovers => this;
 
-    /// <summary>Whether the log belongs to a command that must not change the database.</summary>
-    public bool IsReadOnly { get; init; }
+    /// <summary>The table with the heartbeats of this silo; null for a command.</summary>
+    public PostgresSiloTable? Silos { get; init; }
 
     public ValueTask<IReadOnlyList<FailoverGap>> ReadGapsAsync(CancellationToken cancellationToken) => _connections.Tail.RunAsync(
         "cannot read the failovers of the database",
-        connection => PostgresTimeline.ReadGapsAsync(connection, cancellationToken),
+        connection => ServerAdoption.ReadGapsAsync(connection, cancellationToken),
         cancellationToken);
 
     public ValueTask<long> ReadFirstPositionAsync(CancellationToken cancellationToken) => _connections.Pool.RunAsync(
@@ -49,10 +47,17 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
         "cannot read the tail of the log",
         async connection =>
         {
-            await AdoptTimelineAsync(connection);
-            return await LogQueries.ReadTailAsync(connection, cancellationToken);
+            var (tail, facts) = await LogQueries.ReadTailAsync(connection, cancellationToken);
+            _connections.Confirmation.Observe(facts);
+            if (!facts.NeedsAdoption)
+                return tail;
+            // An append would adopt the server, too. But an idle silo would keep rejecting the clients that have seen a lost zxid.
+            await Task.Run(() => _connections.Adoption.Run(connection), CancellationToken.None);
+            return (await LogQueries.ReadTailAsync(connection, cancellationToken)).Tail;
         },
         cancellationToken);
+
+    public ValueTask ConfirmPrimaryAsync() => Silos?.RequireRecentHeartbeatAsync() ?? ValueTask.CompletedTask;
 
     public ValueTask<LogTail?> ReadTailAtAsync(long position, CancellationToken cancellationToken) => _connections.Pool.RunAsync(
         $"cannot read row {position} of the log",
@@ -94,7 +99,7 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
         LogTail after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         const string what = "the log cannot be read";
-        var tail = await _connections.Pool.RunAsync(
+        var (tail, facts) = await _connections.Pool.RunAsync(
             what, connection => LogQueries.CheckPrefixAsync(connection, after, cancellationToken), cancellationToken);
         while (after.Position < tail.Position)
         {
@@ -107,6 +112,8 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
             foreach (var row in rows)
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                if (facts.HasSynchronousStandby && !_connections.Confirmation.Covers(row.LastZxid))
+                    await _connections.Confirmation.RequireAsync(tail, cancellationToken);
                 yield return row;
             }
             after = rows[^1].AsTail();
@@ -180,18 +187,11 @@ internal sealed class PostgresLog : ILog, IFailoverHistory
         return ValueTask.CompletedTask;
     }
 
-    // Appends check the timeline themselves. But an idle silo would keep rejecting the clients that have seen a lost zxid.
-    private async ValueTask AdoptTimelineAsync(NpgsqlConnection connection)
-    {
-        var session = (connection.Host, connection.Port, connection.ProcessID);
-        if (!IsReadOnly && session != _checkedSession && await Task.Run(() => PostgresTimeline.TryAdopt(connection)))
-            _checkedSession = session;
-    }
-
-    private static async ValueTask<bool> IsCommittedAsync(NpgsqlConnection connection, LogRow row)
+    private async ValueTask<bool> IsCommittedAsync(NpgsqlConnection connection, LogRow row)
     {
         if (await LogQueries.ReadAtAsync(connection, row.Position, CancellationToken.None) is { } found
-            && (found.Checksum != row.Checksum || await LogQueries.ConfirmAsync(connection, row, CancellationToken.None)))
+            && (found.Checksum != row.Checksum
+                || await _connections.Confirmation.TryCommitAsync(connection, found, CancellationToken.None)))
         {
             return found.Checksum == row.Checksum;
         }

@@ -115,9 +115,13 @@ internal static class PostgresSchemaSteps
             """),
         // Only 0.7.0 reads it, as the default of --forward-writes. A new cluster gets true.
         new("log_state", "forwards_writes", "ALTER TABLE log_state ADD COLUMN forwards_writes boolean NOT NULL DEFAULT false"),
-        // See PostgresTimeline. The timeline is 0 until a silo stores it. The array has the two zxids of each FailoverGap.
+        // See ServerAdoption. The timeline is 0 until a silo stores it. The array has the two zxids of each FailoverGap.
         new("log_state", "timeline", "ALTER TABLE log_state ADD COLUMN timeline bigint NOT NULL DEFAULT 0"),
         new("log_state", "failover_gaps", "ALTER TABLE log_state ADD COLUMN failover_gaps bigint[] NOT NULL DEFAULT '{}'"),
+        new("log_state", "server",
+            "ALTER TABLE log_state ADD COLUMN server text NOT NULL DEFAULT '', ADD COLUMN served_at timestamptz"),
+        // False for a silo of 0.7.0.
+        new("silo", "sees_small_gaps", "ALTER TABLE silo ADD COLUMN sees_small_gaps boolean NOT NULL DEFAULT false"),
     ];
 
     /// <summary>The steps, each with the table that it locks. The version of a schema is the number of its steps.</summary>

@@ -19,6 +19,7 @@ internal sealed class PostgresServers : IAsyncDisposable
     public PostgresServers(NpgsqlConnectionStringBuilder settings)
     {
         _servers = [.. ConnectionSettings.SplitServers(settings)];
+        Timelines = new UsedTimelines(CloseIdleConnections);
         _finder = new PrimaryFinder(
             BuildAll(settings: null, PostgresConnections.QuickSeconds, static server =>
             {
@@ -30,6 +31,8 @@ internal sealed class PostgresServers : IAsyncDisposable
 
     /// <summary>Is cancelled by <see cref="StopLogins"/>.</summary>
     public CancellationToken Closing => _closing.Token;
+
+    public UsedTimelines Timelines { get; }
 
     /// <summary>Creates a source of connections to the primary.</summary>
     /// <param name="settings">Sets up each connection; null to leave the session as it is.</param>
@@ -71,6 +74,12 @@ internal sealed class PostgresServers : IAsyncDisposable
     {
         Volatile.Write(ref _lastOpened, 0);
         _finder.Forget();
+        CloseIdleConnections();
+    }
+
+    // A connection that is in use is closed when it returns.
+    private void CloseIdleConnections()
+    {
         foreach (var source in _sources)
             source.Clear();
     }
@@ -98,7 +107,11 @@ internal sealed class PostgresServers : IAsyncDisposable
         // The statements need no custom types, and the query for them is subject to the role's timeouts.
         builder.ConfigureTypeLoading(static types => types.EnableTypeLoading(false));
         if (settings is not null)
-            builder.UsePhysicalConnectionInitializer(settings.Apply, settings.ApplyAsync);
+        {
+            builder.UsePhysicalConnectionInitializer(
+                connection => settings.ApplyAsync(connection, Timelines, blocks: true).GetAwaiter().GetResult(),
+                connection => settings.ApplyAsync(connection, Timelines, blocks: false));
+        }
         var source = builder.Build();
         _sources.Add(source);
         return source;

@@ -9,21 +9,24 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
     // The column client_address cannot be null. It has this value if the silo's address is in unpublished_address.
     private const string NoAddress = "0.0.0.0:0";
 
+    // Null until this silo is in the table.
+    private volatile RecentHeartbeat? _recent;
+
     public async Task<int> RegisterAsync(SiloEntry entry, CancellationToken cancellationToken)
     {
         const string text =
             """
             INSERT INTO silo
               (identity, number, heartbeat, client_address, is_observer, format_level, signs_tickets, unpublished_address,
-                secure_address, lease_ms, sync_limit_ms, max_log_silence_ms, options)
-            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8, $9, $10, $11, $12
+                secure_address, lease_ms, sync_limit_ms, max_log_silence_ms, options, sees_small_gaps)
+            SELECT $1, min(free.number), 0, $2, $4, $5, $6, $7, $8, $9, $10, $11, $12, true
             FROM generate_series(1, $3) AS free (number)
             WHERE NOT EXISTS (SELECT FROM silo WHERE silo.number = free.number)
             HAVING min(free.number) IS NOT NULL
             RETURNING number
             """;
         var (published, unpublished) = entry.IsUnpublished ? (NoAddress, entry.ClientAddress) : (entry.ClientAddress, null);
-        return await RunAsync(
+        int registered = await RunAsync(
             async connection =>
             {
                 await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
@@ -51,17 +54,19 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 return number;
             },
             cancellationToken);
+        _recent = new RecentHeartbeat(() => BeatAsync(entry.Identity, step: 0, CancellationToken.None));
+        return registered;
     }
 
-    public Task<bool> SendHeartbeatAsync(Guid identity, CancellationToken cancellationToken) => RunAsync(
-        async connection =>
-        {
-            await using var command = new NpgsqlCommand(
-                $"UPDATE silo SET heartbeat = heartbeat + 1 WHERE identity = $1 AND {DurableCommit.Condition}", connection);
-            command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = identity });
-            return await command.ExecuteNonQueryAsync(cancellationToken) == 1;
-        },
-        cancellationToken);
+    public Task<bool> SendHeartbeatAsync(Guid identity, CancellationToken cancellationToken)
+    {
+        return _recent?.TrackAsync(SendAsync) ?? SendAsync();
+
+        Task<bool> SendAsync() => BeatAsync(identity, step: 1, cancellationToken);
+    }
+
+    /// <inheritdoc cref="ILog.ConfirmPrimaryAsync"/>
+    public ValueTask RequireRecentHeartbeatAsync() => _recent?.RequireAsync() ?? ValueTask.CompletedTask;
 
     public Task<IReadOnlyList<SiloRecord>> ReadAsync(CancellationToken cancellationToken) => RunAsync(
         async connection =>
@@ -110,6 +115,18 @@ internal sealed class PostgresSiloTable(PostgresPool source) : ISiloTable
                 $"DELETE FROM silo WHERE identity = $1 AND heartbeat = $2 AND {DurableCommit.Condition}", connection);
             command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = silo.Identity });
             command.Parameters.Add(PostgresValues.Number(silo.Heartbeat));
+            return await command.ExecuteNonQueryAsync(cancellationToken) == 1;
+        },
+        cancellationToken);
+
+    // Other silos measure time by the counter, so a heartbeat between the regular ones has the step 0.
+    private Task<bool> BeatAsync(Guid identity, int step, CancellationToken cancellationToken) => RunAsync(
+        async connection =>
+        {
+            await using var command = new NpgsqlCommand(
+                $"UPDATE silo SET heartbeat = heartbeat + $2 WHERE identity = $1 AND {DurableCommit.Condition}", connection);
+            command.Parameters.Add(new NpgsqlParameter<Guid> { TypedValue = identity });
+            command.Parameters.Add(PostgresValues.Number(step));
             return await command.ExecuteNonQueryAsync(cancellationToken) == 1;
         },
         cancellationToken);

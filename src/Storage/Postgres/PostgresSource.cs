@@ -13,9 +13,12 @@ internal sealed class PostgresSource(IReadOnlyList<ServerSources> sources, Prima
 
     public string ConnectionString => sources[0].Patient.ConnectionString;
 
-    /// <summary>Changes with each <see cref="Renew"/>: connections opened before may belong to a server that does not
-    /// respond.</summary>
-    public int Generation => finder.Generation;
+    /// <summary>Changes with each <see cref="Renew"/> and each of the <see cref="Moves"/>: connections opened before may belong to a
+    /// server that does not respond, or that was replaced.</summary>
+    public int Generation => finder.Generation + Moves;
+
+    /// <inheritdoc cref="UsedTimelines.Moves"/>
+    public int Moves => servers.Timelines.Moves;
 
     /// <summary>Returns a connection that is not open yet.</summary>
     public NpgsqlConnection CreateConnection() =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Npgsql;
 
 namespace Coordination.Storage.Postgres;
@@ -10,17 +11,21 @@ namespace Coordination.Storage.Postgres;
 /// <param name="closing">Ends a search.</param>
 internal sealed class PrimaryFinder(IReadOnlyList<ServerSources> servers, CancellationToken closing)
 {
-    private const string Question = "SELECT pg_is_in_recovery()";
-    // A promotion begins a new timeline. Its number is the beginning of the name of each WAL file.
-    private const string TimelineQuestion = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+    // Stands for a timeline that the service hides.
+    private const long Hidden = 0;
 
     private static readonly TimeSpan _period = TimeSpan.FromMilliseconds(200);
-    // After a failover, the old and the new primary can both respond. This is the time to wait for a newer timeline.
-    private static readonly TimeSpan _grace = TimeSpan.FromMilliseconds(300);
+    // Several round trips between continents. A server that accepts no TCP connection in this time counts as unreachable.
+    private static readonly TimeSpan _maxAccept = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _maxLogin = TimeSpan.FromSeconds(ConnectionSettings.ConnectSeconds);
+    // Long enough for all connections to move, and too short for the old primary to be rebuilt and promoted again.
+    private static readonly TimeSpan _failoverTime = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private Task<int>? _search;
     private Task<int>? _check;
+    private Primary? _chosen;
+    private (int Index, long Since)? _replaced;
     private int _generation;
 
     /// <summary>The number of calls of <see cref="Forget"/>.</summary>
@@ -96,37 +101,87 @@ internal sealed class PrimaryFinder(IReadOnlyList<ServerSources> servers, Cancel
     {
         var firstAnswers = servers.Select(server => AskAsync(server, cancellationToken)).ToArray();
         var answers = firstAnswers.ToArray();
-        long? found = null;
+        long began = Stopwatch.GetTimestamp();
         while (true)
         {
             await Task.WhenAny(Task.WhenAll(answers), Task.Delay(_period, cancellationToken));
             cancellationToken.ThrowIfCancellationRequested();
             // Repeated questions to slow servers may never be complete at the same time.
             bool haveAllAnswered = firstAnswers.All(answer => answer.IsCompleted);
-            bool isComplete = answers.All(answer => answer.IsCompleted);
-            var timelines = answers.Select(answer => answer.IsCompletedSuccessfully ? answer.Result : null).ToList();
-            if (timelines.Max() is { } newest)
-            {
-                found ??= Stopwatch.GetTimestamp();
-                if (isComplete || Stopwatch.GetElapsedTime(found.Value) >= _grace)
-                    return timelines.IndexOf(newest);
-            }
-            else if (haveAllAnswered)
-            {
+            if (FindNewest(answers) is { } first)
+                return await ChooseAsync(first, answers, Stopwatch.GetElapsedTime(began), cancellationToken);
+            if (haveAllAnswered)
                 throw NotFound(firstAnswers);
-            }
-            else
+            for (int i = 0; i < answers.Length; i++)
             {
-                for (int i = 0; i < answers.Length; i++)
-                {
-                    if (answers[i] is { IsCompleted: true } and not { IsCompletedSuccessfully: true, Result: not null })
-                        answers[i] = AskAsync(servers[i], cancellationToken);
-                }
+                if (answers[i] is { IsCompleted: true } and not { IsCompletedSuccessfully: true, Result: not null })
+                    answers[i] = AskAsync(servers[i], cancellationToken);
             }
         }
     }
 
-    private static NpgsqlException NotFound(Task<string?>[] answers)
+    // After a failover, the old and the new primary can both respond, and the new one can be much slower. So the search waits for
+    // each server that is reachable. A server that hangs accepts TCP connections, too. The search does not wait for it if it is
+    // the primary that has just been replaced, because that wait would be a part of every such failover.
+    private async Task<int> ChooseAsync(Primary first, Task<long?>[] answers, TimeSpan waited, CancellationToken cancellationToken)
+    {
+        var patience = waited > _maxLogin ? waited : _maxLogin;
+        int? replaced = FindReplaced(first);
+        var open = Enumerable.Range(0, answers.Length).Where(i => first.Timeline != Hidden && !answers[i].IsCompleted && i != replaced);
+        await Task.WhenAll(open.Select(i => WaitIfReachableAsync(servers[i], answers[i], patience, cancellationToken)));
+        cancellationToken.ThrowIfCancellationRequested();
+        var chosen = FindNewest(answers)!;
+        lock (_gate)
+        {
+            if (_chosen is { } earlier && earlier.Index != chosen.Index && earlier.Timeline < chosen.Timeline)
+                _replaced = (earlier.Index, Stopwatch.GetTimestamp());
+            _chosen = chosen;
+        }
+        return chosen.Index;
+    }
+
+    private int? FindReplaced(Primary found)
+    {
+        lock (_gate)
+        {
+            if (_chosen is { } earlier && earlier.Timeline < found.Timeline)
+                return earlier.Index;
+            return _replaced is var (index, since) && found == _chosen && Stopwatch.GetElapsedTime(since) < _failoverTime ? index : null;
+        }
+    }
+
+    private static Primary? FindNewest(Task<long?>[] answers) => answers
+        .Select(static (answer, index) => answer is { IsCompletedSuccessfully: true, Result: { } found } ? new Primary(index, found) : null)
+        .OfType<Primary>().MaxBy(static primary => primary.Timeline);
+
+    private static async Task WaitIfReachableAsync(
+        ServerSources server, Task answer, TimeSpan patience, CancellationToken cancellationToken)
+    {
+        var reaching = IsReachableAsync(server, cancellationToken);
+        if (await Task.WhenAny(answer, reaching) == reaching && await reaching)
+            await answer.WaitAsync(patience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    // Npgsql does not show how far a login has come.
+    private static async Task<bool> IsReachableAsync(ServerSources server, CancellationToken cancellationToken)
+    {
+        if (ConnectionSettings.EndPointOf(new NpgsqlConnectionStringBuilder(server.Patient.ConnectionString)) is not { } address)
+            return true;
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(_maxAccept);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(address, timeout.Token);
+            return true;
+        }
+        catch (Exception failure) when (failure is SocketException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    private static NpgsqlException NotFound(Task<long?>[] answers)
     {
         var failures = answers.Select(answer => answer.Exception?.InnerException).OfType<Exception>().ToList();
         string causes = string.Join("; ", failures.Select(PostgresFailures.TextOf).Distinct());
@@ -136,26 +191,16 @@ internal sealed class PrimaryFinder(IReadOnlyList<ServerSources> servers, Cancel
         return new NpgsqlException(reason, failures.FirstOrDefault());
     }
 
-    // The timeline of a primary, in hexadecimal digits; null for a standby.
-    private static async Task<string?> AskAsync(ServerSources server, CancellationToken cancellationToken)
+    // The timeline of a primary; null for a standby.
+    private static async Task<long?> AskAsync(ServerSources server, CancellationToken cancellationToken)
     {
         var login = await LoginRace.RunAsync(
             Login.OpenAsync(server.Patient), server, () => Login.OpenAsync(server.Quick), cancellationToken);
         await using var connection = login.Connection;
-        await using (var question = new NpgsqlCommand(Question, connection))
-        {
-            if (await question.ExecuteScalarAsync(CancellationToken.None) is true)
-                return null;
-        }
-        await using var timeline = new NpgsqlCommand(TimelineQuestion, connection);
-        try
-        {
-            return await timeline.ExecuteScalarAsync(CancellationToken.None) as string ?? "";
-        }
-        catch (PostgresException)
-        {
-            // Not every service has this function.
-            return "";
-        }
+        if (await LoginStatement.ReadAsync(connection, "SELECT pg_is_in_recovery()", blocks: false) is true)
+            return null;
+        return await PostgresTimeline.ReadAsync(connection, blocks: false) ?? Hidden;
     }
+
+    private sealed record Primary(int Index, long Timeline);
 }

@@ -27,7 +27,6 @@ internal static class SchemaName
     public static async Task ClaimAsync(NpgsqlConnection connection, string cluster, CancellationToken cancellationToken)
     {
         string schema = Of(cluster);
-        // A backup can read a database that is read-only.
         if (schema == cluster || await ReadOwnerAsync(connection, cluster, cancellationToken) == cluster)
             return;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);

@@ -18,7 +18,9 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
     private const int IdleSessionTimeout = 14;
     private const int TransactionTimeout = 17;
 
-    private const string ReadOnlyQuery = "SHOW transaction_read_only";
+    // Pgpool-II sends a statement with a volatile function, such as the first one, to the primary.
+    private const string CauseQuery =
+        $"SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN {OwnSession.IsWritable} THEN 'balanced' ELSE 'default' END";
 
     private readonly StartupOptions _options = new(options);
 
@@ -38,30 +40,39 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
     /// whose write was rejected, but it does not see the errors of Orleans' statements.</remarks>
     public bool MustBeWritable { get; init; }
 
-    public void Apply(NpgsqlConnection connection)
+    /// <summary>Whether the connection belongs to a command that changes nothing, and may therefore also read a standby.</summary>
+    public bool OnlyReads { get; init; }
+
+    /// <summary>Sets up and checks a new session.</summary>
+    /// <exception cref="NpgsqlException">The connection must not be used.</exception>
+    public async Task ApplyAsync(NpgsqlConnection connection, UsedTimelines timelines, bool blocks)
     {
-        using var batch = CreateBatch(connection);
-        batch.ExecuteNonQuery();
-        if (!MustBeWritable)
+        using (var batch = CreateBatch(connection))
+        {
+            object? earlierMark = blocks ? batch.ExecuteScalar() : await batch.ExecuteScalarAsync();
+            // A pooler in session mode resets a session before it gives it to another client.
+            if (earlierMark is string { Length: > 0 })
+                throw new WrongServerException(OwnSession.SharedSessions);
+        }
+        if (OnlyReads)
             return;
-        using var query = new NpgsqlCommand(ReadOnlyQuery, connection);
-        ThrowIfReadOnly(query.ExecuteScalar());
+        if (await LoginStatement.ReadAsync(connection, $"SELECT {OwnSession.IsWritable}", blocks) is false)
+            await ExplainReadOnlyAsync(connection, blocks);
+        await timelines.AdmitAsync(connection, blocks);
     }
 
-    public async Task ApplyAsync(NpgsqlConnection connection)
+    // A read-only primary is accepted, so that the silo can report that finding. It cannot pass for the end of the log.
+    private async Task ExplainReadOnlyAsync(NpgsqlConnection connection, bool blocks)
     {
-        await using var batch = CreateBatch(connection);
-        await batch.ExecuteNonQueryAsync();
-        if (!MustBeWritable)
-            return;
-        await using var query = new NpgsqlCommand(ReadOnlyQuery, connection);
-        ThrowIfReadOnly(await query.ExecuteScalarAsync());
-    }
-
-    private static void ThrowIfReadOnly(object? setting)
-    {
-        if (setting is "on")
-            throw new NpgsqlException("the database is read-only");
+        switch (await LoginStatement.ReadAsync(connection, CauseQuery, blocks))
+        {
+            case "standby":
+                throw new WrongServerException("the server is a read-only standby");
+            case "balanced":
+                throw new BalancedSessionException();
+            case "default" when MustBeWritable:
+                throw new NpgsqlException("the database is read-only");
+        }
     }
 
     private NpgsqlBatch CreateBatch(NpgsqlConnection connection)
@@ -69,6 +80,8 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
         var batch = new NpgsqlBatch(connection);
         // The first statement, so that the timeout does not apply to the others.
         AddLimit("statement_timeout", "0");
+        Add($"SELECT current_setting('{OwnSession.Mark}', true)");
+        Add($"SET {OwnSession.Mark} = '{OwnSession.MarkOf(connection, OnlyReads)}'");
         Add($"SET search_path = {PostgresSchema.Quote(cluster)}");
         foreach (var (name, value) in Required)
             Add($"SET {name} = '{value}'");
@@ -106,3 +119,6 @@ internal sealed class SessionSettings(string cluster, string? options, TimeSpan 
 
     private bool IsSetByOperator(string name) => _options[name] is not null;
 }
+
+/// <summary>A load balancer has chosen a standby for the reads of a session. It chooses again at the next login.</summary>
+internal sealed class BalancedSessionException() : NpgsqlException(OwnSession.BalancedReads);

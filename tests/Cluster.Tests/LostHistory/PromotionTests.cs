@@ -70,7 +70,9 @@ public sealed class PromotionTests : IAsyncLifetime
         long[] earlier = [.. locks.Select(static held => held.FencingToken), .. _ticks.Select(static tick => tick.FencingToken)];
         await _standby.PromoteAsync();
 
-        var exitsAfterLoss = supervisor.Exits.Where(static exit => exit.Output.Contains("LogHistoryChangedException"));
+        // The silo that has started during the lost time can first notice that its entry is gone.
+        var exitsAfterLoss = supervisor.Exits.Where(
+            static exit => exit.Output.Contains("LogHistoryChangedException") || exit.Output.Contains("has lost its entry"));
         await Wait.UntilAsync(() => exitsAfterLoss.Count() == 2, () => cluster.Output);
         Assert.All(exitsAfterLoss, static exit => Assert.Equal(1, exit.Code));
         _ticks.Clear();
@@ -133,7 +135,7 @@ public sealed class PromotionTests : IAsyncLifetime
         await CallWhenServedAsync(async () => await calling.Znode("/").ExistsAsync() is not null);
         Assert.False(await CallWhenServedAsync(calling.KeepAliveAsync));
         // kazoo asks for a new session with the old zxid, and keeps that zxid until its first response.
-        await using var fresh = await ConnectWhenServedAsync(cluster, s_patient with { LastZxidSeen = lost });
+        await using var fresh = await cluster.ConnectWhenServedAsync(1, s_patient with { LastZxidSeen = lost });
         await using var again = await cluster.ConnectAsync(1, AttachmentOf(fresh) with { LastZxidSeen = lost });
         await Assert.ThrowsAsync<SessionExpiredException>(
             () => cluster.ConnectAsync(1, beforeLoss with { LastZxidSeen = lost, Password = new byte[16] }));
@@ -144,7 +146,7 @@ public sealed class PromotionTests : IAsyncLifetime
         Assert.False(await CallWhenServedAsync(pinging.KeepAliveAsync));
         Assert.False(await CallWhenServedAsync(attaching.AttachAsync));
         Assert.True(await CallWhenServedAsync(unaffected.KeepAliveAsync));
-        Assert.Equal((lost >> 32) + 1000, (await continued.CreateAsync("/next", null)).Zxid >> 32);
+        Assert.InRange(((await continued.CreateAsync("/next", null)).Zxid >> 32) - (lost >> 32), 2, 600);
         Assert.False(cluster.Silos[1].HasExited, cluster.Output);
     }
 
@@ -166,9 +168,9 @@ public sealed class PromotionTests : IAsyncLifetime
         await _standby.PromoteAsync();
         await cluster.WaitUntilReadyAsync();
 
-        await using var moved = await ConnectWhenServedAsync(cluster, AttachmentOf(holder));
+        await using var moved = await cluster.ConnectWhenServedAsync(1, AttachmentOf(holder));
         long changed = (await moved.SetDataAsync("/lock", [1])).Zxid;
-        Assert.InRange((changed >> 32) - (token >> 32), 1000, 1010);
+        Assert.InRange((changed >> 32) - (token >> 32), 2, 600);
         await moved.WatchZnodeFromAsync(1, "/lock", token);
         var update = await Wait.ForAsync(moved.Updates.ReadAsync().AsTask());
         Assert.Equal((ToldUpdateKind.DataSet, changed), (update.Kind, update.Zxid));
@@ -183,26 +185,6 @@ public sealed class PromotionTests : IAsyncLifetime
         await client.EnsurePathAsync($"/conf/exports/{name}");
         await client.CreateAsync($"/conf/exports/{name}/table", table);
         await client.CreateAsync($"/conf/exports/{name}/cron", "@every 1s");
-    }
-
-    private static async Task<RawZooKeeperClient> ConnectWhenServedAsync(ITestCluster cluster, ConnectParameters parameters)
-    {
-        RawZooKeeperClient? client = null;
-        await Wait.UntilAsync(TryConnectAsync, () => cluster.Output);
-        return client!;
-
-        async Task<bool> TryConnectAsync()
-        {
-            try
-            {
-                client = await cluster.ConnectAsync(1, parameters);
-                return true;
-            }
-            catch (Exception failure) when (failure is ConnectionLostException or TimeoutException)
-            {
-                return false;
-            }
-        }
     }
 
     // Orleans calls the dead silo until it has detected the failure.

@@ -87,7 +87,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
     public async Task Silo_with_another_history_does_not_keep_the_lock()
     {
         PostgresAppender lost = Appender(s_longTimeouts), other = Appender(s_longTimeouts);
-        var appendLock = new PostgresAppendLock((PostgresLog)_database.Log, lost);
+        var appendLock = new PostgresAppendLock((PostgresLog)_database.Log, lost, _connections.Confirmation);
         await Assert.ThrowsAsync<LogHistoryChangedException>(
             () => appendLock.TakeAsync(_tail with { Checksum = _tail.Checksum + 1 }).AsTask());
         // This succeeds only if no other silo has the lock.
@@ -149,7 +149,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
         await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, address.Port));
         address.Port = proxy.EndPoint.Port;
         await using var connections = PostgresConnections.To(address.ConnectionString, _cluster);
-        using var paused = new PostgresAppender(connections.Dedicated, PostgresSchema.KeyOf(_cluster), s_longTimeouts);
+        using var paused = new PostgresAppender(connections, PostgresSchema.KeyOf(_cluster), s_longTimeouts);
         Assert.NotNull(paused.Read(_tail));
         Assert.True(!takesLock || paused.TryTakeLock(_tail, out _));
         var isPaused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -214,7 +214,7 @@ public sealed class AppendLockTests(PostgresFixture fixture) : IAsyncLifetime
 
     private PostgresAppender Appender(AppendLockLimits limits)
     {
-        var appender = new PostgresAppender(_connections.Dedicated, PostgresSchema.KeyOf(_cluster), limits);
+        var appender = new PostgresAppender(_connections, PostgresSchema.KeyOf(_cluster), limits);
         _appenders.Add(appender);
         return appender;
     }

@@ -45,7 +45,7 @@ public sealed class PostgresFailoverTests
     public Task Heartbeat_that_times_out_after_a_search_keeps_its_result() => Timing.RepeatOnceAsync(async () =>
     {
         await using var primary = await PostgresServer.StartAsync();
-        // Each search connects to it once, and gets no response.
+        // Each search connects to it twice: for a login that gets no response, and to find out that it is reachable.
         using var frozen = new TcpListener(IPAddress.Loopback, 0);
         frozen.Start();
         await using var database = await PostgresDatabase.OpenAsync(
@@ -84,7 +84,7 @@ public sealed class PostgresFailoverTests
             int count = 0;
             for (; frozen.Pending(); count++)
                 frozen.AcceptSocket().Dispose();
-            return count;
+            return count / 2;
         }
     });
 

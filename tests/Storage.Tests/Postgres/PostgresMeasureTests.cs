@@ -26,7 +26,8 @@ public sealed class PostgresMeasureTests(PostgresFixture fixture)
               FROM generate_series(1, {Rows}) AS position;
             ALTER TABLE log RENAME TO rows;
             CREATE SEQUENCE reads;
-            CREATE VIEW log AS SELECT * FROM rows WHERE nextval('reads') > 0
+            CREATE VIEW log AS SELECT * FROM rows WHERE nextval('reads') > 0;
+            UPDATE log_state SET server = ''
             """);
         foreach (int kept in (int[])[1, 100, 4095, 4096, 4097, 9000])
         {

@@ -30,8 +30,8 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         var tail = await _database.Log.AppendAsync(default, "one", "two");
         await _server.KillAsync();
         await _server.StartAgainAsync();
-        Assert.Equal(tail, await _database.Log.ReadTailAsync(default));
-        Assert.Equal(["one", "two"], (await _database.Log.ReadAllAsync()).Texts());
+        Assert.Equal(tail.LastZxid, await ReadLastKeptAsync());
+        Assert.Equal(["one", "two"], await ReadTextsAsync());
     }
 
     /// <summary>Each call detects and replaces its broken connection.</summary>
@@ -42,14 +42,15 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => _database.Log.ReadTailAsync(default).AsTask()));
         await _server.KillAsync();
         await _server.StartAgainAsync();
-        tail = await _database.Log.AppendAsync(tail, "two");
+        Assert.False(await _database.Log.AppendAsync(LogRows.After(tail, "before the skip"), tail));
+        tail = await _database.Log.AppendAsync(await _database.Log.ReadTailAsync(default), "two");
         Assert.Equal(tail, await _database.Log.ReadTailAsync(default));
         Assert.Equal(Genesis.State, await _database.Checkpoint.ReadStateAsync(default));
         await _server.StopAsync();
         await _server.StartAgainAsync();
-        Assert.Empty((await _database.Log.AppendLock.ReadNextAsync(tail)).Rows);
-        await _database.Log.AppendAsync(tail, "three");
-        Assert.Equal(["one", "two", "three"], (await _database.Log.ReadAllAsync()).Texts());
+        var skip = Assert.Single((await _database.Log.AppendLock.ReadNextAsync(tail)).Rows);
+        await _database.Log.AppendAsync(skip.AsTail(), "three");
+        Assert.Equal(["one", "two", "three"], await ReadTextsAsync());
     }
 
     [Fact]
@@ -63,9 +64,12 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         await Assert.ThrowsAsync<LogUnavailableException>(() => _database.Log.AppendAsync(row, tail).AsTask());
         await Assert.ThrowsAsync<LogUnavailableException>(() => _database.Log.ReadTailAsync(default).AsTask());
         await _server.StartAgainAsync();
+        Assert.False(await _database.Log.AppendAsync(row, tail));
+        tail = await _database.Log.ReadTailAsync(default);
+        row = LogRows.After(tail, "two");
         Assert.True(await _database.Log.AppendAsync(row, tail));
         Assert.True(await _database.Log.AppendAsync(row, tail));
-        Assert.Equal(["one", "two"], (await _database.Log.ReadAllAsync()).Texts());
+        Assert.Equal(["one", "two"], await ReadTextsAsync());
     }
 
     /// <summary>The callers retry only after this exception.</summary>
@@ -98,8 +102,12 @@ public sealed class PostgresOutageTests : IAsyncLifetime
             for (int i = 1; !stopping.IsCancellationRequested; i++)
             {
                 var row = LogRows.After(tail, $"{i}");
-                while (!await TryAppendAsync(row, tail))
-                    await Task.Delay(10);
+                // A row that skips epochs can take its position.
+                while (!await RetryAsync(() => _database.Log.AppendAsync(row, tail)))
+                {
+                    tail = await RetryAsync(() => _database.Log.ReadTailAsync(default));
+                    row = LogRows.After(tail, $"{i}");
+                }
                 tail = row.AsTail();
                 acknowledged = i;
             }
@@ -113,7 +121,7 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         await AcknowledgedAsync(5);
         await stopping.CancelAsync();
         await appending.WaitAsync(s_timeout);
-        Assert.Equal(Enumerable.Range(0, acknowledged + 1).Select(i => $"{i}"), (await _database.Log.ReadAllAsync()).Texts());
+        Assert.Equal(Enumerable.Range(0, acknowledged + 1).Select(i => $"{i}"), await ReadTextsAsync());
 
         async Task AcknowledgedAsync(int more)
         {
@@ -123,16 +131,31 @@ public sealed class PostgresOutageTests : IAsyncLifetime
         }
     }
 
-    private async Task<bool> TryAppendAsync(LogRow row, LogTail tail)
+    private static async Task<T> RetryAsync<T>(Func<ValueTask<T>> call)
     {
-        try
+        while (true)
         {
-            Assert.True(await _database.Log.AppendAsync(row, tail));
-            return true;
+            try
+            {
+                return await call();
+            }
+            catch (Exception e) when (e is LogUnavailableException or LogOutcomeUnknownException)
+            {
+                await Task.Delay(10);
+            }
         }
-        catch (Exception e) when (e is LogUnavailableException or LogOutcomeUnknownException)
-        {
-            return false;
-        }
+    }
+
+    private async Task<long> ReadLastKeptAsync()
+    {
+        await _database.Log.ReadTailAsync(default);
+        return Assert.Single(await _database.Log.Failovers!.ReadGapsAsync(default)).LastKept;
+    }
+
+    // Without the rows that skip epochs after each restart.
+    private async Task<List<string>> ReadTextsAsync()
+    {
+        var gaps = await _database.Log.Failovers!.ReadGapsAsync(default);
+        return (await _database.Log.ReadAllAsync()).Where(row => gaps.All(gap => gap.Next != row.LastZxid)).Texts();
     }
 }

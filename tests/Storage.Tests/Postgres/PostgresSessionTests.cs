@@ -48,7 +48,7 @@ public sealed class PostgresSessionTests(PostgresFixture fixture)
     [Fact]
     public async Task PgBouncer_in_session_mode_is_supported()
     {
-        await using var pooler = await PgBouncer.StartAsync(fixture.Server);
+        await using var pooler = await Pooler.StartPgBouncerAsync(fixture.Server);
         await using var database = await OpenAsync(pooler.ConnectionString);
         await ExpectUsableAsync(database);
         await using (var connection = await database.OrleansSource.OpenConnectionAsync())

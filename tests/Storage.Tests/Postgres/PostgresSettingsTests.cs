@@ -1,5 +1,6 @@
 using System.Net;
 using Coordination.Engine.Log;
+using Coordination.Storage.Backups;
 using Coordination.Storage.Postgres;
 using Npgsql;
 
@@ -15,14 +16,14 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
     private LogTail _tail;
 
     [Fact]
-    public async Task Each_commit_follows_a_reload_of_synchronous_commit_except_to_off()
+    public async Task Each_commit_follows_a_reload_of_synchronous_commit_except_to_a_weaker_one()
     {
         await RecordCommitsAsync();
         foreach (string value in (string[])["off", "remote_apply", "local", "off", "remote_write", "on"])
         {
             await Server.SetAsync("synchronous_commit", value);
             await WriteEverythingAsync();
-            Assert.Equal(value == "off" ? "on" : value, await Server.QueryAsync(TakeCommits));
+            Assert.Equal(value == "remote_apply" ? value : "on", await Server.QueryAsync(TakeCommits));
             Assert.Equal("local", await QueryAsOrleansAsync("SHOW synchronous_commit"));
         }
     }
@@ -35,7 +36,7 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         await RecordCommitsAsync();
         await using var proxy = new TcpProxy(new IPEndPoint(IPAddress.Loopback, Server.Port));
         await using var connections = PostgresConnections.To($"{Server.ConnectionString};Port={proxy.EndPoint.Port}", "cluster");
-        using var appender = new PostgresAppender(connections.Dedicated, lockKey: 1, AppendLockLimits.ForSilo());
+        using var appender = new PostgresAppender(connections, lockKey: 1, AppendLockLimits.ForSilo());
         Assert.NotNull(appender.Read(_tail));
         proxy.SilenceWithin(static request => request.Length - syncLength);
         var appending = Task.Run(() => appender.TryInsert([LogRows.After(_tail, "second")], _tail));
@@ -99,12 +100,13 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         if (scope != "SYSTEM")
             await EndSessionsAsync();
 
-        Assert.True((await Database.Log.AppendLock.ReadNextAsync(_tail)).ReachesTail);
+        // A managed service makes its old primary read-only in a switchover, so the end of its log proves nothing.
+        await Assert.ThrowsAsync<LogUnavailableException>(async () => await Database.Log.AppendLock.ReadNextAsync(_tail));
         var rejected = await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Log.AppendAsync(_tail, "rejected"));
         Assert.Contains("read-only", rejected.Message);
         await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Silos.SendHeartbeatAsync(Guid.Empty, default));
         await Assert.ThrowsAsync<LogUnavailableException>(() => Database.Checkpoint.FlushAsync(default).AsTask());
-        Assert.Equal(_tail, await Database.Log.ReadTailAsync(default));
+        await Assert.ThrowsAsync<LogUnavailableException>(async () => await Database.Log.ReadTailAsync(default));
         // Last, so that no other failure closes its connection.
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => QueryAsOrleansAsync(orleansWrite));
 
@@ -124,8 +126,8 @@ public sealed class PostgresSettingsTests : AdministeredDatabaseTest
         await using var writer = await OpenAsync(name);
         await writer.Log.AppendAsync(default, "one");
         await Server.SetAsync("default_transaction_read_only", "on");
-        await using var reader = await OpenAsync(name);
-        Assert.Equal(["one"], (await reader.Log.ReadAllAsync()).Texts());
+        await using var reader = await StoreReader.OpenDatabaseAsync(Server.ConnectionString, name, default);
+        Assert.Equal(["one"], (await reader.Log.ReadAsync(default, default).ToListAsync()).Texts());
     }
 
     [Fact]

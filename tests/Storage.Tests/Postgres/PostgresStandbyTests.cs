@@ -58,6 +58,98 @@ public sealed class PostgresStandbyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Interrupted_row_reaches_no_reader_before_the_standby_has_it()
+    {
+        var tail = await _database.Log.AppendAsync(default, "one");
+        await using var other = await PostgresDatabase.OpenAsync(
+            _server.ConnectionString, "cluster", Genesis.State, Genesis.Znodes(), default);
+        await using var connection = await ConnectAsync();
+        await _server.WaitForStandbyAsync("missing");
+        var probe = await WaitUntilInForceAsync(connection);
+        var row = LogRows.After(tail, "interrupted");
+        var appending = Task.Run(() => _database.Log.AppendAsync(row, tail).AsTask());
+        await QueryAsync<bool>(connection, $"SELECT pg_cancel_backend({await WaitingAsync(connection, AppendStatement)})");
+        await Assert.ThrowsAsync<LogOutcomeUnknownException>(() => appending);
+        Assert.Equal(1L, await QueryAsync<long>(connection, "SELECT count(*) FROM log WHERE body = 'interrupted'"));
+        Func<Task<LogTail>>[] reads =
+        [
+            async () => (await other.Log.ReadAllAsync(tail))[^1].AsTail(),
+            async () => (await other.Log.AppendLock.ReadNextAsync(tail)).Rows[^1].AsTail(),
+            async () => (await other.Log.AppendLock.TakeAsync(tail)).Missed.Rows[^1].AsTail(),
+            () => other.Commits.WaitForCommitAsync(row.Position, row.Position, default),
+        ];
+
+        foreach (var read in reads)
+        {
+            var reading = Task.Run(read);
+            await QueryAsync<bool>(connection, $"SELECT pg_cancel_backend({await WaitingAsync(connection, AppendStatement)})");
+            await Assert.ThrowsAsync<LogUnavailableException>(() => reading);
+        }
+
+        await _server.WaitForStandbyAsync("");
+        await probe.WaitAsync(s_timeout);
+        foreach (var read in reads)
+            Assert.Equal(row.AsTail(), await read());
+    }
+
+    [Fact]
+    public async Task Retries_for_a_missing_standby_leave_no_further_sessions()
+    {
+        var tail = await _database.Log.AppendAsync(default, "one");
+        await _database.Log.AppendAsync(tail, "two");
+        await using var connection = await ConnectAsync();
+        await _server.WaitForStandbyAsync("missing");
+        var probe = await WaitUntilInForceAsync(connection);
+
+        for (int attempt = 0; attempt < Retries; attempt++)
+        {
+            Assert.False(await _database.Log.AppendAsync(LogRows.After(tail, "late"), tail));
+            await Assert.ThrowsAsync<LogUnavailableException>(async () => await _database.Log.ProbeCommitAsync());
+        }
+
+        // The probe of this test, and one of the silo.
+        Assert.Equal(2L, await QueryAsync<long>(connection, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"));
+        await _server.WaitForStandbyAsync("");
+        await probe.WaitAsync(s_timeout);
+    }
+
+    [Fact]
+    public async Task Primary_is_confirmed_only_by_a_recent_heartbeat()
+    {
+        var silo = new SiloEntry(Guid.NewGuid(), "127.0.0.1:2181", SiloRole.Participant, LogFormat.InitialLevel);
+        await _database.Silos.RegisterAsync(silo, default);
+        await _database.Log.ConfirmPrimaryAsync();
+        // Other silos measure time by the counter.
+        Assert.Equal(0, Assert.Single(await _database.Silos.ReadAsync(default)).Heartbeat);
+        await using var connection = await ConnectAsync();
+        await _server.WaitForStandbyAsync("missing");
+        var probe = await WaitUntilInForceAsync(connection);
+        await Task.Delay(TimeSpan.FromSeconds(2.1));
+
+        await _database.Log.ReadTailAsync(default);
+        await Assert.ThrowsAsync<LogUnavailableException>(async () => await _database.Log.ConfirmPrimaryAsync());
+
+        await _server.WaitForStandbyAsync("");
+        await probe.WaitAsync(s_timeout);
+        await _database.Log.ConfirmPrimaryAsync();
+    }
+
+    [Fact]
+    public async Task Standbys_are_reported_until_one_is_synchronous()
+    {
+        Assert.Equal(0, (await _database.ExamineAsync(default)).OnlyAsynchronousStandbys);
+        await using var standby = await PostgresServer.StartStandbyAsync(_server);
+        await _server.QueryAsync("CREATE ROLE tenant LOGIN", "GRANT CREATE ON DATABASE postgres TO tenant");
+        await using var tenant = await PostgresDatabase.OpenAsync(
+            $"{_server.ConnectionString};Username=tenant", "tenant", Genesis.State, Genesis.Znodes(), default);
+        await Wait.UntilAsync(async () => (await tenant.ExamineAsync(default)).OnlyAsynchronousStandbys == 1);
+
+        await _server.WaitForStandbyAsync("*");
+
+        Assert.Equal(0, (await tenant.ExamineAsync(default)).OnlyAsynchronousStandbys);
+    }
+
+    [Fact]
     public async Task Commit_that_times_out_stays_invisible_and_is_not_repeated()
     {
         var tail = await _database.Log.AppendAsync(default, "one");

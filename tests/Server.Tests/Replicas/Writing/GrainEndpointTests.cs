@@ -123,7 +123,8 @@ public sealed class GrainEndpointTests
         SiloRecord[] silos = [CreateSilo(1), CreateSilo(2)];
         var cluster = new ClusterView(silos[0].Identity, SiloRole.Participant, silos);
         var caller = new GrainCaller(static _ => throw new InvalidOperationException("no route"), _silo, _time);
-        var poller = new RowPoller(caller, cluster, MemoryLimits.Default, _time, new Logger<RowPoller>(log.AsFactory()));
+        var poller = new RowPoller(
+            caller, new NoCommitWait(), cluster, MemoryLimits.Default, _time, new Logger<RowPoller>(log.AsFactory()));
         using var stopping = new CancellationTokenSource();
 
         var polling = poller.RunAsync(stopping.Token);
@@ -198,4 +199,10 @@ public sealed class GrainEndpointTests
         out _);
 
     private GrainReply Open(byte[]? response) => GrainReply.Decode(_silo.Open(response, out _)!);
+
+    private sealed class NoCommitWait : ICommitWait
+    {
+        public Task<LogTail> WaitForCommitAsync(long first, long through, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+    }
 }

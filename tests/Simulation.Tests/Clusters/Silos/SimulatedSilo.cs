@@ -272,8 +272,8 @@ internal sealed class SimulatedSilo
         var limits = new MemoryLimits(Heap: 4L << 30);
         var caller = new GrainCaller(message => World.LogGrain.CallAsync(this, message), sealer, Process.Time);
         var sender = new RequestSender(caller, Process.Time);
-        var poller = new RowPoller(caller, cluster, limits, Process.Time, NullLogger<RowPoller>.Instance);
         var commits = new SimulatedCommitWait(Process, World.Database, World.Network, _link);
+        var poller = new RowPoller(caller, commits, cluster, limits, Process.Time, NullLogger<RowPoller>.Instance);
         var driver = new TermDriver(
             Replica, Pipeline, Endpoint, sender, poller, commits, cluster, notices, World.Metrics, rules, limits, Process.Time,
             NullLogger<TermDriver>.Instance)
