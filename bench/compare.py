@@ -14,8 +14,8 @@ from comparison.contest import Contest, Method, Side
 from comparison.loads import DEFAULT_LOADS, group_by_servers, parse_loads
 from comparison.machine import PROFILES, ROOT, Failure, compile_tools
 from comparison.report import WITHOUT_VALUE_FILES, ZOOKEEPER, Result, print_report
-from comparison.servers import (JARS, SERVER_COUNTS, SILO, can_use_value_files, find_other_zookeeper, find_postgres,
-                                knows_value_files)
+from comparison.servers import (JARS, SERVER_COUNTS, SILO, WITH_DATABASE, can_use_value_files, find_other_zookeeper,
+                                find_postgres, knows_value_files)
 
 
 def list_of(choices):
@@ -69,7 +69,7 @@ def check_prerequisites(options):
     for is_present, what in ((shutil.which("gcc"), "gcc"),
                              (options.no_zookeeper or shutil.which("java"), "default-jre-headless"),
                              (options.no_zookeeper or JARS[0].exists(), "libzookeeper-java"),
-                             ("postgres" not in options.modes or find_postgres(), "postgresql")):
+                             (set(WITH_DATABASE).isdisjoint(options.modes) or find_postgres(), "postgresql")):
         if not is_present:
             sys.exit(f"A package is missing: run apt-get install {what}")
 
@@ -81,7 +81,8 @@ def record(options, line):
 
 def sides_of(options, mode, profile, load):
     zookeepers = {} if load.is_orleans else options.zookeepers
-    sides = [Side(name, "ensemble" if mode == "postgres" else mode, profile, tuple(jars)) for name, jars in zookeepers.items()]
+    zookeeper_mode = "ensemble" if mode in WITH_DATABASE else mode
+    sides = [Side(name, zookeeper_mode, profile, tuple(jars)) for name, jars in zookeepers.items()]
     for name, checkout in options.checkouts.items():
         has_option = can_use_value_files(mode, checkout / SILO)
         if options.value_files != "false" or not has_option:

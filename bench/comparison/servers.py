@@ -12,7 +12,8 @@ import time
 
 from .machine import Failure, children_of, usage_of
 
-SERVER_COUNTS = {"standalone": 1, "postgres": 3, "ensemble": 3, "observer": 4, "five": 5}
+SERVER_COUNTS = {"standalone": 1, "postgres": 3, "standby": 3, "ensemble": 3, "observer": 4, "five": 5}
+WITH_DATABASE = ("postgres", "standby")
 # In the mode `observer`, all further servers are observers.
 VOTERS = 3
 # Further servers start one after the other, because a silo that gets too little CPU time loses its lease.
@@ -53,7 +54,7 @@ def knows_value_files(assembly):
 
 
 def can_use_value_files(mode, assembly):
-    return mode != "postgres" and knows_value_files(assembly)
+    return mode not in WITH_DATABASE and knows_value_files(assembly)
 
 
 def status_of(port):
@@ -211,19 +212,19 @@ class Silos(Servers):
         shared = ["--http-port", http_port, *(["--console-anonymous-read", "true"] if http_port else [])]
         if can_use_value_files(mode, assembly):
             shared += ["--value-files", "true" if value_files else "false"]
-        if mode == "postgres":
-            shared += ["--database", self.start_database()]
+        if mode in WITH_DATABASE:
+            shared += ["--database", self.start_database(has_standby=mode == "standby")]
             machine.callback(self.report_terms)
         if is_ensemble:
             lines = [f"{id}=127.0.0.1:{port}{self.role_of(id)}" for id, port in enumerate(self.take_peer_ports(), 1)]
             shared += ["--ensemble", ",".join(lines)]
         for id, (port, gateway_port, silo_port) in enumerate(zip(self.ports, self.gateway_ports, silo_ports), 1):
             own = ["--client-port", port, "--gateway-port", gateway_port, "--silo-port", silo_port]
-            if mode != "postgres":
+            if mode not in WITH_DATABASE:
                 own += ["--data-dir", machine.folder / f"data{id}"]
             if is_ensemble:
                 own += ["--server-id", id]
-            self.commands.append([*(FORWARDING if mode == "postgres" else []), "dotnet", assembly, *shared, *own])
+            self.commands.append([*(FORWARDING if mode in WITH_DATABASE else []), "dotnet", assembly, *shared, *own])
 
     def wait_for_log_grain(self):
         # Silos serve clients before Orleans has started, and take turns until then. Under load, that can fill a warm-up.
@@ -236,20 +237,29 @@ class Silos(Servers):
             if "log grain on this" in line or ("Taking turns" in line and "its log says why" not in line):
                 print(f"  {line[:24]} {line.partition('] ')[2]}", file=sys.stderr)
 
-    def start_database(self):
+    def start_database(self, has_standby):
         """Returns the connection string."""
-        programs, data = find_postgres(), self.machine.folder / "postgres"
         [port] = self.machine.take_delayed_ports(1)
-        data.mkdir()
+        settings = ["-c", "synchronous_standby_names=*"] if has_standby else []
+        initialize = ["initdb", "-U", "coordination", "-A", "trust", "-E", "UTF8", "--locale=C"]
+        self.start_postgres("postgres", initialize, port, settings)
+        if has_standby:
+            copy = ["pg_basebackup", "-h", "127.0.0.1", "-p", port, "-U", "coordination", "-c", "fast", "-R"]
+            self.start_postgres("standby", copy, self.machine.take_ports(1)[0], settings=[])
+        return f"Host=127.0.0.1;Port={port};Username=coordination;Database=postgres"
+
+    def start_postgres(self, name, creation, port, settings):
+        """Starts a server, after the command `creation` has filled its folder."""
+        programs, data = find_postgres(), self.machine.folder / name
+        data.mkdir(mode=0o700)
         # PostgreSQL does not run as root.
         user = "nobody" if os.geteuid() == 0 else None
         if user:
             shutil.chown(data, user)
-        initialize = [programs / "initdb", "-D", data, "-U", "coordination", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"]
-        if self.machine.start_server("initdb", initialize, user=user).wait():
-            raise Failure(f"initdb has failed{self.machine.end_of_logs()}")
+        program, *arguments = creation
+        if self.machine.start_server(program, [programs / program, "-D", data, "--no-sync", *arguments], user=user).wait():
+            raise Failure(f"{program} has failed{self.machine.end_of_logs()}")
         command = [programs / "postgres", "-D", data, "-p", port, "-h", "127.0.0.1", "-k", "", "-c", "max_connections=150"]
         # Unlike SIGKILL, this signal also ends the processes of the connections.
-        self.databases.append(self.machine.start_server("postgres", command, user=user, stop_signal=signal.SIGQUIT))
+        self.databases.append(self.machine.start_server(name, command + settings, user=user, stop_signal=signal.SIGQUIT))
         self.wait_until(lambda: subprocess.call([programs / "pg_isready", "-q", "-h", "127.0.0.1", "-p", str(port)]) == 0)
-        return f"Host=127.0.0.1;Port={port};Username=coordination;Database=postgres"
