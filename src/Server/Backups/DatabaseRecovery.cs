@@ -22,7 +22,8 @@ internal sealed class DatabaseRecovery(IDataStore store, ISiloTable silos, SiloL
         await waitForLocks(SessionTimeouts.LongestOf(replica), cancellationToken);
         var (tail, now) = (replica.Tail, time.GetUtcNow());
         int epoch = NewLog.NextEpoch(Zxid.EpochOf(tail.LastZxid), now, await ReadTimeAsync(tail, cancellationToken));
-        var result = new RecoveredDatabase(tail.LastZxid, Zxid.FirstOf(epoch), replica.State.Sessions.Count);
+        long lastKept = await FindLastKeptAsync(tail, cancellationToken);
+        var result = new RecoveredDatabase(lastKept, Zxid.FirstOf(epoch), replica.State.Sessions.Count);
         var rows = RecoveryRows.Create(replica, epoch, endsSessions: true, now);
         // A silo that was only paused then exits. One that has started or sent a heartbeat meanwhile stays in the table.
         foreach (var silo in listed)
@@ -55,6 +56,13 @@ internal sealed class DatabaseRecovery(IDataStore store, ISiloTable silos, SiloL
                 return true;
         }
         return false;
+    }
+
+    // Opening a restored database has appended the row of a skip.
+    private async Task<long> FindLastKeptAsync(LogTail tail, CancellationToken cancellationToken)
+    {
+        var gaps = store.Log.Failovers is { } failovers ? await failovers.ReadGapsAsync(cancellationToken) : [];
+        return gaps is [.., var last] && last.Next == tail.LastZxid ? last.LastKept : tail.LastZxid;
     }
 
     // The lost epochs have begun since the last row. That counts if the epoch is ahead of the clock, as after --first-zxid.

@@ -8,7 +8,7 @@ using Coordination.Tool.Output;
 
 namespace Coordination.Tool.Commands.Backups;
 
-/// <summary><c>database recover</c>: the step between a restore of PostgreSQL and the start of the silos.</summary>
+/// <summary><c>database recover</c>: for the losses from which silos cannot recover by themselves.</summary>
 internal sealed class DatabaseCommand
 {
     private readonly Option<string> _database =
