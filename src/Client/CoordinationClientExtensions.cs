@@ -144,7 +144,7 @@ public static class CoordinationClientExtensions
         }
     }
 
-    /// <summary>Deletes a znode and all its descendants, one at a time and starting with the leaves. Other clients can see a partly
+    /// <summary>Deletes a znode and all its descendants, in many requests, starting with the leaves. Other clients can see a partly
     /// deleted tree, and znodes that they create in the meantime are deleted, too. The tree may have any size;
     /// <see cref="ICoordinationClient.DeleteRecursiveAsync"/> deletes up to 10,000 znodes in one transaction.</summary>
     /// <returns>Whether the znode existed.</returns>
@@ -152,7 +152,7 @@ public static class CoordinationClientExtensions
         this ICoordinationClient client, string path, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return await SubtreeDeletion.DeleteOneByOneAsync(client, path, cancellationToken).ConfigureAwait(false);
+        return await SubtreeDeletion.DeleteWithoutPlanAsync(client, path, cancellationToken).ConfigureAwait(false);
     }
 
     private static async ValueTask EnsureRootAsync(

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>Deletes subtrees with ZooKeeper's own operations, for the client, the tool and the console: one znode at a time, or
+/// <summary>Deletes subtrees with ZooKeeper's own operations, for the client, the tool and the console: level by level, or
 /// by a plan that a user can confirm first.</summary>
 internal static class SubtreeDeletion
 {
@@ -12,6 +12,8 @@ internal static class SubtreeDeletion
 
     // The header of the operation, the length of the path, and the version.
     private const int OperationOverhead = 17;
+
+    private const int MaxInFlight = 256;
 
     /// <summary>Turns a listing with parents first into the steps that delete it, children first.</summary>
     /// <exception cref="AccessDeniedException">A znode has no Stat, so its children are unknown.</exception>
@@ -66,30 +68,48 @@ internal static class SubtreeDeletion
     }
 
     /// <summary>Deletes without a plan, so it needs no permission to read the leaves. Returns whether the znode existed.</summary>
-    public static async ValueTask<bool> DeleteOneByOneAsync(
-        ICoordinationClient client, string path, CancellationToken cancellationToken)
+    public static async Task<bool> DeleteWithoutPlanAsync(
+        ICoordinationClient client, string path, CancellationToken cancellationToken) =>
+        await DeleteTogetherAsync(client, [path], cancellationToken).ConfigureAwait(false) > 0;
+
+    /// <summary>Deletes subtrees. The requests for one level are in flight together, so they share round trips and
+    /// flushes.</summary>
+    /// <returns>How many of their roots this call has deleted.</returns>
+    private static async Task<int> DeleteTogetherAsync(
+        ICoordinationClient client, string[] paths, CancellationToken cancellationToken)
     {
-        int failures = 0;
-        while (true)
+        int deleted = 0;
+        for (int failures = 0; paths.Length > 0;)
         {
             await Retry.DelayAsync(client, failures, cancellationToken).ConfigureAwait(false);
+            bool mayHaveChildren = failures < Retry.MaxContradictions;
+            var codes = await Task.WhenAll(paths.Select(path => TryDeleteAsync(path, mayHaveChildren))).ConfigureAwait(false);
+            deleted += codes.Count(static code => code == ErrorCode.Ok);
+            paths = [.. paths.Where((_, index) => codes[index] == ErrorCode.NotEmpty)];
+            var lists = await Task.WhenAll(paths.Select(ListAsync)).ConfigureAwait(false);
+            foreach (string[] children in lists.SelectMany(static list => list).Chunk(MaxInFlight))
+                await DeleteTogetherAsync(client, children, cancellationToken).ConfigureAwait(false);
+            // The server that lists the children may lag behind the one that rejected the deletion.
+            failures = lists.Any(static list => list.Any()) ? 0 : failures + 1;
+        }
+        return deleted;
+
+        async Task<ErrorCode> TryDeleteAsync(string path, bool mayHaveChildren)
+        {
             try
             {
                 await client.DeleteAsync(path, cancellationToken: cancellationToken).ConfigureAwait(false);
-                return true;
+                return ErrorCode.Ok;
             }
-            catch (NoNodeException)
+            catch (CoordinationException exception) when (
+                exception is NoNodeException || (exception is NotEmptyException && mayHaveChildren))
             {
-                return false;
-            }
-            catch (NotEmptyException) when (failures < Retry.MaxContradictions)
-            {
-                var names = await OptionalRead.ChildrenAsync(client, path, cancellationToken).ConfigureAwait(false);
-                foreach (string name in names)
-                    await DeleteOneByOneAsync(client, $"{path.TrimEnd('/')}/{name}", cancellationToken).ConfigureAwait(false);
-                // The server that lists the children may lag behind the one that rejected the deletion.
-                failures = names.Count > 0 ? 0 : failures + 1;
+                return exception.Code;
             }
         }
+
+        async Task<IEnumerable<string>> ListAsync(string path) =>
+            (await OptionalRead.ChildrenAsync(client, path, cancellationToken).ConfigureAwait(false))
+            .Select(name => $"{path.TrimEnd('/')}/{name}");
     }
 }

@@ -134,7 +134,7 @@ internal sealed partial class CoordinationMembershipTable : IMembershipTable
         CancellationToken cancellationToken)
     {
         var table = await _members.ReadAsync(cancellationToken).ConfigureAwait(false);
-        var heartbeats = (await _store.ReadChildrenAsync(_heartbeats, "", cancellationToken).ConfigureAwait(false))
+        var heartbeats = (await _store.ReadChildrenAsync([_heartbeats], "", cancellationToken).ConfigureAwait(false))
             .ToDictionary(static record => record.Path, static record => Encoding.UTF8.GetString(record.Data.Span));
         foreach (var row in table.Rows)
         {

@@ -14,8 +14,8 @@ internal sealed record Record(string Path, ReadOnlyMemory<byte> Data, string ETa
 /// <summary>Reads and changes the znodes of one provider, and retries until its timeout.</summary>
 internal sealed class RecordStore(ICoordinationClient client, CoordinationProviderOptions options)
 {
-    // A response stays below the frame limit of 1 MB with znodes of 20 kB, and below the limit of 64 MB with any.
-    private const int ReadsPerRequest = 50;
+    // Reminders and heartbeats have about 200 bytes. A response stays below the limit of 64 MB even with records of 200 kB.
+    private const int ReadsPerRequest = 256;
 
     private readonly SharedSync _sync = new(client);
     private readonly CreateOptions _creation = options.Acl is { } acl ? new() { Acl = [.. acl] } : CreateOptions.Persistent;
@@ -52,16 +52,19 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
     public Task<IReadOnlyList<string>> ListAsync(string path, CancellationToken cancellationToken) => ReadOrDefaultAsync(
         path, [], async token => (await client.GetChildrenAsync(path, token).ConfigureAwait(false)).Names, cancellationToken);
 
-    /// <summary>Reads the children of a znode whose names have a prefix, as of the last sync or later.</summary>
-    /// <remarks>EnumerateChildrenAsync would send Apache ZooKeeper one request for each child.</remarks>
-    public async Task<List<Record>> ReadChildrenAsync(string path, string prefix, CancellationToken cancellationToken)
+    /// <summary>Reads the children of some znodes whose names have a prefix, as of the last sync or later.</summary>
+    /// <remarks>The znodes share their requests, because most buckets have only one or two records.</remarks>
+    public async Task<List<Record>> ReadChildrenAsync(string[] parents, string prefix, CancellationToken cancellationToken)
     {
-        var names = await ListAsync(path, cancellationToken).ConfigureAwait(false);
+        var lists = await ReadOrDefaultAsync(
+            parents[0], [], token => ReadExistingAsync(parents, static (batch, path) => batch.GetChildren(path), token),
+            cancellationToken).ConfigureAwait(false);
+        var paths = lists.OfType<ChildrenRead>().SelectMany(list =>
+            list.Names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => $"{list.Path}/{name}"));
         var records = new List<Record>();
-        foreach (string[] chunk in names.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Chunk(ReadsPerRequest))
+        foreach (string[] chunk in paths.Chunk(ReadsPerRequest))
         {
-            var paths = chunk.Select(name => $"{path}/{name}");
-            records.AddRange(await ReadOrDefaultAsync(path, [], token => ReadChunkAsync(paths, token), cancellationToken)
+            records.AddRange(await ReadOrDefaultAsync(chunk[0], [], token => ReadChunkAsync(chunk, token), cancellationToken)
                 .ConfigureAwait(false));
         }
         return records;
@@ -83,14 +86,19 @@ internal sealed class RecordStore(ICoordinationClient client, CoordinationProvid
 
     private async Task<List<Record>> ReadChunkAsync(IEnumerable<string> paths, CancellationToken cancellationToken)
     {
-        var batch = client.BeginRead();
-        foreach (string path in paths)
-            batch.GetData(path);
-        var results = await batch.ReadAsync(cancellationToken).ConfigureAwait(false);
-        if (results.OfType<ReadFailed>().FirstOrDefault(static read => read.Reason is not NoNodeException) is { } failed)
-            throw failed.Reason;
+        var results = await ReadExistingAsync(paths, static (batch, path) => batch.GetData(path), cancellationToken)
+            .ConfigureAwait(false);
         return [.. results.OfType<DataRead>().Select(
             static read => new Record(read.Path, read.Znode.Data, Record.ETagOf(read.Znode.Stat)))];
+    }
+
+    private async Task<IReadOnlyList<ReadResult>> ReadExistingAsync(
+        IEnumerable<string> paths, Func<ReadBatch, string, ReadBatch> add, CancellationToken cancellationToken)
+    {
+        var results = await paths.Aggregate(client.BeginRead(), add).ReadAsync(cancellationToken).ConfigureAwait(false);
+        if (results.OfType<ReadFailed>().FirstOrDefault(static read => read.Reason is not NoNodeException) is { } failed)
+            throw failed.Reason;
+        return results;
     }
 
     private Task<T> ReadOrDefaultAsync<T>(

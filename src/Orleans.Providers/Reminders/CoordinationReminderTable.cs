@@ -17,9 +17,10 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
     private const int BitsBelowBucket = 32 - 4 * ZnodeLayout.BucketDigits;
 
     // Orleans reads all ranges of a silo at once. The limit is for all of them, so that other requests of the client wait little.
-    private const int MaxConcurrentBuckets = 16;
+    private const int MaxConcurrentReads = 2;
+    private const int BucketsPerRead = 256;
 
-    private readonly SemaphoreSlim _bucketReads = new(MaxConcurrentBuckets);
+    private readonly SemaphoreSlim _bucketReads = new(MaxConcurrentReads);
     private readonly RecordStore _store;
     private readonly string _table;
     private readonly ILogger _logger;
@@ -41,7 +42,7 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
         string prefix = ZnodeLayout.ReminderPrefix(grainId);
         string bucket = ZnodeLayout.Bucket(_table, prefix);
         await _store.SyncAsync(cancellationToken).ConfigureAwait(false);
-        var records = await _store.ReadChildrenAsync(bucket, prefix, cancellationToken).ConfigureAwait(false);
+        var records = await _store.ReadChildrenAsync([bucket], prefix, cancellationToken).ConfigureAwait(false);
         return new ReminderTableData(records.Select(Load).Where(entry => entry.GrainId == grainId));
     }
 
@@ -151,13 +152,14 @@ internal sealed partial class CoordinationReminderTable : IReminderTable
     {
         await _store.SyncAsync(cancellationToken).ConfigureAwait(false);
         var buckets = await _store.ListAsync(_table, cancellationToken).ConfigureAwait(false);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentBuckets, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(buckets.Where(bucket => Overlaps(bucket, begin, end)), parallel, async (bucket, token) =>
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentReads, CancellationToken = cancellationToken };
+        var paths = buckets.Where(bucket => Overlaps(bucket, begin, end)).Select(bucket => $"{_table}/{bucket}");
+        await Parallel.ForEachAsync(paths.Chunk(BucketsPerRead), parallel, async (chunk, token) =>
         {
             await _bucketReads.WaitAsync(token).ConfigureAwait(false);
             try
             {
-                foreach (var record in await _store.ReadChildrenAsync($"{_table}/{bucket}", "", token).ConfigureAwait(false))
+                foreach (var record in await _store.ReadChildrenAsync(chunk, "", token).ConfigureAwait(false))
                     await visit(record).ConfigureAwait(false);
             }
             finally
