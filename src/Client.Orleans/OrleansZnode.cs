@@ -67,7 +67,8 @@ public sealed class OrleansZnode
     /// <summary>Sends the events of the znode to an observer: creation, deletion, and changes of data and children.</summary>
     /// <remarks>The observer receives each event of all its subscriptions once, in the order of their zxids, and one at a time. An
     /// event of the type None means that the log no longer has some. The subscription needs no renewal. To see the children, the
-    /// session receives the changes of all descendants.</remarks>
+    /// session receives the changes of all descendants. A grain can pass itself: the events are then calls of that grain, which
+    /// activate it again until it unsubscribes.</remarks>
     /// <returns>The zxid after which the subscription starts.</returns>
     public Task<long> SubscribeAsync(IZnodeObserver observer, CancellationToken cancellationToken = default) =>
         _session.Observers.SubscribeAsync(observer, Path, isRecursive: false, cancellationToken);

@@ -1,8 +1,11 @@
+using System.Runtime.CompilerServices;
 using Coordination.Client.Following;
 using Coordination.Grains;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
+using Orleans;
+using Orleans.Runtime;
 
 namespace Coordination.Client.Sessions;
 
@@ -10,12 +13,15 @@ namespace Coordination.Client.Sessions;
 internal sealed partial class SessionObservers(CoordinationClient client) : IDisposable
 {
     private readonly ILogger _logger = (client.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger<OrleansSession>();
-    private readonly Dictionary<IZnodeObserver, Feed> _feeds = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<IZnodeObserver, Feed> _feeds = new(EqualityComparer<IZnodeObserver>.Create(
+        static (one, other) => one is GrainReference ? one.Equals(other) : ReferenceEquals(one, other),
+        static one => one is GrainReference ? one.GetHashCode() : RuntimeHelpers.GetHashCode(one)));
 
     internal async Task<long> SubscribeAsync(
         IZnodeObserver observer, string path, bool isRecursive, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(observer);
+        observer = TargetOf(observer);
         ChangeMerger.Source? source;
         lock (_feeds)
         {
@@ -47,6 +53,7 @@ internal sealed partial class SessionObservers(CoordinationClient client) : IDis
 
     internal void Unsubscribe(IZnodeObserver observer, string path)
     {
+        observer = TargetOf(observer);
         Remove(observer, path, isRecursive: false);
         Remove(observer, path, isRecursive: true);
     }
@@ -60,6 +67,10 @@ internal sealed partial class SessionObservers(CoordinationClient client) : IDis
             _feeds.Clear();
         }
     }
+
+    // A direct call of a grain's object would run beside its other calls, and after its deactivation.
+    private static IZnodeObserver TargetOf(IZnodeObserver observer) =>
+        observer is IGrainBase ? observer.AsReference<IZnodeObserver>() : observer;
 
     private static ZnodeEvent? EventOf(ChangeMerger.Source source, ZnodeChange change)
     {
