@@ -17,6 +17,8 @@ internal sealed class SubscriberShares(MemoryBudget memory) : IDisposable
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _held = [];
+    // The clients with subscriptions that were reported as unreachable.
+    private readonly HashSet<string> _unreachable = [];
     private long _total;
     private bool _isDisposed;
 
@@ -46,9 +48,26 @@ internal sealed class SubscriberShares(MemoryBudget memory) : IDisposable
         lock (_lock)
         {
             Count(-cost);
-            if ((_held[client] -= cost) == 0)
-                _held.Remove(client);
+            if ((_held[client] -= cost) > 0)
+                return;
+            _held.Remove(client);
+            _unreachable.Remove(client);
         }
+    }
+
+    /// <summary>Notes that the client of an observer does not respond.</summary>
+    /// <returns>The client, unless that was known.</returns>
+    public string? MarkUnreachable(GrainId observer)
+    {
+        string client = ClientOf(observer);
+        lock (_lock)
+            return _held.ContainsKey(client) && _unreachable.Add(client) ? client : null;
+    }
+
+    public void MarkReachable(GrainId observer)
+    {
+        lock (_lock)
+            _unreachable.Remove(ClientOf(observer));
     }
 
     /// <summary>Returns the memory to the budget, which outlives a start of Orleans.</summary>

@@ -4,6 +4,7 @@ using Coordination.Engine.Watches;
 using Coordination.Grains.Messages;
 using Coordination.Protocol;
 using Coordination.Server.Memory;
+using Microsoft.Extensions.Logging;
 using Orleans.Runtime;
 
 namespace Coordination.Grains.Subscriptions;
@@ -11,8 +12,8 @@ namespace Coordination.Grains.Subscriptions;
 /// <summary>Sends the events of one subscription in order, each after the observer has processed the previous one.</summary>
 /// <remarks>Events that find no room, or may not have arrived, are replaced by one of the type None. Used in turns of its grain
 /// only.</remarks>
-internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObserver observer, Subscriber subscriber, long start)
-    : IMemoryHolder
+internal sealed partial class Subscription(
+    SubscriptionHost host, string path, IZnodeObserver observer, Subscriber subscriber, long start) : IMemoryHolder
 {
     private static readonly TimeSpan s_firstDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_graceAfterChange = TimeSpan.FromSeconds(1);
@@ -124,6 +125,11 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     private static ZnodeEvent EventOf(WatchEvent watchEvent) =>
         new(watchEvent.Type, Encoding.UTF8.GetString(watchEvent.Path), watchEvent.Zxid);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The subscriber {Client} of {Path} does not respond; retrying until its subscriptions expire")]
+    private static partial void LogUnreachable(ILogger logger, string client, string path);
+
     private void SendGap(long through)
     {
         Clear();
@@ -167,14 +173,24 @@ internal sealed class Subscription(SubscriptionHost host, string path, IZnodeObs
     {
         _isSending = true;
         var delay = s_firstDelay;
+        long triedSince = host.Time.GetTimestamp();
         while (TakeNext() is { } next)
         {
             if (await TrySendAsync(next))
             {
+                if (delay != s_firstDelay)
+                    host.Shares.MarkReachable(Subscriber.Observer);
                 delay = s_firstDelay;
+                triedSince = host.Time.GetTimestamp();
                 if (_unreportedSince is { } since && _gap is null)
                     await RepeatEndIfLateAsync(since);
                 continue;
+            }
+            // A client that only changes its gateway is back sooner.
+            if (host.Time.GetElapsedTime(triedSince) >= host.ResponseTimeout / 2
+                && host.Shares.MarkUnreachable(Subscriber.Observer) is { } client)
+            {
+                LogUnreachable(host.Logger, client, path);
             }
             await Task.Delay(delay, host.Time);
             delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, s_maxDelay.Ticks));

@@ -1,10 +1,12 @@
+using Coordination.Grains;
 using Coordination.Logging;
 using Coordination.Storage;
 using Orleans.Runtime;
 
 namespace Coordination.Hosting.Logging;
 
-/// <summary>The log of a silo, without the effects of its own stop and of the planned stops of other silos.</summary>
+/// <summary>The log of a silo, without the effects of its own stop, of the planned stops of other silos, and of Orleans clients
+/// that are gone.</summary>
 internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops) : OrleansLogFilter(loggers)
 {
     // Its messages list all silos, including those that have left, whatever their subject is.
@@ -19,6 +21,8 @@ internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops)
             return true;
         if (!CanFollowStop(failure) || category == MembershipTable)
             return false;
+        if (IsOfLostClient(message, failure))
+            return true;
         bool isOfMessage = IsUnreachable(failure) || _messaging.Any(name => category.StartsWith(name, StringComparison.Ordinal));
         return (stops.IsStopping && isOfMessage) || stops.AreNamedIn($"{message} {failure}");
     }
@@ -28,4 +32,11 @@ internal sealed class SiloLogFilter(RepetitionLimit loggers, PlannedStops stops)
     protected override bool NeedsNoStackTrace(string category, LogLevel level, Exception failure) =>
         base.NeedsNoStackTrace(category, level, failure)
         || failure.GetBaseException() is LogUnavailableException or OrleansException || FullVolume.IsCauseOf(failure);
+
+    // Orleans reports each attempt at each call. The subscription reports its client once, and a session reports its expiry.
+    private static bool IsOfLostClient(string message, Exception? failure) =>
+        failure?.GetBaseException() is ClientNotAvailableException
+        || message.Contains(nameof(ClientNotAvailableException), StringComparison.Ordinal)
+        || (message.Contains("sys.client/", StringComparison.Ordinal)
+            && message.Contains(nameof(IZnodeObserver), StringComparison.Ordinal));
 }

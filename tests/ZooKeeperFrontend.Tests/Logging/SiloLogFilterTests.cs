@@ -48,6 +48,14 @@ public sealed class SiloLogFilterTests
     }
 
     [Fact]
+    public void Retries_for_a_lost_client_are_filtered()
+    {
+        const string Dropped = "Dropping expired message (info: Client dropped Orleans.Runtime.ClientNotAvailableException)";
+        Assert.Equal(LogLevel.Debug, Write(Messaging, Dropped).Level);
+        Assert.Equal(LogLevel.Error, Write(Messaging, "No response: [sys.client/1] IZnodeGrain.GetAsync").Level);
+    }
+
+    [Fact]
     public void Own_stop_hides_lost_messages_but_no_defect()
     {
         _stops.BeginStop();
