@@ -44,6 +44,12 @@ internal sealed record PastZnode(string Path, bool Existed)
 
     /// <summary>Its session, its <see cref="Engine.Tree.EphemeralType"/>, or 0, which also stands for an unknown owner.</summary>
     public long Owner { get; init; }
+
+    /// <summary>The zxid of its creation; 0 if the search has not reached that, or has not needed it.</summary>
+    public long Czxid { get; init; }
+
+    /// <summary>The time of its creation, if <see cref="Czxid"/> is known.</summary>
+    public long Ctime { get; init; }
 }
 
 /// <summary>What is known of the data or the ACL that a znode had.</summary>

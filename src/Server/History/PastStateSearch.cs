@@ -90,7 +90,7 @@ internal sealed class PastStateSearch(
         }
         else if (wasIncomplete)
         {
-            int kept = draft!.Complete(logged.Change);
+            int kept = draft!.Complete(logged);
             _bytes += kept;
             _overhead += OverheadPerAclByte * Math.Min(kept, logged.Change.Acl.Length);
         }

@@ -13,6 +13,7 @@ internal sealed class PastZnodeDraft(bool existsNow)
     private byte[]? _data;
     private Acl[]? _acl;
     private long _owner;
+    private (long Zxid, long Time) _creation;
 
     public bool ExistsNow => existsNow;
 
@@ -39,8 +40,9 @@ internal sealed class PastZnodeDraft(bool existsNow)
 
     /// <summary>Takes what is missing from the next older change up to the zxid.</summary>
     /// <returns>The number of bytes that it keeps.</returns>
-    public int Complete(in Change change)
+    public int Complete(in LoggedChange logged)
     {
+        var change = logged.Change;
         int bytes = 0;
         if (_needsData && change.Kind is EntryKind.Create or EntryKind.SetData)
         {
@@ -53,7 +55,10 @@ internal sealed class PastZnodeDraft(bool existsNow)
             bytes += change.Acl.Length;
         }
         if (change.Kind == EntryKind.Create)
+        {
             (_owner, _needsOwner) = (change.SessionId, false);
+            _creation = (logged.Header.Zxid, logged.Header.Time);
+        }
         return bytes;
     }
 
@@ -74,6 +79,8 @@ internal sealed class PastZnodeDraft(bool existsNow)
             AclStatus = StatusOf(_needsAcl, _acl is not null, withAcl),
             Acl = withAcl ? _acl : null,
             Owner = _owner,
+            Czxid = withContent ? _creation.Zxid : 0,
+            Ctime = withContent ? _creation.Time : 0,
         };
     }
 
