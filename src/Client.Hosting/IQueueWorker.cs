@@ -5,8 +5,9 @@ namespace Coordination.Client.Hosting;
 /// <summary>Processes the elements of a queue. Each element gets the object from a new service scope.</summary>
 public interface IQueueWorker
 {
-    /// <summary>Processes one element. If the method returns, the element is completed. If it throws, the element is retried, and
-    /// finally becomes a dead letter.</summary>
+    /// <summary>Processes one element. If the method returns before its token is cancelled, or after
+    /// <see cref="QueueItem.MarkComplete"/>, the element is completed. Otherwise the element is retried, and finally becomes a dead
+    /// letter.</summary>
     /// <param name="item">The element. Store its <see cref="QueueItem.Id"/> with the result to detect repeated work.</param>
     /// <param name="cancellationToken">Cancelled when the claim of the element is lost, by the time limit, and when a stop of the
     /// application cannot wait any longer.</param>

@@ -37,6 +37,9 @@ public sealed record CreateOptions
     public static CreateOptions WithTimeToLive(TimeSpan timeToLive) =>
         new() { Mode = CreateMode.PersistentWithTimeToLive, TimeToLive = timeToLive };
 
+    /// <summary>Whether the create asks for its Stat also in a transaction.</summary>
+    internal bool NeedsStat { get; init; }
+
     internal bool HasTimeToLive =>
         Mode is CreateMode.PersistentWithTimeToLive or CreateMode.PersistentSequentialWithTimeToLive;
 

@@ -39,7 +39,9 @@ internal sealed class JobRunner(JobParent parent, string name)
         var replaced = new CancellationTokenSource();
         var recipe = parent.Service.Create(_path, job, replaced.Token, entry.Version);
         Stop();
-        Definition = new RunningDefinition(section, recipe, replaced) { Entry = entry };
+        var definition = new RunningDefinition(section, recipe, replaced) { Entry = entry };
+        recipe.BeforeClaim = token => DeletedEntryCheck.WaitAsync(definition, token);
+        Definition = definition;
         // A removal that is recorded after the entry has returned would drop the ticks that are due by then.
         _ = _undone?.CancelAsync();
         _runs.RemoveAll(static run => run.IsCompletedSuccessfully);

@@ -46,6 +46,27 @@ internal sealed partial class SchedulingLog(ILogger? logger)
         "Job {Path}: ticks up to {Cursor:u} are done, but it is {Now:u}. Check the clocks; deleting the znode resets the job")]
     internal partial void ClocksDiffer(string path, DateTimeOffset cursor, DateTimeOffset now);
 
+    [LoggerMessage(
+        66, LogLevel.Warning,
+        "Job {Path}: the clock of this machine shows {Local:u}, but the server's shows {Server:u}; jobs use the server's time")]
+    internal partial void ClockIsAhead(string path, DateTimeOffset local, DateTimeOffset server);
+
+    [LoggerMessage(
+        67, LogLevel.Warning,
+        "Job {Path}: the schedule '{Own}' yields to '{Stored}' of other instances. Give all instances the same time zone")]
+    internal partial void ZonesDiffer(string path, JobSchedule own, string stored);
+
+    [LoggerMessage(68, LogLevel.Warning, "Queue {Path}: lost the claim or the lease of element {Id}; the element runs again")]
+    internal partial void ElementLost(string path, Guid id);
+
+    [LoggerMessage(69, LogLevel.Warning, "The count {Path} {Problem}, so no lease is granted until it is set")]
+    internal partial void CountIsInvalid(string path, string problem);
+
+    [LoggerMessage(
+        70, LogLevel.Warning,
+        "{Path} belongs to the live session 0x{Owner:x}; waiting for its end. Two processes probably have the same id")]
+    internal partial void NodeHasOtherOwner(string path, long owner);
+
     [LoggerMessage(7, LogLevel.Warning, "A request for {Path} failed; retrying. {Reason}")]
     private partial void Retrying(string path, string reason);
 

@@ -12,6 +12,10 @@ internal static class SchedulingRules
     /// <summary>Whether a loop that reads its znodes again in each round may succeed later.</summary>
     internal static bool MayRetry(CoordinationException exception) => Retry.IsTransient(exception) || Retry.IsConflict(exception);
 
+    /// <summary>Stands for work that may have ended early without throwing, as a loop that checks its token does.</summary>
+    internal static OperationCanceledException ReturnedAfterCancellation() =>
+        new("the work has returned after its token was cancelled");
+
     internal static string CheckPath(string path) => ChrootPath.ToServer(string.Empty, path).EndsWith('/')
         ? throw new ArgumentException($"the path '{path}' must not be the root, or end with a slash", nameof(path))
         : path;

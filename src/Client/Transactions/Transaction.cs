@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// <remarks>Not thread-safe. The same transaction can be committed several times.</remarks>
 public sealed class Transaction
 {
-    private readonly ICoordinationClient _client;
+    private readonly ICoordinationClient? _client;
     private readonly List<TransactionOperation> _operations = [];
 
     /// <summary>Creates an empty transaction.</summary>
@@ -18,10 +18,16 @@ public sealed class Transaction
         _client = client;
     }
 
+    /// <summary>Creates a transaction that only collects operations for the completion of an element.</summary>
+    internal Transaction()
+    {
+    }
+
     /// <summary>The number of operations.</summary>
     public int Count => _operations.Count;
 
-    internal ICoordinationClient Client => _client;
+    internal ICoordinationClient Client => _client ?? throw new InvalidOperationException(
+        "the transaction of a queue's item is committed by the completion of its element; to add elements, use AddSuccessor");
 
     internal IReadOnlyList<TransactionOperation> Operations => _operations;
 
@@ -94,15 +100,17 @@ public sealed class Transaction
     /// <exception cref="SessionExpiredException">The required session has ended; see
     /// <see cref="SessionExpiredException.Outcome"/>.</exception>
     public ValueTask<IReadOnlyList<TransactionResult>> CommitAsync(CancellationToken cancellationToken = default) =>
-        _client.CommitAsync(this, cancellationToken);
+        Client.CommitAsync(this, cancellationToken);
 
     /// <summary>Returns a transaction of the same client and session with other operations.</summary>
     internal Transaction With(IEnumerable<TransactionOperation> operations)
     {
-        var copy = new Transaction(_client) { RequiredSession = RequiredSession };
+        var copy = new Transaction(Client) { RequiredSession = RequiredSession };
         copy._operations.AddRange(operations);
         return copy;
     }
+
+    internal void AddAll(Transaction other) => _operations.AddRange(other._operations);
 
     private Transaction Add(TransactionOperation operation)
     {

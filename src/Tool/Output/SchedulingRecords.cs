@@ -7,7 +7,7 @@ internal sealed record NextTickJson(string Tick, string Local) : JsonRecord;
 internal sealed record JobJson(
     string Path, string Schedule, string? Next, IEnumerable<RunningTickJson> Running, JobResultJson? Last, bool IsPaused,
     bool IsOverdue, bool IsHanging, IEnumerable<WaitingTickJson> Waiting, IEnumerable<RequestedJson> Requested,
-    bool HasDroppedTick, IEnumerable<string> EntryErrors, IEnumerable<string> EntryWarnings) : JsonRecord;
+    bool HasDroppedTick, bool HasMissedTicks, IEnumerable<string> EntryErrors, IEnumerable<string> EntryWarnings) : JsonRecord;
 internal sealed record RunningTickJson(
     string Tick, string? Owner, int Attempt, string Started, string? RetryAt, string? Message, bool IsCancelled);
 internal sealed record WaitingTickJson(string Tick, string Reason);

@@ -6,7 +6,7 @@ namespace Coordination.WebConsole.Reading;
 public sealed record Job(
     string Path, string Schedule, DateTimeOffset? Next, bool IsOverdue, IReadOnlyList<JobRun> Running, JobEnd? Last, bool IsPaused,
     bool IsHanging, IReadOnlyList<JobWait> Waiting, IReadOnlyList<JobRange> Requested, bool HasDroppedTick,
-    IReadOnlyList<string> EntryErrors, IReadOnlyList<string> EntryWarnings)
+    bool HasMissedTicks, IReadOnlyList<string> EntryErrors, IReadOnlyList<string> EntryWarnings)
 {
     internal bool NeedsAttention =>
         IsOverdue || IsHanging || Last is { HasSucceeded: false } || Running.Any(static tick => tick.Owner is null);
@@ -20,7 +20,7 @@ public sealed record Job(
         job.Last is { } last ? JobEnd.Of(last) : null, job.IsPaused, job.IsHanging,
         [.. job.Waiting.Select(static wait => new JobWait(wait.Tick, wait.Reason))],
         [.. job.Requested.Select(static range => new JobRange(range.First, range.Last))], job.HasDroppedTick,
-        job.EntryErrors, job.EntryWarnings);
+        job.MissedPeriods.Count > 0, job.EntryErrors, job.EntryWarnings);
 }
 
 /// <summary>A tick without a result. Its owner is null while it waits for a takeover or a retry.</summary>

@@ -10,6 +10,8 @@ internal sealed class AttemptEnd(RunningTick entry, JobResult? result, bool foll
     private const int MaxMessages = 10;
     private const int MaxMessageLength = 100;
 
+    internal bool FollowsSchedule => followsSchedule;
+
     internal JobStep.Write Plan(DistributedJob job, JobSnapshot snapshot)
     {
         var (state, control, options) = (snapshot.State!, snapshot.Control, job.Options);

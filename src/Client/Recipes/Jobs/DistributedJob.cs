@@ -29,6 +29,8 @@ public sealed class DistributedJob
         Options = options ?? new DistributedJobOptions();
         if (Options.StartAt > Options.EndAt)
             throw new ArgumentException($"the job {Path} ends before it starts", nameof(options));
+        var time = Options.TimeProvider ?? client.TimeProvider;
+        Time = time == TimeProvider.System ? ServerClock.Of(client) : time;
         Unbounded = schedule;
         Dates = new JobDates(Options.StartAt, Options.EndAt);
         Schedule = schedule.Between(Dates.StartAt, Dates.EndAt);
@@ -58,7 +60,7 @@ public sealed class DistributedJob
 
     internal DistributedJobOptions Options { get; }
 
-    internal TimeProvider Time => Options.TimeProvider ?? Client.TimeProvider;
+    internal TimeProvider Time { get; }
 
     internal SchedulingLog Log { get; }
 
@@ -80,6 +82,9 @@ public sealed class DistributedJob
     /// <summary>Prevents further starts. Unlike after a stop, a failure of the running work is its result.</summary>
     internal CancellationToken Replaced { get; init; }
 
+    /// <summary>Can delay each claim, so that <see cref="Replaced"/> prevents it; null for no delay.</summary>
+    internal Func<CancellationToken, Task>? BeforeClaim { get; set; }
+
     /// <summary>The hash of the entry in the configuration that defines the job; null if it has none.</summary>
     internal string? EntryVersion { get; init; }
 
@@ -90,9 +95,9 @@ public sealed class DistributedJob
 
     /// <summary>Competes for all ticks until it is cancelled, across lost connections and ended sessions. A new job, or one whose
     /// schedule has changed, starts with the first tick from now.</summary>
-    /// <param name="work">The work of one tick. If it returns, the tick has succeeded. If it throws, the attempt has failed.
-    /// Its token is cancelled by the time limit and by an operator, and also when the claim is lost or the instance stops: in these
-    /// two cases, the tick runs again.</param>
+    /// <param name="work">The work of one tick. If it returns before its token is cancelled, the tick has succeeded. If it throws,
+    /// the attempt has failed. The time limit and an operator cancel the token, and fail the attempt. A lost claim and a stop also
+    /// cancel it, and the tick then runs again. See <see cref="JobTick.MarkComplete"/>.</param>
     /// <param name="cancellationToken">Stops this instance. The call waits for the running work, and up to 5 seconds for the
     /// servers.</param>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
@@ -228,6 +233,11 @@ public sealed class DistributedJob
             ExceptionDispatchInfo.Throw(failure);
         return true;
     }
+
+    /// <summary>Compares the clock with the server's. A clock that the application has supplied is never corrected.</summary>
+    /// <returns>Whether <see cref="Time"/> is that of the server.</returns>
+    internal async Task<bool> IsClockAheadAsync(CancellationToken cancellationToken) =>
+        Time is ServerClock clock && await clock.IsAheadAsync(this, cancellationToken).ConfigureAwait(false);
 
     private void WarnIfAmbiguous()
     {

@@ -9,6 +9,8 @@ public sealed record DistributedJobOptions
 {
     private const int MaxDependencies = 100;
 
+    private readonly MissedTickPolicy? _missedTicks;
+
     /// <summary>The limit of delays and time limits.</summary>
     internal static TimeSpan MaxDelay { get; } = TimeSpan.FromDays(30);
 
@@ -16,8 +18,13 @@ public sealed record DistributedJobOptions
     /// default.</summary>
     public string InstanceName { get; init => field = SchedulingRules.CheckName(value); } = ClientNames.Instance;
 
-    /// <summary>What happens to missed ticks; <see cref="MissedTickPolicy.RunLatest"/> by default.</summary>
-    public MissedTickPolicy MissedTicks { get; init => field = Check(value, nameof(MissedTicks)); }
+    /// <summary>What happens to missed ticks; <see cref="MissedTickPolicy.RunLatest"/> by default. Unless it is set, a job that
+    /// runs hourly or less often reports its skipped ticks in <see cref="DistributedJobStatus.MissedPeriods"/>.</summary>
+    public MissedTickPolicy MissedTicks
+    {
+        get => _missedTicks ?? MissedTickPolicy.RunLatest;
+        init => _missedTicks = Check(value, nameof(MissedTicks));
+    }
 
     /// <summary>How late a tick can start before it counts as missed. At least a second; a minute by default.</summary>
     public TimeSpan MissedAfter
@@ -48,7 +55,7 @@ public sealed record DistributedJobOptions
     public TimeSpan MaxRetryDelay { get; init => field = CheckDelay(value, nameof(MaxRetryDelay)); } = TimeSpan.FromHours(1);
 
     /// <summary>How long an attempt may take before its token is cancelled, from a millisecond to 30 days; null for no
-    /// limit. The attempt fails only if the work then throws.</summary>
+    /// limit. The attempt has then failed, unless the work calls <see cref="JobTick.MarkComplete"/>.</summary>
     public TimeSpan? TimeLimit
     {
         get;
@@ -89,8 +96,12 @@ public sealed record DistributedJobOptions
     /// <summary>Receives failed, lost and skipped ticks; null for the client's log.</summary>
     public ILogger? Logger { get; init; }
 
-    /// <summary>The clock of ticks, delays and the time limit; null for that of the client.</summary>
+    /// <summary>The clock of ticks, delays and the time limit; null for that of the client. If it is the system's clock, and more
+    /// than a minute ahead of the server's, the job uses the server's time.</summary>
     public TimeProvider? TimeProvider { get; init; }
+
+    /// <summary>Whether the application has chosen what happens to missed ticks, and so expects skipped ones.</summary>
+    internal bool HasMissedTicks => _missedTicks is not null;
 
     internal static TimeSpan CheckDelay(TimeSpan value, string name) =>
         SchedulingRules.CheckRange(value, TimeSpan.Zero, MaxDelay, name);

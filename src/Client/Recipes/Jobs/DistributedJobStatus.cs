@@ -28,7 +28,9 @@ public sealed class DistributedJobStatus
         IsRemoved = state.IsRemoved;
         _problems = job.Problems;
         Requested = [.. control.Requests.Select(static request => (request.First, request.Last))];
-        Periods = [.. record.Ranges.Select(static range => new JobPeriod(range.From, range.Until, range.State))];
+        Periods = [.. record.Ranges.Select(PeriodOf)];
+        MissedPeriods = record.Policy is { HasMissedTicks: true }
+            ? [] : [.. record.Ranges.Where(static range => range.IsMissed).Select(PeriodOf)];
         ForgottenPeriods = record.Forgotten;
         TimeZoneId = record.Policy?.TimeZone;
         HasDroppedTick = record.Ranges is [.., { State: TickState.Dropped } last] && last.Until > state.Cursor;
@@ -40,11 +42,14 @@ public sealed class DistributedJobStatus
         var changed = DateTimeOffset.FromUnixTimeMilliseconds(job.Znode.Stat.Mtime);
         bool isIdle = changed < late && Running.All(static run => run.Owner is null);
         HasFailed = !state.IsRemoved && Last is { Outcome: not JobOutcome.Succeeded };
-        IsOverdue = !IsPaused && !state.IsRemoved && (HasDroppedTick || waits.Exists(static wait => wait.IsStuck)
+        IsOverdue = !IsPaused && !state.IsRemoved && (HasDroppedTick || MissedPeriods.Count > 0
+            || waits.Exists(static wait => wait.IsStuck)
             || (Next < late && !IsHanging && !MayWait(Next.Value, Next.Value))
             || Running.Any(run => run is { Owner: null, Run: 0 } && run.Tick < late && (run.RetryAt is not null || isIdle))
             || (isIdle && Running.Any(run => !(run.RetryAt >= late) && !MayWait(run.Tick, changed)))
             || (isIdle && Running.Count == 0 && Requested.Any(request => !MayWait(request.First, changed))));
+
+        static JobPeriod PeriodOf(TickRange range) => new(range.From, range.Until, range.State);
 
         // A wait counts for one period only, because its record stays if all instances die.
         bool MayWait(DateTimeOffset tick, DateTimeOffset since) =>
@@ -75,6 +80,10 @@ public sealed class DistributedJobStatus
     /// <summary>The states of the past ticks, in order, independent of the kept results. Any other time is unknown.</summary>
     public IReadOnlyList<JobPeriod> Periods { get; }
 
+    /// <summary>The periods whose ticks were skipped, until a fill of them has succeeded or they are marked. It is empty for a job
+    /// that runs more often than hourly, or that sets <see cref="DistributedJobOptions.MissedTicks"/>.</summary>
+    public IReadOnlyList<JobPeriod> MissedPeriods { get; }
+
     /// <summary>How many periods without a success were deleted, because the job keeps only about 300 periods.</summary>
     public long ForgottenPeriods { get; }
 
@@ -87,9 +96,9 @@ public sealed class DistributedJobStatus
     /// <summary>Whether the ticks of the schedule do not start.</summary>
     public bool IsPaused { get; }
 
-    /// <summary>Whether a tick was dropped, waits for an operator, or is a minute late and not running. That includes a scheduled
-    /// tick that waits for a retry. A wait for a dependency or a slot counts after one period. A removed job is never
-    /// overdue.</summary>
+    /// <summary>Whether a tick was dropped, is in <see cref="MissedPeriods"/>, waits for an operator, or is a minute late and not
+    /// running. That includes a scheduled tick that waits for a retry. A wait for a dependency or a slot counts after one period. A
+    /// removed job is never overdue.</summary>
     public bool IsOverdue { get; }
 
     /// <summary>Whether a run of at least a minute delays the next tick, or exceeds its time limit, by a minute.</summary>

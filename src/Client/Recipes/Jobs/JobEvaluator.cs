@@ -20,6 +20,8 @@ internal static class JobEvaluator
             { Ended: { } ended } => ended.Plan(instance.Job, inputs.Job),
             _ => Choose(inputs, instance, now),
         };
+        if (step is JobStep.Write write)
+            step = write with { FollowsSchedule = instance!.Ended?.FollowsSchedule ?? instance.Request is null };
         return new JobEvaluation(new DistributedJobStatus(inputs.Path, inputs.Job, now), step);
     }
 

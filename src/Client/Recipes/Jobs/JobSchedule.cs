@@ -75,6 +75,21 @@ public abstract class JobSchedule
     /// <summary>The end of the time that a tick covers.</summary>
     internal DateTimeOffset EndOf(DateTimeOffset tick) => Next(tick) ?? DateTimeOffset.MaxValue;
 
+    /// <summary>Whether neither the day before a tick nor the day after it has more ticks than an hourly schedule.</summary>
+    internal bool IsAtMostHourly(DateTimeOffset tick)
+    {
+        var day = TimeSpan.FromHours(TimeSpan.HoursPerDay);
+        return HasFewTicksAfter(tick - day) && HasFewTicksAfter(tick);
+
+        bool HasFewTicksAfter(DateTimeOffset start)
+        {
+            DateTimeOffset? next = start;
+            for (int i = 0; i <= TimeSpan.HoursPerDay && next is not null; i++)
+                next = Next(next.Value);
+            return !(next - start <= day);
+        }
+    }
+
     /// <summary>Reads the description of an interval, or of another schedule of this kind; null for any other.</summary>
     internal JobSchedule? Read(string description) => FromDescription(description);
 

@@ -39,7 +39,7 @@ internal sealed class JobSlots(DistributedJob job, string path, Action<WatchEven
         if (await client.ExistsAsync(leases, cancellationToken).ConfigureAwait(false) is null)
             await CreateAsync(cancellationToken).ConfigureAwait(false);
         var number = await client.GetDataAsync(path, watch(path), cancellationToken).ConfigureAwait(false);
-        if (!int.TryParse(number.Text.Trim('\uFEFF').Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int count))
+        if (LeaseCount.Parse(number) is not { } count)
             return (null, new Obstacle($"a slot of {path}, whose data is not a number", IsStuck: true));
         var taken = await client.GetChildrenAsync(leases, watch(leases), cancellationToken).ConfigureAwait(false);
         _waiter ??= new SlotWaiter(client, path);

@@ -20,6 +20,9 @@ internal sealed record JobSnapshot(JobState? State, Znode Znode, JobControl? Sto
     /// <summary>Whether the znode of the record exists.</summary>
     internal bool HasRecord { get; init; }
 
+    /// <summary>Whether the children can change a decision, as when the claim of a running tick disappears.</summary>
+    internal bool DependsOnChildren => State?.Running.Count > 0 || Control.Requests.Any(static request => request.Until is null);
+
     /// <summary>Whether no tick has started or was skipped.</summary>
     internal bool IsNew => Record.Ranges.Count == 0 && State?.Last is null;
 

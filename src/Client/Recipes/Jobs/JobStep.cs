@@ -22,6 +22,9 @@ internal abstract record JobStep
         /// <summary>The <see cref="TickRange.PrematureJobs"/> of the skipped tick.</summary>
         internal string? PrematureJobs { get; init; }
 
+        /// <summary>False if another scheduler decides which ticks run.</summary>
+        internal bool FollowsSchedule { get; init; }
+
         /// <summary>Whether a running instance stores its schedule again. That drops no tick of the other one.</summary>
         internal bool RestoresSchedule { get; init; }
 
@@ -92,6 +95,9 @@ internal sealed record TickRequest(DateTimeOffset Tick)
 
     /// <summary>Whether the tick starts again if its owner is lost or stops.</summary>
     internal bool MayTakeOver { get; init; } = true;
+
+    /// <summary>Whether a stored schedule is the caller's in another time zone; null if the caller's has no zone.</summary>
+    internal Func<string, bool>? HasOtherZone { get; init; }
 
     /// <summary>Called before each wait for another instance, a dependency or a slot.</summary>
     internal Action? Waiting { get; init; }

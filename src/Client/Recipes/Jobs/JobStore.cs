@@ -17,7 +17,9 @@ internal sealed class JobStore(DistributedJob job)
     {
         try
         {
-            return await job.Znodes.ReadAsync(watcher, cancellationToken).ConfigureAwait(false);
+            return await (watcher is null && JobZnodes.CanReadAtOnce(job.Client.Session)
+                ? job.Znodes.ReadAtOnceAsync(cancellationToken)
+                : job.Znodes.ReadAsync(watcher, cancellationToken)).ConfigureAwait(false);
         }
         catch (NoNodeException)
         {

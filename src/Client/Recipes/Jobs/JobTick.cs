@@ -4,6 +4,7 @@ namespace Coordination.Client.Recipes;
 public sealed class JobTick
 {
     private readonly LockHandle? _claim;
+    private volatile bool _isMarkedComplete;
 
     /// <summary>Creates a tick for a unit test of a job's work. No server knows its claim.</summary>
     /// <param name="jobPath">The znode of the job.</param>
@@ -74,4 +75,10 @@ public sealed class JobTick
 
     /// <summary>Cancelled when the claim is lost, by the time limit and by an operator, but not by a stop.</summary>
     internal CancellationToken Interrupted { get; set; }
+
+    internal bool IsMarkedComplete => _isMarkedComplete;
+
+    /// <summary>Declares that the work is complete, so that the tick succeeds even if the work returns after its token was
+    /// cancelled. Call it after the last step of work that should not be repeated. An exception still counts.</summary>
+    public void MarkComplete() => _isMarkedComplete = true;
 }

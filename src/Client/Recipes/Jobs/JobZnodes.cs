@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Coordination.Protocol;
 
 namespace Coordination.Client.Recipes;
 
@@ -40,6 +41,9 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
 
     internal string RecordPath { get; } = $"{path}/{RecordName}";
 
+    /// <summary>Whether the servers of a session are silos. Apache ZooKeeper has multiRead only from 3.6.</summary>
+    internal static bool CanReadAtOnce(ClientSession? session) => session?.Extensions.Has(Extension.CheckHeld) == true;
+
     /// <summary>Reads the job.</summary>
     /// <param name="watcher">Notified when the job changes, or a running tick loses its owner; null for no watch.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -57,21 +61,10 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
         // First, because callers expect the error of a missing job, which would hide this one.
         var record = await recalling.ConfigureAwait(false);
         var znode = await reading.ConfigureAwait(false);
-        var state = znode.Data.IsEmpty ? null : JobState.TryParse(znode.Data.Span)
-            ?? throw new InvalidDataException($"the znode {path} has data that is not the state of a job; use another path");
         var control = await finding.ConfigureAwait(false) is null
             ? null : await OptionalRead.DataAsync(client, ControlPath, cancellationToken).ConfigureAwait(false);
-        var job = new JobSnapshot(state, znode, ParseControl(control), null)
-        {
-            // A record beyond the cursor is from before an operator has reset the state.
-            Record = ParseRecord(record) is { } stored && stored.Cursor <= state?.Cursor ? stored : TickRecord.Empty,
-            HasRecord = record is not null,
-            ControlTime = control?.Stat.Ctime ?? 0,
-        };
-        // An earlier version has set the state without the record.
-        bool isCurrent = record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid);
-        bool needsChildren = state?.Running.Count > 0 || job.Control.Requests.Any(static request => request.Until is null);
-        if (state is null || (isCurrent && !needsChildren))
+        var (job, isCurrent) = Parse(znode, control, record);
+        if (job.State is null || (isCurrent && !job.DependsOnChildren))
             return job;
         var children = await (watcher is null
             ? client.GetChildrenAsync(path, cancellationToken)
@@ -81,6 +74,22 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
             return null;
         job = job with { Children = children.Names };
         return isCurrent ? job : await CatchUpAsync(job, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the job with one request, and without a watch.</summary>
+    /// <inheritdoc cref="ReadAsync"/>
+    internal async Task<JobSnapshot?> ReadAtOnceAsync(CancellationToken cancellationToken)
+    {
+        var reads = await client.BeginRead().GetData(path).GetChildren(path).GetData(ControlPath).GetData(RecordPath)
+            .ReadAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var failed in reads.OfType<ReadFailed>())
+        {
+            if (failed.Path == path || failed.Reason is not NoNodeException)
+                throw failed.Reason;
+        }
+        var (job, isCurrent) = Parse(((DataRead)reads[0]).Znode, (reads[2] as DataRead)?.Znode, (reads[3] as DataRead)?.Znode);
+        job = job with { Children = ((ChildrenRead)reads[1]).Names };
+        return job.State is null || isCurrent ? job : await CatchUpAsync(job, cancellationToken).ConfigureAwait(false);
     }
 
     internal async Task<JobControl?> ReadControlAsync(CancellationToken cancellationToken) =>
@@ -164,6 +173,21 @@ internal sealed class JobZnodes(ICoordinationClient client, string path)
                 ?? new JobResult { Tick = name.Tick, FirstTick = name.Tick, Outcome = JobOutcome.Failed, Run = name.Run });
         }
         return job with { Record = RecordCatchUp.Apply(job, results) };
+    }
+
+    private (JobSnapshot Job, bool IsRecordCurrent) Parse(Znode znode, Znode? control, Znode? record)
+    {
+        var state = znode.Data.IsEmpty ? null : JobState.TryParse(znode.Data.Span)
+            ?? throw new InvalidDataException($"the znode {path} has data that is not the state of a job; use another path");
+        var job = new JobSnapshot(state, znode, ParseControl(control), null)
+        {
+            // A record beyond the cursor is from before an operator has reset the state.
+            Record = ParseRecord(record) is { } stored && stored.Cursor <= state?.Cursor ? stored : TickRecord.Empty,
+            HasRecord = record is not null,
+            ControlTime = control?.Stat.Ctime ?? 0,
+        };
+        // An earlier version has set the state without the record.
+        return (job, record?.Stat.Czxid == znode.Stat.Mzxid && !(control?.Stat.Czxid > znode.Stat.Mzxid));
     }
 
     private JobControl? ParseControl(Znode? znode) => znode is null ? null : JobControl.TryParse(znode.Value.Data.Span)

@@ -5,6 +5,7 @@ internal sealed class SingleTickPlanner(JobInstance instance, TickRequest reques
 {
     // A caller that waits for a lost tick takes it over at once. If none has after this time, there is none.
     private static readonly TimeSpan _takeoverTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _maxZoneDifference = TimeSpan.FromHours(26);
 
     /// <summary>The time until the lost ticks before the requested one can be abandoned; null if none was seen.</summary>
     internal TimeSpan? AbandonDelay => Instance.LostSince.Keys.Where(IsEarlier).Max(entry => (TimeSpan?)RemainingDelay(entry));
@@ -24,6 +25,8 @@ internal sealed class SingleTickPlanner(JobInstance instance, TickRequest reques
             return Drop(snapshot, first, now, "another scheduler starts the runs of this job");
         bool isRunning = state.Running.Any(request.Is);
         var candidate = isRunning || Instance.HasClaimed ? null : Start(state, control, now);
+        if (candidate is not null && PlanYielding(state, now) is { } yielding)
+            return yielding;
         if (candidate is not null && control.WaitOf(request.Tick) is { IsCancelled: true })
             return request.IsExtra ? new JobStep.Done() : candidate.Skip(state, JobControl.CancelledMessage);
         if (!HasRun && !isRunning && candidate is null)
@@ -44,6 +47,20 @@ internal sealed class SingleTickPlanner(JobInstance instance, TickRequest reques
 
     protected override TimeSpan DelayOf(RunningTick entry) =>
         base.DelayOf(entry) + (IsEarlier(entry) ? _takeoverTime : TimeSpan.Zero);
+
+    // Instances in two time zones would each run their own firing. So the stored zone has priority for as long as its instances
+    // fire: this firing is a repetition of their nearest one, and runs only if they miss it.
+    private JobStep? PlanYielding(JobState state, DateTimeOffset now)
+    {
+        if (request.HasOtherZone?.Invoke(state.Schedule) != true)
+            return null;
+        if (state.Next is not { } next)
+            return request.Tick - state.Cursor <= _maxZoneDifference ? new JobStep.Done() : null;
+        if (request.Tick - state.Cursor < next - request.Tick)
+            return new JobStep.Done();
+        var wait = Options.MissedAfter < DistributedJobOptions.MaxDelay ? Options.MissedAfter : DistributedJobOptions.MaxDelay;
+        return now - next < wait ? new JobStep.Choose([], next + wait) : null;
+    }
 
     private bool IsEarlier(RunningTick entry) => entry.Tick < request.Since;
 

@@ -13,17 +13,17 @@ internal sealed class TickClaimer : IDisposable
 
     // Timers ignore changes of the clock, and suspensions of the machine. Looking at the clock costs no request.
     private static readonly TimeSpan _maxSleep = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan _maxClockDifference = TimeSpan.FromMinutes(1);
 
     private readonly DistributedJob _job;
     private readonly ICoordinationClient _client;
     private readonly Action? _waiting;
     private readonly ChangeSignal _signal = new();
-    private readonly ChangeSignal _ownSignal;
+    private readonly JobWatch _watch;
     private readonly JobInputReader _inputs;
     private readonly WaiterNode _waiter;
     private readonly long _createdAt;
     private JobInstance _instance;
+    private bool _hasWarnedOfZone;
 
     /// <param name="job">The job.</param>
     /// <param name="request">The only tick that the caller can run; null if it follows the schedule.</param>
@@ -32,7 +32,7 @@ internal sealed class TickClaimer : IDisposable
         (_job, _client, _waiting) = (job, job.Client, request?.Waiting);
         _createdAt = job.Time.GetTimestamp();
         _instance = new JobInstance(job, request);
-        _ownSignal = new ChangeSignal(_signal);
+        _watch = new JobWatch(job, _signal);
         _inputs = new JobInputReader(job, _signal);
         _waiter = new WaiterNode(job.Client, job.Path);
     }
@@ -76,13 +76,13 @@ internal sealed class TickClaimer : IDisposable
     public void Dispose()
     {
         _waiter.Release();
-        _client.Forget(_job.Path, _ownSignal.Notify);
+        _watch.Dispose();
     }
 
     private async Task<JobTick?> WaitAndClaimAsync(CancellationToken cancellationToken)
     {
-        // After an event, only the job that has changed is read again. After a timer or an error, all are.
-        JobSnapshot? kept = null;
+        // After an event, only the job that has changed is read again. After a timer or an error, all dependencies are.
+        _watch.Drop();
         bool mayUseKept = false;
         for (int failures = 0; ; failures++)
         {
@@ -93,10 +93,10 @@ internal sealed class TickClaimer : IDisposable
             {
                 var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
                 _signal.Reset();
-                var snapshot = await ReadAsync(mayUseKept ? kept : null, cancellationToken).ConfigureAwait(false);
-                kept = null;
+                var snapshot = await _watch.ReadAsync(session, cancellationToken).ConfigureAwait(false);
                 if (snapshot is null)
                     continue;
+                WarnOfOtherZone(snapshot);
                 var now = _job.Time.GetUtcNow();
                 _instance = _instance.Observing(snapshot, now, Uptime, nextClaim: Guid.NewGuid());
                 _instance = _instance with { IsWaiter = _waiter.IsCurrent };
@@ -107,18 +107,20 @@ internal sealed class TickClaimer : IDisposable
                     await _waiter.HoldAsync(session, cancellationToken).ConfigureAwait(false);
                 switch (step)
                 {
+                    case JobStep.Write when await IsPrematureAsync(now, cancellationToken).ConfigureAwait(false):
+                        break;
                     case JobStep.Write write:
+                        _watch.Drop();
                         if (await WriteAsync(snapshot, write, session, cancellationToken).ConfigureAwait(false) is { } tick)
                             return tick;
                         mayUseKept = true;
                         break;
                     case JobStep.Choose wait:
                         Confirm(wait, snapshot);
-                        if (snapshot.State!.Cursor - _job.Time.GetUtcNow() > _maxClockDifference)
+                        if (snapshot.State!.Cursor - _job.Time.GetUtcNow() > ServerClock.MaxLead)
                             _job.Log.ClocksDiffer(_job.Path, snapshot.State.Cursor, _job.Time.GetUtcNow());
                         _waiting?.Invoke();
                         await SleepAsync(wait.Until, cancellationToken).ConfigureAwait(false);
-                        kept = snapshot;
                         mayUseKept = _signal.Changed.IsCompleted;
                         break;
                     default:
@@ -129,23 +131,47 @@ internal sealed class TickClaimer : IDisposable
             catch (CoordinationException exception) when (SchedulingRules.MayRetry(exception))
             {
                 mayUseKept = false;
+                _watch.Drop();
                 _job.Log.Retrying(_job.Path, exception);
             }
         }
     }
 
-    // An outdated snapshot is harmless, because each write checks its version.
-    private async Task<JobSnapshot?> ReadAsync(JobSnapshot? kept, CancellationToken cancellationToken)
+    /// <summary>Whether a write was planned by a clock that is ahead of the server's, so that it must be planned again.</summary>
+    private async Task<bool> IsPrematureAsync(DateTimeOffset plannedAt, CancellationToken cancellationToken)
     {
-        if (kept is not null && !_ownSignal.Changed.IsCompleted)
-            return kept;
-        _ownSignal.Reset();
-        return await _job.Store.ReadAsync(_ownSignal.Notify, cancellationToken).ConfigureAwait(false);
+        if (!await _job.IsClockAheadAsync(cancellationToken).ConfigureAwait(false))
+            return false;
+        var now = _job.Time.GetUtcNow();
+        if (_instance is not { HasClaimed: false, Request: { } request } || request.Tick <= now)
+            return plannedAt > now;
+        if (request.IsExtra)
+        {
+            _instance = _instance with { Request = new TickRequest(JobSchedule.Truncate(now)) { IsExtra = true } };
+            return true;
+        }
+        // The only tick of a schedule can be a manual start, and it uses up no later one.
+        if (_job.Schedule.Next(request.Tick) is null)
+            return plannedAt > now;
+        _inputs.Release();
+        _waiting?.Invoke();
+        await SleepAsync(request.Tick, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private void WarnOfOtherZone(JobSnapshot snapshot)
+    {
+        if (_hasWarnedOfZone || snapshot.State is not { } state || _instance.Request?.HasOtherZone?.Invoke(state.Schedule) != true)
+            return;
+        _hasWarnedOfZone = true;
+        _job.Log.ZonesDiffer(_job.Path, _job.Schedule, state.Schedule);
     }
 
     private async Task<JobTick?> WriteAsync(
         JobSnapshot snapshot, JobStep.Write write, ClientSession session, CancellationToken cancellationToken)
     {
+        if (write.Claim is not null && _job.BeforeClaim is { } beforeClaim)
+            await beforeClaim(cancellationToken).ConfigureAwait(false);
         var (transaction, change) = await _job.Store.PrepareAsync(snapshot, write, cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         // The request itself is never cancelled. A claim that no code knows would block the job as long as the session lives, and

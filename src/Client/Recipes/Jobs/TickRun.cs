@@ -19,7 +19,7 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
     /// cancelled.</param>
     /// <param name="aborted">Cancelled when the job ends with an error.</param>
     /// <param name="draining">Cancelled when the instance takes no further ticks. The work continues.</param>
-    /// <returns>The exception of the work; null if it has returned.</returns>
+    /// <returns>Why the work is not done; null if it is.</returns>
     internal async Task<Exception?> RunAsync(
         Func<JobTick, CancellationToken, Task> work, CancellationToken cancellationToken, CancellationToken aborted = default,
         CancellationToken draining = default)
@@ -38,6 +38,10 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
                 if (!tick.IsHeld)
                     throw new OperationCanceledException("the claim of the tick was lost");
                 await WorkThreads.RunAsync(() => TraceAsync(work, either.Token), either.Token).ConfigureAwait(false);
+                // The work can observe each source of its token before the token itself is cancelled.
+                CancellationToken[] sources = [tick.Interrupted, tick.LostToken, cancellationToken, aborted];
+                if (!tick.IsMarkedComplete && sources.Any(static source => source.IsCancellationRequested))
+                    throw SchedulingRules.ReturnedAfterCancellation();
             }
             catch (Exception exception)
             {
@@ -138,6 +142,9 @@ internal sealed class TickRun(DistributedJob job, JobTick tick)
             bool isClaimed = snapshot.IsClaimed(tick.Entry);
             if (!isClaimed && result?.Outcome != JobOutcome.Succeeded)
                 return true;
+            // The end of a run decides which ticks are skipped, and when a retry is due.
+            if (result is not null && await job.IsClockAheadAsync(cancellationToken).ConfigureAwait(false))
+                result = result with { Finished = JobPlanner.Earliest(result.Finished, job.Time.GetUtcNow())!.Value };
             var instance = new JobInstance(job) { Ended = new AttemptEnd(tick.Entry, result, tick.FollowsSchedule) };
             var inputs = new JobInputs(job.Path, snapshot);
             var write = (JobStep.Write)JobEvaluator.Evaluate(inputs, instance, job.Time.GetUtcNow()).Step;

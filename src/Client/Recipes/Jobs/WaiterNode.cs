@@ -31,11 +31,8 @@ internal sealed class WaiterNode(ICoordinationClient client, string job)
             .Select(name => client.ExistsAsync($"{job}/{name}", cancellationToken).AsTask())).ConfigureAwait(false);
         if (stats.Max(static stat => stat?.Mtime) is not { } renewed)
             return false;
-        // Only a write shows the servers' clock. This znode exists only inside the transaction.
-        string probe = $"{job}/clock-{Guid.NewGuid():n}";
-        var results = await client.BeginTransaction().Create(probe).SetData(probe, default).Delete(probe)
-            .CommitAsync(cancellationToken).ConfigureAwait(false);
-        return ((SetDataResult)results[1]).Stat.Mtime - renewed <= maxAge.TotalMilliseconds;
+        var now = await ServerClock.ReadAsync(client, job, cancellationToken).ConfigureAwait(false);
+        return now.ToUnixTimeMilliseconds() - renewed <= maxAge.TotalMilliseconds;
     }
 
     /// <summary>Creates the znode, unless the session has it.</summary>

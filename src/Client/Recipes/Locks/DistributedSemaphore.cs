@@ -1,8 +1,8 @@
-using Coordination.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client.Recipes;
 
-/// <summary>A fair, distributed semaphore with a fixed number of leases.</summary>
+/// <summary>A fair, distributed semaphore. Its number of leases is fixed, or the data of a znode.</summary>
 /// <remarks>Compatible with Curator's <c>InterProcessSemaphoreV2</c>: one contender at a time waits for a free lease, under a lock.
 /// The number of leases must be the same for all users.</remarks>
 public sealed class DistributedSemaphore
@@ -13,6 +13,7 @@ public sealed class DistributedSemaphore
     private readonly string _leases;
     private readonly DistributedLock _lock;
     private readonly int _count;
+    private readonly LeaseCount? _liveCount;
 
     /// <summary>Creates the object without sending a request.</summary>
     /// <param name="client">The client.</param>
@@ -20,13 +21,27 @@ public sealed class DistributedSemaphore
     /// <param name="count">The number of leases, at least 1.</param>
     /// <exception cref="ArgumentOutOfRangeException">The number is less than 1.</exception>
     public DistributedSemaphore(ICoordinationClient client, string path, int count)
+        : this(client, path)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        _count = count;
+    }
+
+    /// <summary>Creates a semaphore whose number of leases can change while it is used. It sends no request.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="path">The znode of the semaphore; created as a container if it does not exist.</param>
+    /// <param name="countPath">The znode whose data is the number of leases, as decimal text from 0. It can be
+    /// <paramref name="path"/>. Lowering the number ends no lease. While the znode is missing or invalid, no lease is granted, and
+    /// the client logs a warning.</param>
+    public DistributedSemaphore(ICoordinationClient client, string path, string countPath)
+        : this(client, path) => _liveCount = new LeaseCount(client, ChrootPath.ToServer(string.Empty, countPath));
+
+    private DistributedSemaphore(ICoordinationClient client, string path)
     {
         ArgumentNullException.ThrowIfNull(client);
-        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         _client = client;
         _leases = ChrootPath.ToServer(string.Empty, path) + "/leases";
         _lock = new DistributedLock(client, path + "/locks");
-        _count = count;
     }
 
     private enum Outcome
@@ -40,6 +55,9 @@ public sealed class DistributedSemaphore
         Lost,
     }
 
+    /// <summary>Receives the problems of the count; null for the client's log.</summary>
+    internal ILogger? Logger { get; init; }
+
     /// <summary>Acquires a lease. Waits as long as necessary, as <see cref="DistributedLock.AcquireAsync"/> does.</summary>
     /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
     public async Task<LockHandle> AcquireAsync(CancellationToken cancellationToken = default)
@@ -47,6 +65,7 @@ public sealed class DistributedSemaphore
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
+            await WaitForCountAsync(cancellationToken).ConfigureAwait(false);
             var held = await _lock.AcquireAsync(cancellationToken).ConfigureAwait(false);
             LockHandle? lease = null;
             try
@@ -77,6 +96,8 @@ public sealed class DistributedSemaphore
     // A single attempt does not queue for the lock, since its holder may be waiting for long although a lease is free.
     private async Task<LockHandle?> AcquireFreeAsync(CancellationToken cancellationToken)
     {
+        if (await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) == 0)
+            return null;
         for (int losses = 0; ; losses++)
         {
             await Retry.DelayAsync(_client, losses, cancellationToken).ConfigureAwait(false);
@@ -109,38 +130,77 @@ public sealed class DistributedSemaphore
         }
     }
 
+    // The count is read after the leases. So a lease that was released after the count was lowered admits no contender.
     private async Task<Outcome> WaitAsync(ContenderNode node, bool mayWait, CancellationToken cancellationToken)
     {
-        var names = node.Names;
-        while (true)
+        var outcome = OutcomeOf(node, node.Names, await ReadCountAsync(null, cancellationToken).ConfigureAwait(false));
+        if (outcome != Outcome.NoneFree || !mayWait)
+            return outcome;
+        var signal = new ChangeSignal();
+        try
         {
-            if (!names.Contains(node.Name, StringComparer.Ordinal))
-                return Outcome.Lost;
-            if (IsAmongFirst(names, node))
-                return node.Session.IsAlive ? Outcome.Acquired : Outcome.Lost;
-            if (!mayWait)
-                return Outcome.NoneFree;
-            var change = new OneShotWatch();
-            var listing = Attempts.RunAsync(
-                _client, () => _client.GetChildrenAsync(_leases, change.Notify, cancellationToken).AsTask(), cancellationToken);
-            names = (await listing.ConfigureAwait(false)).Names;
-            if (!names.Contains(node.Name, StringComparer.Ordinal) || IsAmongFirst(names, node))
+            while (true)
             {
-                _client.Forget(_leases, change.Notify);
-                continue;
+                signal.Reset();
+                var leases = await Attempts.RunAsync(
+                    _client, () => _client.GetChildrenAsync(_leases, signal.Notify, cancellationToken).AsTask(), cancellationToken)
+                    .ConfigureAwait(false);
+                int count = await ReadCountAsync(signal.Notify, cancellationToken).ConfigureAwait(false);
+                outcome = OutcomeOf(node, leases.Names, count);
+                if (outcome != Outcome.NoneFree)
+                    return outcome;
+                await signal.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
             }
-            if (await change.WaitAsync(_client, _leases, cancellationToken).ConfigureAwait(false) == WatchEventType.None)
-                return Outcome.Lost;
+        }
+        finally
+        {
+            _client.Forget(_leases, signal.Notify);
+            if (_liveCount is not null)
+                _client.Forget(_liveCount.Path, signal.Notify);
         }
     }
+
+    // A contender creates the parents of its znodes. It must not create the count in this way, as an empty container.
+    private async Task WaitForCountAsync(CancellationToken cancellationToken)
+    {
+        if (_liveCount is null || await ReadCountAsync(null, cancellationToken).ConfigureAwait(false) > 0)
+            return;
+        var signal = new ChangeSignal();
+        try
+        {
+            while (await ReadCountAsync(signal.Notify, cancellationToken).ConfigureAwait(false) == 0)
+            {
+                await signal.Changed.WaitAsync(cancellationToken).ConfigureAwait(false);
+                signal.Reset();
+            }
+        }
+        finally
+        {
+            _client.Forget(_liveCount.Path, signal.Notify);
+        }
+    }
+
+    private async ValueTask<int> ReadCountAsync(Action<WatchEvent>? watcher, CancellationToken cancellationToken)
+    {
+        if (_liveCount is null)
+            return _count;
+        var log = new SchedulingLog(Logger ?? RecipeLog.Of(_client).Logger);
+        return await _liveCount.ReadAsync(watcher, log, cancellationToken).ConfigureAwait(false) ?? 0;
+    }
+
+    private static Outcome OutcomeOf(ContenderNode node, IReadOnlyList<string> names, int count) =>
+        !names.Contains(node.Name, StringComparer.Ordinal) ? Outcome.Lost
+        : !IsAmongFirst(names, node, count) ? Outcome.NoneFree
+        : node.Session.IsAlive ? Outcome.Acquired
+        : Outcome.Lost;
 
     /// <summary>Whether the znode has a lease. Later ones are ignored, because they belong to single attempts, which do not
     /// wait.</summary>
     /// <remarks>Curator counts them, too, so it never takes more leases than this method allows.</remarks>
-    private bool IsAmongFirst(IReadOnlyList<string> names, ContenderNode node)
+    private static bool IsAmongFirst(IReadOnlyList<string> names, ContenderNode node, int count)
     {
         var members = node.Place.Sort(names);
         int later = members.Count - 1 - members.IndexOf(node.Name);
-        return names.Count - later <= _count;
+        return names.Count - later <= count;
     }
 }

@@ -6,8 +6,9 @@ namespace Coordination.Client.Recipes;
 /// <summary>Keeps a znode in existence until it is disposed. An ephemeral znode is created again in each session, and a deleted one
 /// is restored.</summary>
 /// <remarks>Corresponds to Curator's <c>PersistentNode</c>. If another session owns an ephemeral znode with this path, the object
-/// waits for its deletion. If several objects of one client have the path, the newest sets the data, and the last to be disposed
-/// deletes the znode. A znode with a time to live is refreshed after a third of it.</remarks>
+/// waits for its deletion, and logs a warning if that session outlasts the timeout. If several objects of one client have the path,
+/// the newest sets the data, and the last to be disposed deletes the znode. A znode with a time to live is refreshed after a third
+/// of it.</remarks>
 public sealed class PersistentNode : IAsyncDisposable
 {
     private readonly ICoordinationClient _client;
@@ -22,6 +23,9 @@ public sealed class PersistentNode : IAsyncDisposable
 
     // Whether this object has created or adopted the znode, or has sent a create without a response.
     private volatile bool _mayOwn;
+
+    // The other session that was last seen to own the znode, and when it was first seen; null once it is reported.
+    private (long Id, long? SeenAt) _otherOwner;
 
     /// <summary>Starts to create the znode in the background.</summary>
     /// <param name="client">The client.</param>
@@ -178,7 +182,10 @@ public sealed class PersistentNode : IAsyncDisposable
                 _mayOwn = true;
                 _created.TrySetResult();
             }
-            await WaitAsync(change, dataChanged).ConfigureAwait(false);
+            var longest = isOurs
+                ? _options.TimeToLive / 3 ?? Timeout.InfiniteTimeSpan
+                : ReportOtherOwner(stat.Value.EphemeralOwner, session);
+            await WaitAsync(change, dataChanged, longest).ConfigureAwait(false);
         }
         finally
         {
@@ -217,10 +224,26 @@ public sealed class PersistentNode : IAsyncDisposable
             await _client.SetDataAsync(Path, data, cancellationToken: _closing.Token).ConfigureAwait(false);
     }
 
-    private async Task WaitAsync(OneShotWatch change, Task dataChanged)
+    /// <summary>Warns of an owner that lives longer than the session of a dead predecessor would.</summary>
+    /// <returns>The time after which the owner must be checked again.</returns>
+    private TimeSpan ReportOtherOwner(long owner, ClientSession session)
+    {
+        if (_otherOwner.Id != owner)
+            _otherOwner = (owner, _client.TimeProvider.GetTimestamp());
+        if (_otherOwner.SeenAt is not { } seenAt)
+            return Timeout.InfiniteTimeSpan;
+        // Servers expire a session a little after its timeout.
+        var remaining = session.Timeout * 1.5 - _client.TimeProvider.GetElapsedTime(seenAt);
+        if (remaining >= TimeSpan.FromMilliseconds(1))
+            return remaining;
+        _otherOwner = (owner, null);
+        new SchedulingLog(RecipeLog.Of(_client).Logger).NodeHasOtherOwner(Path, owner);
+        return Timeout.InfiniteTimeSpan;
+    }
+
+    private async Task WaitAsync(OneShotWatch change, Task dataChanged, TimeSpan longest)
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
-        var longest = _options.TimeToLive is { } timeToLive ? timeToLive / 3 : Timeout.InfiniteTimeSpan;
         await Task.WhenAny(
             change.WaitAsync(_client, Path, linked.Token).AsTask(), dataChanged, Task.Delay(longest, _client.TimeProvider, linked.Token))
             .ConfigureAwait(false);

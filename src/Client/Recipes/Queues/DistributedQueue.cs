@@ -25,6 +25,8 @@ public sealed class DistributedQueue
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(options);
+        if (options is { SemaphorePath: not null, LimitPath: null })
+            throw new ArgumentException($"{nameof(options.SemaphorePath)} needs {nameof(options.LimitPath)}", nameof(options));
         (Client, Options) = (client, options);
         Path = ChrootPath.ToServer(string.Empty, path);
         ClaimPath = ChrootPath.ToServer(string.Empty, claimPath);
@@ -50,9 +52,10 @@ public sealed class DistributedQueue
     internal TimeProvider Time => Options.TimeProvider ?? Client.TimeProvider;
 
     /// <summary>Adds an element at the end.</summary>
+    /// <returns>The <see cref="QueueItem.Id"/> of the element.</returns>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
-    public ValueTask PutAsync(ReadOnlyMemory<byte> element, CancellationToken cancellationToken = default) =>
+    public ValueTask<Guid> PutAsync(ReadOnlyMemory<byte> element, CancellationToken cancellationToken = default) =>
         PutAsync(ElementName.Prefix, element, cancellationToken);
 
     /// <summary>Adds elements at the end in one transaction, together with other operations.</summary>
@@ -60,34 +63,42 @@ public sealed class DistributedQueue
     /// <param name="along">The other operations, such as a check of a lock. The elements are added to the transaction, so do not
     /// commit it again.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The <see cref="QueueItem.Id"/> of each element. Apache ZooKeeper before 3.9 does not report them, so the client
+    /// reads an element afterwards. If that fails, or if all elements are completed by then, the ids are empty.</returns>
     /// <exception cref="TransactionFailedException">Another operation was rejected. Nothing was added.</exception>
     /// <exception cref="ConnectionLossException">The transaction may have been applied. Its other operations can record
     /// that.</exception>
-    public async ValueTask PutAllAsync(
+    public async ValueTask<IReadOnlyList<Guid>> PutAllAsync(
         IEnumerable<ReadOnlyMemory<byte>> elements, Transaction along, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(elements);
         ArgumentNullException.ThrowIfNull(along);
+        var client = along.Client;
         int first = along.Count;
         // If the other operations create the queue, its ACL cannot be read yet.
         var ofQueue = along.Operations.LastOrDefault(operation => operation.Path == Path && operation.Options is not null)?.Options;
-        var options = CreateOptions.PersistentSequential with { Acl = ofQueue?.Acl ?? AclDefaults.Unset };
+        var options = CreateOptions.PersistentSequential with { Acl = ofQueue?.Acl ?? AclDefaults.Unset, NeedsStat = true };
         foreach (var element in elements)
             along.Create($"{Path}/{ElementName.Prefix}", Encode(element), options);
         int firstInheriting = ofQueue is null ? first : along.Count;
+        IReadOnlyList<TransactionResult> results = [];
         await AddAsync(
-            along.Count - first, () => RecipeCreate.CommitAsync(along, cancellationToken, firstInheriting).AsTask(),
+            along.Count - first,
+            async () => results = await RecipeCreate.CommitAsync(along, cancellationToken, firstInheriting).ConfigureAwait(false),
             failure => failure is TransactionFailedException { Reason: NoNodeException } failed && failed.Index >= first,
             cancellationToken).ConfigureAwait(false);
+        return await ElementId.OfAllAsync(client, [.. results.Skip(first).Cast<CreateResult>()], cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Adds an element after all elements with the same or a lower priority value.</summary>
     /// <param name="element">The element.</param>
     /// <param name="priority">The priority. Elements with the lowest value are taken first.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The <see cref="QueueItem.Id"/> of the element.</returns>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
-    public ValueTask PutWithPriorityAsync(
+    public ValueTask<Guid> PutWithPriorityAsync(
         ReadOnlyMemory<byte> element, int priority, CancellationToken cancellationToken = default) =>
         PutAsync(ElementName.Prefix + ElementName.Priority(priority), element, cancellationToken);
 
@@ -96,9 +107,10 @@ public sealed class DistributedQueue
     /// <param name="notBefore">The time, with a resolution of milliseconds. The consumer's clock
     /// applies.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The <see cref="QueueItem.Id"/> of the element.</returns>
     /// <exception cref="ConnectionLossException">The element may have been added; see
     /// <see cref="ConnectionLossException.Outcome"/>.</exception>
-    public ValueTask PutDelayedAsync(
+    public ValueTask<Guid> PutDelayedAsync(
         ReadOnlyMemory<byte> element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
         PutAsync(ElementName.Delayed(notBefore), element, cancellationToken);
 
@@ -108,9 +120,9 @@ public sealed class DistributedQueue
 
     /// <summary>Takes and processes one element after the other until it is cancelled. Call it several times to process several at
     /// once.</summary>
-    /// <param name="work">Processes an element. If it returns, the element is completed. If it throws, the element has failed,
-    /// unless the consumer stops. The token is cancelled when the claim is lost, by the time limit, and by
-    /// <paramref name="cancellationToken"/>.</param>
+    /// <param name="work">Processes an element. If it returns before its token is cancelled, or after
+    /// <see cref="QueueItem.MarkComplete"/>, the element is completed. Otherwise the attempt has failed, unless the consumer stops.
+    /// The token is cancelled when the claim is lost, by the time limit, and by <paramref name="cancellationToken"/>.</param>
     /// <param name="cancellationToken">Stops the consumer. The call waits for the running work, and up to 5 seconds for the
     /// servers.</param>
     /// <exception cref="InvalidOperationException">The queue has no <see cref="DistributedQueueOptions.MaxAttempts"/>, so an
@@ -146,14 +158,19 @@ public sealed class DistributedQueue
         await RecipeCreate.EnsurePathAsync(Client, ClaimPath, CreateOptions.Container, cancellationToken).ConfigureAwait(false);
     }
 
-    private async ValueTask PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)
+    private async ValueTask<Guid> PutAsync(string prefix, ReadOnlyMemory<byte> element, CancellationToken cancellationToken)
     {
         byte[] encoded = Encode(element);
-        await AddAsync(
-            1,
-            () => RecipeCreate.CreateAsync(
-                Client, $"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).AsTask(),
-            static failure => failure is NoNodeException, cancellationToken).ConfigureAwait(false);
+        Guid id = default;
+        await AddAsync(1, CreateAsync, static failure => failure is NoNodeException, cancellationToken).ConfigureAwait(false);
+        return id;
+
+        async Task CreateAsync()
+        {
+            var created = await RecipeCreate.CreateAsync(
+                Client, $"{Path}/{prefix}", encoded, CreateOptions.PersistentSequential, cancellationToken).ConfigureAwait(false);
+            id = ElementId.Of(Client, created.Path, created.Stat);
+        }
     }
 
     private Task AddAsync(

@@ -28,22 +28,23 @@ public sealed class DistributedQueue<T>
     internal DistributedQueue Untyped { get; }
 
     /// <inheritdoc cref="DistributedQueue.PutAsync(ReadOnlyMemory{byte}, CancellationToken)"/>
-    public ValueTask PutAsync(T element, CancellationToken cancellationToken = default) =>
+    public ValueTask<Guid> PutAsync(T element, CancellationToken cancellationToken = default) =>
         TraceAsync(() => Untyped.PutAsync(Encode(element), cancellationToken));
 
     /// <inheritdoc cref="DistributedQueue.PutAllAsync"/>
-    public ValueTask PutAllAsync(IEnumerable<T> elements, Transaction along, CancellationToken cancellationToken = default)
+    public ValueTask<IReadOnlyList<Guid>> PutAllAsync(
+        IEnumerable<T> elements, Transaction along, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(elements);
         return TraceAsync(() => Untyped.PutAllAsync([.. elements.Select(Encode)], along, cancellationToken));
     }
 
     /// <inheritdoc cref="DistributedQueue.PutWithPriorityAsync"/>
-    public ValueTask PutWithPriorityAsync(T element, int priority, CancellationToken cancellationToken = default) =>
+    public ValueTask<Guid> PutWithPriorityAsync(T element, int priority, CancellationToken cancellationToken = default) =>
         TraceAsync(() => Untyped.PutWithPriorityAsync(Encode(element), priority, cancellationToken));
 
     /// <inheritdoc cref="DistributedQueue.PutDelayedAsync"/>
-    public ValueTask PutDelayedAsync(T element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
+    public ValueTask<Guid> PutDelayedAsync(T element, DateTimeOffset notBefore, CancellationToken cancellationToken = default) =>
         TraceAsync(() => Untyped.PutDelayedAsync(Encode(element), notBefore, cancellationToken));
 
     /// <inheritdoc cref="DistributedQueue.RunAsync(Func{QueueItem, CancellationToken, Task}, CancellationToken)"/>
@@ -67,12 +68,12 @@ public sealed class DistributedQueue<T>
 
     internal ReadOnlyMemory<byte> Encode(T element) => TypedElement.Encode(element, _type);
 
-    private async ValueTask TraceAsync(Func<ValueTask> put)
+    private async ValueTask<TResult> TraceAsync<TResult>(Func<ValueTask<TResult>> put)
     {
         using var activity = QueueDiagnostics.StartPut(Untyped.Path);
         try
         {
-            await put().ConfigureAwait(false);
+            return await put().ConfigureAwait(false);
         }
         catch (Exception exception)
         {

@@ -32,7 +32,8 @@ public sealed record DistributedQueueOptions
     public int? MaxBacklog { get; init => field = CheckPositive(value, nameof(MaxBacklog)); }
 
     /// <summary>How long a worker may process one element, from a millisecond to 30 days; null for no limit. Its token is then
-    /// cancelled, and the attempt has failed if it throws. The element stays claimed until the worker returns.</summary>
+    /// cancelled, and the attempt has failed, unless it calls <see cref="QueueItem.MarkComplete"/>. The element stays claimed until
+    /// the worker returns.</summary>
     public TimeSpan? TimeLimit
     {
         get;
@@ -40,6 +41,15 @@ public sealed record DistributedQueueOptions
             ? SchedulingRules.CheckRange(limit, TimeSpan.FromMilliseconds(1), TimeSpan.FromDays(30), nameof(TimeLimit))
             : null;
     }
+
+    /// <summary>The znode whose data is the number of elements that all consumers together may process at a time, as decimal text;
+    /// null for no limit. Each claim then needs a lease of a <see cref="DistributedSemaphore"/> with that count, which several
+    /// queues can share. While the count is 0, missing or invalid, no element is taken.</summary>
+    public string? LimitPath { get; init => field = value is null ? null : SchedulingRules.CheckPath(value); }
+
+    /// <summary>The znode of the semaphore for <see cref="LimitPath"/>; null for that znode itself. Set it if the consumers must
+    /// not create children there.</summary>
+    public string? SemaphorePath { get; init => field = value is null ? null : SchedulingRules.CheckPath(value); }
 
     /// <summary>The clock of delays, retries and the time limit; null for that of the client, or of the host.</summary>
     public TimeProvider? TimeProvider { get; init; }

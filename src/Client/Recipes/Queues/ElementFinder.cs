@@ -9,7 +9,6 @@ internal sealed class ElementFinder(DistributedQueue queue)
 {
     // Less than the number of claimed elements that a silo skips in one request.
     private const int MaxSkipped = 2000;
-    private const int DelayedPerPage = 16;
 
     // Retries sort after all other elements, so a backlog would starve them. Looking for them costs a request.
     private static readonly TimeSpan _retryInterval = TimeSpan.FromMilliseconds(500);
@@ -37,23 +36,60 @@ internal sealed class ElementFinder(DistributedQueue queue)
         return claim;
     }
 
-    private async Task<QueueClaim?> FindAsync(bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
+    /// <summary>Looks for an element that is due and free, without claiming it.</summary>
+    /// <inheritdoc cref="ClaimAsync"/>
+    internal async Task<bool> HasFreeAsync(QueueWait? wait, CancellationToken cancellationToken)
+    {
+        bool isOnSilo = await WatchOnSiloAsync(wait, cancellationToken).ConfigureAwait(false);
+        long now = Now;
+        wait?.BeginLook(now);
+        var claims = await ListAsync(queue.ClaimPath, isOnSilo ? null : wait, cancellationToken).ConfigureAwait(false);
+        var taken = claims.ToHashSet(StringComparer.Ordinal);
+        for (string after = ElementName.Prefix; ;)
+        {
+            var (names, hasMore) = isOnSilo
+                ? await ListAfterAsync(after, taken.Count + QueueWait.MaxDelayed, cancellationToken).ConfigureAwait(false)
+                : (await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false), false);
+            var free = names.Where(name => IsElement(name) && !taken.Contains(name)).ToList();
+            if (free.Exists(name => ElementName.TimeOf(name) <= now))
+                return true;
+            if (free.Count > 0 || !hasMore)
+            {
+                wait?.SetDelayed(free, hasMore);
+                return false;
+            }
+            after = names[^1];
+        }
+    }
+
+    private static bool IsElement(string name) => name.StartsWith(ElementName.Prefix, StringComparison.Ordinal);
+
+    /// <returns>False if the elements must be listed.</returns>
+    private async Task<bool> WatchOnSiloAsync(QueueWait? wait, CancellationToken cancellationToken)
     {
         var session = await _client.ConnectedAsync(cancellationToken).ConfigureAwait(false);
-        if (session.Extensions.Has(Extension.ChildrenPages) && !_hasOverflowed)
+        if (!session.Extensions.Has(Extension.ChildrenPages) || _hasOverflowed)
+            return false;
+        if (wait is not null)
+            await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<QueueClaim?> FindAsync(bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
+    {
+        if (await WatchOnSiloAsync(wait, cancellationToken).ConfigureAwait(false))
         {
-            if (wait is not null)
-                await wait.WatchAsync(cancellationToken).ConfigureAwait(false);
             var claim = await ClaimOnSiloAsync(retriesFirst, wait, cancellationToken).ConfigureAwait(false);
             if (claim is null || !ElementName.HasOverflowed(claim.Name))
                 return claim;
             await claim.ReleaseAsync().ConfigureAwait(false);
         }
+        wait?.BeginLook(Now);
         var taken = await ListAsync(queue.ClaimPath, wait, cancellationToken).ConfigureAwait(false);
         var elements = await ListAsync(queue.Path, wait, cancellationToken).ConfigureAwait(false);
         _hasOverflowed = elements.Any(static name => ElementName.HasOverflowed(name));
         var free = elements.Except(taken, StringComparer.Ordinal);
-        return await ClaimDueAsync(free, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
+        return await ClaimDueAsync(free, hasMore: false, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
     }
 
     private static Task<QueueClaim?> WaitOrReleaseAsync(Task<QueueClaim?> claiming, CancellationToken cancellationToken) =>
@@ -62,18 +98,21 @@ internal sealed class ElementFinder(DistributedQueue queue)
     private async Task<QueueClaim?> ClaimOnSiloAsync(bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
     {
         var time = _client.TimeProvider;
-        string due = ElementName.Delayed(queue.Time.GetUtcNow()) + '~';
-        if (retriesFirst && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
+        var now = queue.Time.GetUtcNow();
+        string due = ElementName.Delayed(now) + '~';
+        bool knowsDelayed = wait?.BeginLook(now.ToUnixTimeMilliseconds()) ?? true;
+        // A consumer waits only while the queue has no backlog that could starve a retry.
+        if (retriesFirst && wait is null && time.GetElapsedTime(Volatile.Read(ref _lastWithoutRetry)) >= _retryInterval)
         {
             if (await ClaimBetweenAsync(ElementName.FirstDelayed, due, cancellationToken).ConfigureAwait(false) is { } retry)
                 return retry;
             Volatile.Write(ref _lastWithoutRetry, time.GetTimestamp());
         }
         var claim = await ClaimBetweenAsync(ElementName.Prefix, due, cancellationToken).ConfigureAwait(false);
-        if (claim is not null || wait is null)
+        if (claim is not null || knowsDelayed)
             return claim;
-        var delayed = await ListAfterAsync(due, cancellationToken).ConfigureAwait(false);
-        return await ClaimDueAsync(delayed, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
+        var (delayed, hasMore) = await ListAfterAsync(due, QueueWait.MaxDelayed, cancellationToken).ConfigureAwait(false);
+        return await ClaimDueAsync(delayed, hasMore, retriesFirst, wait, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<QueueClaim?> ClaimBetweenAsync(string after, string before, CancellationToken cancellationToken)
@@ -101,11 +140,10 @@ internal sealed class ElementFinder(DistributedQueue queue)
     }
 
     private async Task<QueueClaim?> ClaimDueAsync(
-        IEnumerable<string> names, bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
+        IEnumerable<string> names, bool hasMore, bool retriesFirst, QueueWait? wait, CancellationToken cancellationToken)
     {
         long now = Now;
-        var elements = names.Where(static name => name.StartsWith(ElementName.Prefix, StringComparison.Ordinal))
-            .Select(static name => (Name: name, Time: ElementName.TimeOf(name))).ToList();
+        var elements = names.Where(IsElement).Select(static name => (Name: name, Time: ElementName.TimeOf(name))).ToList();
         var due = elements.Where(element => element.Time <= now)
             .OrderBy(element => retriesFirst && element.Time == 0 ? long.MaxValue : element.Time)
             .ThenBy(static element => element.Name, ElementName.OrderOf(elements.Select(static element => element.Name)));
@@ -118,7 +156,7 @@ internal sealed class ElementFinder(DistributedQueue queue)
                 return claim;
             }
         }
-        wait?.Until = elements.Where(element => element.Time > now).Min(static element => (long?)element.Time);
+        wait?.SetDelayed(elements.Where(element => element.Time > now).Select(static element => element.Name), hasMore);
         return null;
     }
 
@@ -128,17 +166,20 @@ internal sealed class ElementFinder(DistributedQueue queue)
             : _client.GetChildrenAsync(path, wait.Watcher, cancellationToken)).ConfigureAwait(false)).Names;
 
     // The interface of the client has no pages that begin after a name, so a wrapper around the client lists all elements.
-    private async Task<IEnumerable<string>> ListAfterAsync(string after, CancellationToken cancellationToken)
+    private async Task<(IReadOnlyList<string> Names, bool HasMore)> ListAfterAsync(
+        string after, int count, CancellationToken cancellationToken)
     {
         if (_client is not CoordinationClient own)
         {
-            var names = await ListAsync(queue.Path, null, cancellationToken).ConfigureAwait(false);
-            return names.Where(name => string.CompareOrdinal(name, after) > 0);
+            var all = await ListAsync(queue.Path, null, cancellationToken).ConfigureAwait(false);
+            return ([.. all.Where(name => string.CompareOrdinal(name, after) > 0)], false);
         }
-        var request = new ChildrenPageRequest(own.Chroot, queue.Path, after, DelayedPerPage, ChildrenPageRequest.Now)
+        var request = new ChildrenPageRequest(own.Chroot, queue.Path, after, count, ChildrenPageRequest.Now)
         {
             HasOnlyNames = true,
         };
-        return (await own.SendAsync(request, cancellationToken).ConfigureAwait(false)).Children.Select(static child => child.Name);
+        var page = await own.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        List<string> names = [.. page.Children.Select(static child => child.Name)];
+        return (names, !page.IsLast && names is [.., var last] && IsElement(last));
     }
 }

@@ -38,6 +38,10 @@ internal static class ElementName
     internal static string PutBack(string priority, long position, Guid id) =>
         Invariant($"{Prefix}{priority}{position:D10}~{priority}~{id:n}__");
 
+    /// <summary>A name with the same place in the order that keeps an id, for an element that gets a new znode. The first
+    /// underscore keeps the counter of a delayed element from being read as its attempts.</summary>
+    internal static string WithId(string name, Guid id) => $"{name}_~{PriorityOf(name)}~{id:n}__{name[CounterStart(name)..]}";
+
     internal static bool IsName(ReadOnlySpan<char> name) => name.Length >= Prefix.Length + CounterLength
         && name.StartsWith(Prefix, StringComparison.Ordinal)
         && (!name[^CounterLength..].ContainsAnyExceptInRange('0', '9') || HasOverflowed(name));

@@ -8,6 +8,9 @@ namespace Coordination.Client.Recipes;
 /// data.</remarks>
 internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
 {
+    /// <summary>The check and the deletion of the claim, and of the element, with which a replacement begins.</summary>
+    internal const int OwnOperations = 4;
+
     // The extension claim-first.
     private static readonly CreateOptions _first = new() { Mode = (CreateMode)7000 };
 
@@ -91,9 +94,11 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
     /// <summary>Makes one attempt to delete the claim, together with the element if further operations are given.</summary>
     /// <param name="along">Adds what replaces the element; null to keep the element.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="plainOperations">How many of the added operations are the caller's, and so inherit no ACL.</param>
     /// <returns>False if the claim does not exist.</returns>
     /// <exception cref="LockLostException">The claim exists, but its element does not.</exception>
-    internal async Task<bool> TryDeleteAsync(Action<Transaction>? along, CancellationToken cancellationToken)
+    internal async Task<bool> TryDeleteAsync(
+        Action<Transaction>? along, CancellationToken cancellationToken, int plainOperations = 0)
     {
         // Apache ZooKeeper cannot make a deletion depend on the czxid, so the client compares it first. After the sync, no earlier
         // attempt can still be applied. Only the end of the session can then free the path, and the transaction is bound to it.
@@ -114,13 +119,13 @@ internal sealed class QueueClaim(DistributedQueue queue, string name, Stat stat)
         MayBeDeleted = true;
         try
         {
-            await RecipeCreate.CommitAsync(transaction, cancellationToken).ConfigureAwait(false);
+            await RecipeCreate.CommitAsync(transaction, cancellationToken, OwnOperations + plainOperations).ConfigureAwait(false);
             return true;
         }
         catch (CoordinationException exception) when (!Retry.MayBeApplied(exception))
         {
             MayBeDeleted = false;
-            if (exception is TransactionFailedException { Reason: LockLostException lost } failure)
+            if (exception is TransactionFailedException { Reason: LockLostException lost, Index: < OwnOperations } failure)
                 return failure.Index == 0 ? false : throw lost;
             throw;
         }

@@ -1,48 +1,104 @@
 namespace Coordination.Client.Recipes;
 
 /// <summary>Waits for the elements of a queue, claims them, and counts their attempts.</summary>
-/// <remarks>A change of an empty queue wakes all its consumers. So only one caller of each queue object waits on the servers, and
-/// one that finds nothing lets more time pass before it looks again.</remarks>
+/// <remarks>A new element concerns all waiting consumers. So only one caller of each queue object waits on the servers.</remarks>
 internal sealed class QueueConsumer(DistributedQueue queue)
 {
-    private static readonly TimeSpan _minPause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan _maxPause = TimeSpan.FromMilliseconds(500);
+    // Limits the delay after leases that found no element to 160 ms.
+    private const int MaxMisses = 6;
 
     private readonly ICoordinationClient _client = queue.Client;
     private readonly ElementFinder _finder = new(queue);
     private readonly SemaphoreSlim _waitGate = new(1, 1);
+    private readonly DistributedSemaphore? _limit = queue.Options.LimitPath is { } count
+        ? new DistributedSemaphore(queue.Client, queue.Options.SemaphorePath ?? count, count) { Logger = queue.Options.Logger }
+        : null;
 
     internal async Task<QueueItem> TakeAsync(CancellationToken cancellationToken)
     {
-        if (await TryTakeAsync(null, cancellationToken).ConfigureAwait(false) is { } first)
-            return first;
+        QueueItem? item = null;
+        if (_limit is null && await TryAsync(null).ConfigureAwait(false))
+            return item!;
         await _waitGate.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            for (int round = 1; ; round++)
-            {
-                long began = _client.TimeProvider.GetTimestamp();
-                var wait = new QueueWait(queue);
-                await using (wait.ConfigureAwait(false))
-                {
-                    // No event announces an element that was put before the watches, so each round looks again.
-                    if (await TryTakeAsync(wait, cancellationToken).ConfigureAwait(false) is { } item)
-                        return item;
-                    await wait.WaitAsync(cancellationToken).ConfigureAwait(false);
-                }
-                var pause = SchedulingRules.Backoff(_minPause, _maxPause, round) * (0.5 + Random.Shared.NextDouble() / 2)
-                    - _client.TimeProvider.GetElapsedTime(began);
-                if (pause > TimeSpan.Zero)
-                    await Task.Delay(pause, _client.TimeProvider, cancellationToken).ConfigureAwait(false);
-            }
+            if (_limit is not null)
+                return await TakeWithLeaseAsync(_limit, cancellationToken).ConfigureAwait(false);
+            await WaitUntilAsync(TryAsync, cancellationToken).ConfigureAwait(false);
+            return item!;
         }
         finally
         {
             _waitGate.Release();
         }
+
+        async Task<bool> TryAsync(QueueWait? wait)
+        {
+            item = await TryTakeAsync(wait, lease: null, cancellationToken).ConfigureAwait(false);
+            return item is not null;
+        }
     }
 
-    private async Task<QueueItem?> TryTakeAsync(QueueWait? wait, CancellationToken cancellationToken)
+    // A consumer of an empty queue must leave the leases to the other queues and users of the limit.
+    private async Task<QueueItem> TakeWithLeaseAsync(DistributedSemaphore limit, CancellationToken cancellationToken)
+    {
+        for (int misses = 0; ; misses = Math.Min(misses + 1, MaxMisses))
+        {
+            await Retry.DelayAsync(_client, misses, cancellationToken).ConfigureAwait(false);
+            if (!await HasFreeAsync(null).ConfigureAwait(false))
+                await WaitUntilAsync(HasFreeAsync, cancellationToken).ConfigureAwait(false);
+            var lease = await limit.AcquireAsync(cancellationToken).ConfigureAwait(false);
+            QueueItem? item = null;
+            try
+            {
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.LostToken);
+                item = await TryTakeAsync(null, lease, either.Token).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                // The lease is lost.
+            }
+            finally
+            {
+                if (item is null)
+                    EphemeralNode.Abandon(lease.DisposeAsync().AsTask());
+            }
+            if (item is not null && lease.IsHeld)
+                return item;
+            await (item?.ReleaseAsync() ?? default).ConfigureAwait(false);
+        }
+
+        Task<bool> HasFreeAsync(QueueWait? wait) =>
+            WithParentsAsync(() => _finder.HasFreeAsync(wait, cancellationToken), cancellationToken);
+    }
+
+    // No event announces an element that was put before the watches, so the first round looks again.
+    private async Task WaitUntilAsync(Func<QueueWait, Task<bool>> look, CancellationToken cancellationToken)
+    {
+        var wait = new QueueWait(queue);
+        await using var disposal = wait.ConfigureAwait(false);
+        while (!await look(wait).ConfigureAwait(false))
+            await wait.WaitAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<QueueItem?> TryTakeAsync(QueueWait? wait, LockHandle? lease, CancellationToken cancellationToken)
+    {
+        return WithParentsAsync(AttemptAsync, cancellationToken);
+
+        async Task<QueueItem?> AttemptAsync()
+        {
+            while (await _finder.ClaimAsync(wait, cancellationToken).ConfigureAwait(false) is { } claim)
+            {
+                var opening = EphemeralNode.WaitOrReleaseAsync(
+                    OpenAsync(claim, lease), static item => item?.ReleaseAsync().AsTask() ?? Task.CompletedTask, cancellationToken);
+                if (await opening.ConfigureAwait(false) is { } item)
+                    return item;
+            }
+            return null;
+        }
+    }
+
+    private async Task<T> WithParentsAsync<T>(Func<Task<T>> step, CancellationToken cancellationToken)
     {
         for (int missing = 0; ; missing++)
         {
@@ -57,24 +113,17 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             }
         }
 
-        async Task<QueueItem?> AttemptAsync(bool isMissing)
+        async Task<T> AttemptAsync(bool isMissing)
         {
             if (isMissing)
                 await queue.EnsureAsync(cancellationToken).ConfigureAwait(false);
-            while (await _finder.ClaimAsync(wait, cancellationToken).ConfigureAwait(false) is { } claim)
-            {
-                var opening = EphemeralNode.WaitOrReleaseAsync(
-                    OpenAsync(claim), static item => item?.ReleaseAsync().AsTask() ?? Task.CompletedTask, cancellationToken);
-                if (await opening.ConfigureAwait(false) is { } item)
-                    return item;
-            }
-            return null;
+            return await step().ConfigureAwait(false);
         }
     }
 
     /// <returns>Null if another consumer has completed the element since it was listed, or if it is not one that can be
     /// processed.</returns>
-    private async Task<QueueItem?> OpenAsync(QueueClaim claim)
+    private async Task<QueueItem?> OpenAsync(QueueClaim claim, LockHandle? lease)
     {
         bool keepsClaim = false;
         try
@@ -86,7 +135,7 @@ internal sealed class QueueConsumer(DistributedQueue queue)
             // Without dead letters, an element in another format keeps its claim. Otherwise each later call would fail on it.
             keepsClaim = queue.Options.MaxAttempts is null;
             if (keepsClaim)
-                return new ClaimedElement(queue, claim, znode, attempt: 1).ToItem();
+                return new ClaimedElement(queue, claim, znode, attempt: 1).ToItem(lease);
             if (znode.Stat.NumChildren > 0 || QueueElement.DecodeIfFramed(znode.Data).Length > QueueElement.MaxMovable)
             {
                 // No transaction can move it, so the claim keeps it out of the way.
@@ -105,7 +154,7 @@ internal sealed class QueueConsumer(DistributedQueue queue)
                 return null;
             }
             keepsClaim = await claim.TryCountAttemptAsync(znode).ConfigureAwait(false);
-            return keepsClaim ? new ClaimedElement(queue, claim, znode, before + 1).ToItem() : null;
+            return keepsClaim ? new ClaimedElement(queue, claim, znode, before + 1).ToItem(lease) : null;
         }
         finally
         {

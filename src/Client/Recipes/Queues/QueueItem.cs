@@ -7,11 +7,13 @@ namespace Coordination.Client.Recipes;
 public sealed class QueueItem : IAsyncDisposable
 {
     private readonly List<(string Path, byte[] Data)> _successors = [];
+    private readonly Transaction _operations = new();
 
     // Two deletions at the same time could both find the claim, and the second would delete that of the next consumer.
     private readonly SemaphoreSlim _gate = new(1, 1);
     private bool _isCompleted;
     private bool _isFinished;
+    private volatile bool _isMarkedComplete;
 
     /// <summary>Creates an item that belongs to no queue, for a test of a worker. Its methods send no requests.</summary>
     /// <param name="data">The data of the element.</param>
@@ -32,13 +34,35 @@ public sealed class QueueItem : IAsyncDisposable
     /// attempt.</summary>
     public long FencingToken { get; init; } = 1;
 
-    /// <summary>Cancelled when the claim is lost with the session. Another consumer may then process the element.</summary>
+    /// <summary>Cancelled when the claim is lost with the session, or the lease of <see cref="DistributedQueueOptions.LimitPath"/>
+    /// is lost. Another consumer may then process the element.</summary>
     public CancellationToken LostToken { get; init; }
+
+    /// <summary>Takes operations that are applied together with the completion of the element, or not at all. Do not commit it
+    /// yourself. If one of them fails, nothing is written, and the attempt has failed.</summary>
+    /// <exception cref="InvalidOperationException">The item was completed or returned.</exception>
+    public Transaction Transaction
+    {
+        get
+        {
+            ThrowIfFinished();
+            return _operations;
+        }
+    }
 
     /// <summary>Null for the item of a test.</summary>
     internal ClaimedElement? Element { get; init; }
 
+    /// <summary>The lease of the queue's limit, which ends with the claim; null if the queue has no limit.</summary>
+    internal LockHandle? Lease { get; init; }
+
     internal ClientSession Session => Element!.Session;
+
+    internal bool IsMarkedComplete => _isMarkedComplete || Volatile.Read(ref _isCompleted);
+
+    /// <summary>Declares that the work is complete, so that a worker completes the element even if the work returns after its token
+    /// was cancelled. Call it after the last step of work that should not be repeated. An exception still counts.</summary>
+    public void MarkComplete() => _isMarkedComplete = true;
 
     /// <summary>Adds an element at the end of a queue if this one is completed, in the same transaction. The limit of that queue's
     /// backlog does not apply, so that a full queue cannot stop its own consumers.</summary>
@@ -51,8 +75,7 @@ public sealed class QueueItem : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(queue);
         if (Element is not null && queue.Client != Element.Queue.Client)
             throw new ArgumentException($"the queue {queue.Path} has another client than {Element.Queue.Path}", nameof(queue));
-        if (Volatile.Read(ref _isFinished))
-            throw new InvalidOperationException("the item was completed or returned already");
+        ThrowIfFinished();
         lock (_successors)
             _successors.Add(($"{queue.Path}/{ElementName.Prefix}", queue.Encode(element)));
     }
@@ -64,9 +87,11 @@ public sealed class QueueItem : IAsyncDisposable
         AddSuccessor(queue.Untyped, queue.Encode(element));
     }
 
-    /// <summary>Removes the element from the queue, and adds its successors. If a response is lost, the request is repeated until
-    /// the outcome is known.</summary>
+    /// <summary>Removes the element from the queue, applies its <see cref="Transaction"/>, and adds its successors. If a response
+    /// is lost, the request is repeated until the outcome is known.</summary>
     /// <returns>False if the claim was lost or the item was disposed, and another consumer may process the element.</returns>
+    /// <exception cref="TransactionFailedException">An operation of <see cref="Transaction"/> was rejected. Nothing was written,
+    /// and the element is still claimed.</exception>
     /// <exception cref="CoordinationException">The servers have rejected the request for about 20 seconds, or permanently. The
     /// claim exists as long as the session, so the call can be repeated.</exception>
     public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
@@ -76,8 +101,10 @@ public sealed class QueueItem : IAsyncDisposable
         {
             if (_isFinished)
                 return _isCompleted;
-            _isCompleted = Element is null || await Element.CompleteAsync(AddSuccessors, cancellationToken).ConfigureAwait(false);
+            _isCompleted = Element is null
+                || await Element.CompleteAsync(CreateCompletion(), cancellationToken).ConfigureAwait(false);
             _isFinished = true;
+            await ReleaseLeaseAsync().ConfigureAwait(false);
             return _isCompleted;
         }
         finally
@@ -107,16 +134,34 @@ public sealed class QueueItem : IAsyncDisposable
         bool wasFinished = _isFinished;
         _isFinished = true;
         _gate.Release();
-        if (!wasFinished && Element is not null)
+        if (wasFinished || Element is null)
+            return;
+        try
+        {
             await move(Element).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ReleaseLeaseAsync().ConfigureAwait(false);
+        }
     }
 
-    private void AddSuccessors(Transaction transaction)
+    // A release logs its own error, which says nothing about the element.
+    private async Task ReleaseLeaseAsync()
+    {
+        if (Lease is not null)
+            await Lease.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Completion CreateCompletion()
     {
         lock (_successors)
-        {
-            foreach (var (path, data) in _successors)
-                transaction.Create(path, data, CreateOptions.PersistentSequential);
-        }
+            return new Completion(_operations, [.. _successors]);
+    }
+
+    private void ThrowIfFinished()
+    {
+        if (Volatile.Read(ref _isFinished))
+            throw new InvalidOperationException("the item was completed or returned already");
     }
 }

@@ -78,7 +78,14 @@ internal sealed class QueueWorker(
             await RunWithinLimitAsync(item, work).ConfigureAwait(false);
             return CompleteAsync(item);
         }
-        catch (Exception exception) when (stopping.IsCancellationRequested || cancelled.IsCancellationRequested)
+        catch (Exception exception) when (item.LostToken.IsCancellationRequested)
+        {
+            queue.Log.WorkInterrupted(queue.Path, exception);
+            queue.Log.ElementLost(queue.Path, item.Id);
+            return item.ReleaseAsync().AsTask();
+        }
+        catch (Exception exception) when (
+            exception is not TimeLimitException && (stopping.IsCancellationRequested || cancelled.IsCancellationRequested))
         {
             // The stop may have caused it, through the token or through a service that the work uses.
             queue.Log.WorkInterrupted(queue.Path, exception);
@@ -95,9 +102,10 @@ internal sealed class QueueWorker(
     private async Task RunWithinLimitAsync(QueueItem item, ElementWork work)
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancelled, item.LostToken);
-        var running = WorkThreads.RunAsync(() => work.Run(interrupted.Token), item.LostToken);
+        var running = WorkThreads.RunAsync(() => RunWorkAsync(item, work, interrupted.Token), item.LostToken);
         var limit = queue.Options.TimeLimit;
         bool isLate = limit is not null && !await EndsWithinAsync(running, limit.Value, queue.Time).ConfigureAwait(false);
+        bool isEndedByLimit = isLate && !cancelled.IsCancellationRequested;
         var cancelling = isLate ? interrupted.CancelAsync() : Task.CompletedTask;
         var untilWarning = isLate ? _maxTimeToReturn : ClaimData.HangsAfter;
         if (!await EndsWithinAsync(running, untilWarning, _client.TimeProvider).ConfigureAwait(false))
@@ -110,10 +118,20 @@ internal sealed class QueueWorker(
         {
             await running.ConfigureAwait(false);
         }
-        catch (Exception exception) when (isLate)
+        catch (Exception exception) when (isEndedByLimit)
         {
-            throw new TimeoutException($"the work has exceeded its time limit of {limit}", exception);
+            throw new TimeLimitException($"the work has exceeded its time limit of {limit}", exception);
         }
+    }
+
+    private async Task RunWorkAsync(QueueItem item, ElementWork work, CancellationToken interrupted)
+    {
+        await work.Run(interrupted).ConfigureAwait(false);
+        // The work can observe each source of its token before the token itself is cancelled.
+        bool isInterrupted =
+            interrupted.IsCancellationRequested || cancelled.IsCancellationRequested || item.LostToken.IsCancellationRequested;
+        if (isInterrupted && !item.IsMarkedComplete)
+            throw SchedulingRules.ReturnedAfterCancellation();
     }
 
     private static async Task<bool> EndsWithinAsync(Task running, TimeSpan time, TimeProvider clock)
@@ -139,4 +157,7 @@ internal sealed class QueueWorker(
         queue.Log.ElementFailed(queue.Path, item.Attempt, item.Id, failure);
         await item.FailAsync(FailureText.Of(failure)).ConfigureAwait(false);
     }
+
+    // The work can throw a TimeoutException of its own, which a stop excuses.
+    private sealed class TimeLimitException(string message, Exception cause) : TimeoutException(message, cause);
 }

@@ -65,12 +65,6 @@ internal sealed class CronOptions
     {
         var options = new DistributedJobOptions
         {
-            MissedTicks = arguments.GetValue(_missed) switch
-            {
-                "all" => MissedTickPolicy.RunAll,
-                "skip" => MissedTickPolicy.Skip,
-                _ => MissedTickPolicy.RunLatest,
-            },
             MissedAfter = TimeSpan.FromSeconds(arguments.GetValue(_missedAfter)),
             Overlap = arguments.GetValue(_overlap) == "skip" ? OverlapPolicy.Skip : OverlapPolicy.Wait,
             RetryDelay = TimeSpan.FromSeconds(arguments.GetValue(_retryDelay)),
@@ -78,6 +72,9 @@ internal sealed class CronOptions
             StartAt = ReadTime(_start),
             EndAt = ReadTime(_end),
         };
+        // A job reports its skipped ticks unless the user has chosen a policy.
+        if (arguments.GetResult(_missed) is { Implicit: false })
+            options = options with { MissedTicks = PolicyOf(arguments.GetValue(_missed)) };
         if (options.StartAt > options.EndAt)
             throw new ToolException(ExitCode.Usage, "--end is before --start");
         if (arguments.GetResult(_initialSlots) is { Implicit: false } && arguments.GetValue(_slots) is null)
@@ -105,6 +102,13 @@ internal sealed class CronOptions
             }
         }
     }
+
+    private static MissedTickPolicy PolicyOf(string? name) => name switch
+    {
+        "all" => MissedTickPolicy.RunAll,
+        "skip" => MissedTickPolicy.Skip,
+        _ => MissedTickPolicy.RunLatest,
+    };
 
     private static Option<string> Choice(string name, string description, params string[] values) =>
         new Option<string>(name) { Description = description, DefaultValueFactory = _ => values[0] }.AcceptOnlyFromAmong(values);

@@ -121,7 +121,8 @@ internal static class SchedulingCommands
                 job.HasDroppedTick ? "a change of the schedule has dropped a tick" : null,
                 .. job.Waiting.Select(static wait => $"{wait.Tick} waits for {wait.Reason}"),
                 .. job.Requested.Take(1).Select(Describe),
-                skipped is null ? null : $"skipped the ticks since {Time(skipped.From)}",
+                status.MissedPeriods is [var missed, ..] ? $"missed ticks since {Time(missed.From)}: fill or mark them"
+                    : skipped is null ? null : $"skipped the ticks since {Time(skipped.From)}",
                 isOutdated ? $"last run {result}" : null,
             ];
             table.Add(
@@ -151,7 +152,7 @@ internal static class SchedulingCommands
         job.Last is { } last ? ToJson(last) : null, job.IsPaused, job.IsOverdue, job.IsHanging,
         job.Waiting.Select(static wait => new WaitingTickJson(Time(wait.Tick), wait.Reason)),
         job.Requested.Select(static range => new RequestedJson(Time(range.First), Time(range.Last))), job.HasDroppedTick,
-        job.EntryErrors, job.EntryWarnings);
+        job.MissedPeriods.Count > 0, job.EntryErrors, job.EntryWarnings);
 
     private static string Describe(RunningTickJson tick) => tick.IsCancelled ? "cancelled, but not ended"
         : tick.Owner is not null ? "running"

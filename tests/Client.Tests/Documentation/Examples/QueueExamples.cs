@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Text;
 using System.Text.Json.Serialization;
 using Coordination.Client.Hosting;
 using Coordination.Client.Recipes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using static Coordination.Client.Tests.Documentation.Examples.ExampleWork;
 
 namespace Coordination.Client.Tests.Documentation.Examples;
 
@@ -44,6 +46,61 @@ public sealed partial class QueueExamples(Servers servers) : ClientTest(servers)
         await new ChargeWorker(payments).ProcessAsync(new Order("ada", 19.90m), item, CancellationToken.None);
         // end
         Assert.Equal([item.Id], payments.Charged.Keys);
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Silo)]
+    [InlineData(ServerKind.ZooKeeper)]
+    public async Task Report_runs_once_after_both_tasks(ServerKind kind)
+    {
+        string root = NewPath();
+        await using var outside = await ConnectAsync(kind);
+        await outside.CreateAsync(root);
+        await using var client = await ConnectAsync(Options(kind, root));
+        await using var running = new Running(stop => JoinAsync(client, stop));
+        await Wait.UntilAsync(async () => await client.ExistsAsync("/runs/42/report") is not null || running.Task.IsCompleted);
+        await Wait.UntilAsync(async () => await client.ExistsAsync("/joins/queue") is not { NumChildren: > 0 });
+
+        var stats = await Task.WhenAll("sales stock joined report".Split(' ')
+            .Select(async name => (await client.ExistsAsync($"/runs/42/{name}"))!.Value.Czxid));
+        Assert.True(Math.Max(stats[0], stats[1]) < stats[2] && stats[2] < stats[3]);
+        Assert.Empty(await OptionalRead.ChildrenAsync(client, "/tasks/queue", default));
+    }
+
+    private static async Task JoinAsync(ICoordinationClient client, CancellationToken cancellationToken)
+    {
+        // example: join
+        await client.EnsurePathAsync("/quotas/tasks", cancellationToken: cancellationToken);
+        await client.SetDataAsync("/quotas/tasks", "2", cancellationToken: cancellationToken);
+        await client.EnsurePathAsync("/runs", cancellationToken: cancellationToken);
+        var tasks = new DistributedQueue(
+            client, "/tasks/queue", "/tasks/claims", new() { MaxAttempts = 15, LimitPath = "/quotas/tasks" });
+        var joins = new DistributedQueue(client, "/joins/queue", "/joins/claims", new() { MaxAttempts = 15 });
+
+        // The run and its first two tasks are created together.
+        await tasks.PutAllAsync(
+            ["/runs/42/sales"u8.ToArray(), "/runs/42/stock"u8.ToArray()], client.BeginTransaction().Create("/runs/42"),
+            cancellationToken);
+        await Task.WhenAll(tasks.RunAsync(RunTaskAsync, cancellationToken), joins.RunAsync(CheckRunAsync, cancellationToken));
+
+        async Task RunTaskAsync(QueueItem item, CancellationToken token)
+        {
+            string task = Encoding.UTF8.GetString(item.Data.Span);
+            await CleanAsync(item.FencingToken, token);
+            item.Transaction.Create(task, "the result"u8.ToArray());
+            item.AddSuccessor(joins, Encoding.UTF8.GetBytes(task[..task.LastIndexOf('/')]));
+        }
+
+        async Task CheckRunAsync(QueueItem item, CancellationToken token)
+        {
+            string run = Encoding.UTF8.GetString(item.Data.Span);
+            var done = (await client.GetChildrenAsync(run, token)).Names;
+            if (!done.Contains("sales") || !done.Contains("stock") || done.Contains("joined"))
+                return;
+            item.Transaction.Create($"{run}/joined"); // If two workers get here, one fails, and its retry finds the znode.
+            item.AddSuccessor(tasks, Encoding.UTF8.GetBytes($"{run}/report"));
+        }
+        // end
     }
 
     // example: chargeworker

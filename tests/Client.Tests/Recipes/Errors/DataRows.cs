@@ -30,6 +30,8 @@ internal static class DataRows
         })
         {
             MayReport = RecipeRow.Always,
+            // The read of the ids follows a put that has succeeded.
+            MayIgnore = static request => request.Path.Contains("/queue/queue-0", StringComparison.Ordinal),
             Check = static async trial => trial.AssertEffects(await CountAsync(trial, "/queue")),
         },
         new("take", "DistributedQueue.TakeAsync QueueItem.DisposeAsync QueueItem.CompleteAsync", static async (trial, _) =>
@@ -60,7 +62,13 @@ internal static class DataRows
                 await (await queue.TakeAsync()).ReleaseAsync();
                 await (await queue.TakeAsync()).FailAsync("first");
                 await (await queue.TakeAsync()).FailAsync("second");
-                await queue.RunAsync((_, _) => stop.CancelAsync(), stop.Token);
+                await queue.RunAsync(
+                    (item, _) =>
+                    {
+                        item.MarkComplete();
+                        return stop.CancelAsync();
+                    },
+                    stop.Token);
             }))
         {
             Prepare = static trial =>
@@ -70,6 +78,31 @@ internal static class DataRows
             Check = static async trial =>
                 Assert.InRange(
                     await CountAsync(trial, "/queue0") + await CountAsync(trial, "/queue0-dead"), Elements - 1, Elements),
+        },
+        new("take within a limit", "DistributedQueue.TakeAsync QueueItem.CompleteAsync", static async (trial, _) =>
+        {
+            var options = new DistributedQueueOptions { LimitPath = trial.Path + "/limit" };
+            var queue = new DistributedQueue(trial.Client, trial.Path + "/queue", trial.Path + "/claims", options);
+            await using var item = await queue.TakeAsync();
+            await trial.HoldAsync(item.FencingToken, () => item.Lease!.IsHeld);
+            item.Transaction.SetData(trial.Path + "/done", default);
+            item.AddSuccessor(new DistributedQueue(trial.Client, trial.Path + "/next/queue", trial.Path + "/next/claims"), _data);
+            trial.Done(await item.CompleteAsync());
+        })
+        {
+            Prepare = static async trial =>
+            {
+                await Queue(trial, trial.Observer).PutAllAsync([_data, _data], trial.Observer.BeginTransaction());
+                await trial.Observer.CreateAsync(trial.Path + "/limit", "1");
+                await trial.Observer.CreateAsync(trial.Path + "/done");
+            },
+            MayIgnore = LockRows.IsOptional,
+            Check = static async trial =>
+            {
+                int done = (await trial.Observer.GetDataAsync(trial.Path + "/done")).Version;
+                trial.AssertEffects(done);
+                Assert.Equal((2 - done, done), (await CountAsync(trial, "/queue"), await CountAsync(trial, "/next/queue")));
+            },
         },
         new("dead letters", "DeadLetters.ReadAsync DeadLetters.PutBackAsync", static async (trial, _) =>
         {

@@ -21,7 +21,8 @@ public sealed class ErrorTableTests(Servers servers, ITestOutputHelper output) :
         "LockHandle.Reenter", "PartitionGroup.GetPartition", "ZnodeCache.TryGet", "ZnodeCache.GetChildren", "JobSchedule.Every",
         "JobSchedule.GetNextTick", "CronSchedule.Parse", "CronSchedule.GetNextTick", "DistributedLockFactory.Get",
         "DistributedLockFactory.GetReadWrite", "CoordinationQuartzExtensions.GetJobTick", "CronSchedule.FindTimeZone",
-        "QueueItem.AddSuccessor", "RecurringJobServiceCollectionExtensions.AddRecurringJobs",
+        "QueueItem.AddSuccessor", "RecurringJobServiceCollectionExtensions.AddRecurringJobs", "QueueItem.MarkComplete",
+        "JobTick.MarkComplete",
     ];
 
     // These only register services, or an application implements them. A partitioned service only calls PartitionGroup.RunAsync.

@@ -85,6 +85,7 @@ internal static class LockRows
                 async (tick, _) =>
                 {
                     await trial.HoldAsync(tick.FencingToken, () => tick.IsHeld);
+                    tick.MarkComplete();
                     await stop.CancelAsync();
                 },
                 stop.Token)))

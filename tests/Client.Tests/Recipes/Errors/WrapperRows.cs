@@ -132,6 +132,7 @@ internal static class WrapperRows
         public async Task RunAsync(JobTick tick, CancellationToken cancellationToken)
         {
             await trial.HoldAsync(tick.FencingToken, () => tick.IsHeld);
+            tick.MarkComplete();
             await stop.CancelAsync();
         }
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Coordination.Client.Recipes;
 
@@ -7,7 +8,7 @@ namespace Coordination.Client.Recipes;
 /// it is too long, or if version 0.4.0 wrote last.</remarks>
 internal sealed record JobPolicy(
     IReadOnlyList<string> DependsOn, MissedTickPolicy MissedTicks, OverlapPolicy Overlap, string? TimeZone, TimeSpan? TimeLimit,
-    string? Path = null)
+    string? Path = null, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool HasMissedTicks = false)
 {
     private const int MaxPathBytes = 8000;
     private const int MaxOwnPathLength = 1000;
@@ -20,7 +21,7 @@ internal sealed record JobPolicy(
             paths.RemoveAt(paths.Count - 1);
         return new JobPolicy(
             paths, job.Options.MissedTicks, job.Options.Overlap, job.Unbounded.TimeZoneId, job.Options.TimeLimit,
-            job.Path.Length <= MaxOwnPathLength ? job.Path : null);
+            job.Path.Length <= MaxOwnPathLength ? job.Path : null, job.Options.HasMissedTicks);
     }
 
     /// <summary>The existing dependencies, for a reader that has found the job at a path.</summary>

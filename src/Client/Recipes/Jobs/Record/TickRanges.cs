@@ -69,8 +69,9 @@ internal sealed class TickRanges(IEnumerable<TickRange> ranges)
         var owned = _ranges.FindAll(range => range.Owner == run);
         if (owned is [{ IsUnbounded: true } only] && nextTick > only.From)
             owned = [only with { Until = nextTick.Value }];
+        bool hasSucceeded = outcome == JobOutcome.Succeeded;
         foreach (var range in owned)
-            Set(new TickRange(range.From, range.Until, StateOf(outcome)));
+            Set(new TickRange(range.From, range.Until, StateOf(outcome), IsMissed: range.IsMissed && !hasSucceeded));
         return owned.LastOrDefault()?.Until;
     }
 

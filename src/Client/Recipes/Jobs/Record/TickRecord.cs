@@ -87,11 +87,14 @@ internal sealed record TickRecord(
 /// <param name="Replacement">For a skipped range, what runs instead.</param>
 /// <param name="PrematureJobs">For a range that was skipped because a dependency had not begun, the jobs that have passed that on,
 /// one path in each line.</param>
+/// <param name="IsMissed">Whether its ticks were skipped without a decision of the application, and have not succeeded
+/// since.</param>
 internal sealed record TickRange(
     DateTimeOffset From, DateTimeOffset Until, TickState State,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ResultName? Owner = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Replacement? Replacement = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PrematureJobs = null)
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? PrematureJobs = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsMissed = false)
 {
     /// <summary>The tick of another schedule to which the range belongs; null for any other range. See
     /// <see cref="ScheduleChange"/>.</summary>

@@ -43,7 +43,8 @@ internal sealed class TickRecorder
             var until = _write.Until ?? _job.Schedule.EndOf(requested.Tick);
             if (requested.Tick < state.Frontier && until > state.Frontier)
                 until = state.Frontier;
-            _ranges.Set(new TickRange(requested.Tick, until, TickState.Started, requested));
+            bool isMissed = _before.Record.At(requested.Tick)?.IsMissed == true;
+            _ranges.Set(new TickRange(requested.Tick, until, TickState.Started, requested, IsMissed: isMissed));
         }
         var record = _before.Record;
         var retries = _write.Retries ?? record.Retries;
@@ -83,7 +84,8 @@ internal sealed class TickRecorder
     {
         var end = state.Frontier > state.Cursor && !state.IsRemoved ? state.Frontier : _job.Schedule.EndOf(state.Cursor);
         var added = _write.Results.Where(result => result is { Outcome: JobOutcome.Skipped, Run: 0 } && result.Tick > old.Cursor)
-            .Select(one => new TickRange(one.FirstTick, end, TickState.Skipped, null, _write.Replacement, _write.PrematureJobs))
+            .Select(one => new TickRange(
+                one.FirstTick, end, TickState.Skipped, null, _write.Replacement, _write.PrematureJobs, IsMissed(one)))
             .ToList();
         if (started is { Run: 0 } run)
             added.Add(new TickRange(run.Tick, end, TickState.Started, run));
@@ -104,6 +106,12 @@ internal sealed class TickRecorder
         }
         return true;
     }
+
+    // An operator knows about a cancellation, and a new job that waits for its first input has lost nothing.
+    private bool IsMissed(JobResult skipped) => _write.FollowsSchedule && !_job.Options.HasMissedTicks
+        && skipped.Message != JobControl.CancelledMessage
+        && (_write.PrematureJobs is null || _before.State!.LastStarted is not null)
+        && _job.Unbounded.IsAtMostHourly(skipped.Tick);
 
     // The expected tick moves to the nearest tick of a new schedule. If that has passed and nothing has run since, a run is lost.
     private bool MovesIntoPast(DateTimeOffset expected, DateTimeOffset next, DateTimeOffset now)
