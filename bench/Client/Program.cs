@@ -10,8 +10,14 @@ using Coordination.Client.Benchmark;
 // Load.java is the equivalent with ZooKeeper's client.
 // With "turns", for compare.py, each line of the input gives the seconds of a measurement, whose output is that of zkload.
 // With SERVERS queue CONSUMERSxELEMENTS SECONDS, it runs the consumers of queues.py.
+// With SERVER recipes [NAME], it prints the cost of each recipe at two sizes.
 const string orleansPrefix = "orleans:";
 string operation = args[1];
+if (operation == "recipes")
+{
+    await new RecipeCosts(args[0]).RunAsync(args.ElementAtOrDefault(2) ?? "");
+    return;
+}
 int[] shape = [.. args[2].Split('x').Select(static number => int.Parse(number, CultureInfo.InvariantCulture))];
 if (operation == "queue")
     await QueueLoad.RunAsync(args[0].Split(','), shape[0], shape[1], ParseSeconds(args[3]));
