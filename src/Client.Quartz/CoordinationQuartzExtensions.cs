@@ -12,7 +12,12 @@ namespace Coordination.Client;
 /// is lost, one of them runs the job instead.
 /// <para>A cron trigger or a daily time interval runs once for each time. A recurrence rule runs once for each occurrence, even if
 /// the instances derive its second, hour or week from different start times. A trigger without repetition runs once for each start
-/// time, and its znodes are deleted after a day.</para>
+/// time, and its znodes are deleted after a day. If it has an identity, and starts with its process or within five seconds after
+/// its scheduler, as with <c>StartNow</c>, it runs once until all instances that have it have stopped.</para>
+/// <para>If instances give a trigger different time zones, the zone of the last firing has priority. The other instances log a
+/// warning, and run a firing only if the instances with that zone miss theirs by <c>MissedAfter</c>.</para>
+/// <para>A shutdown that does not wait for jobs still gives them 20 seconds. It then cancels their tokens, and waits 5 more
+/// seconds, so that no job continues after the end of its claim.</para>
 /// <para>A simple or calendar interval runs once in each multiple of the interval, because instances start at different times. A
 /// restart does not fire it again within that time, and each instance has its own repeat count. With
 /// <c>PreserveHourOfDayAcrossDaylightSavings</c>, intervals of a day or more follow the dates of the trigger's time zone.</para>

@@ -14,6 +14,7 @@ internal sealed class EarlierFirings(TriggerJobs jobs, Firings firings, Cancella
     /// <param name="scheduler">The scheduler; null if it is unknown.</param>
     internal async Task StartedAsync(IScheduler? scheduler)
     {
+        jobs.Startup.Started();
         if (scheduler is null)
         {
             jobs.ReportUnknownScheduler();

@@ -13,9 +13,14 @@ internal sealed class Firings(TriggerJobs jobs)
 {
     // An instance that is busy or in standby leaves the tick to the others after this time.
     private static readonly TimeSpan _maxWaitForThread = TimeSpan.FromMinutes(1);
+
+    // Together they are less than the default shutdown timeout of a host.
+    private static readonly TimeSpan _drainTime = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan _timeToReturn = TimeSpan.FromSeconds(5);
     private static readonly ConditionalWeakTable<IJobExecutionContext, JobTick> _ticks = [];
 
     private readonly CancellationTokenSource _shutdown = new();
+    private readonly CancellationTokenSource _drained = new();
     private readonly ConcurrentDictionary<IJobExecutionContext, Firing> _running = new(ReferenceEqualityComparer.Instance);
     private readonly ConcurrentDictionary<TriggerKey, Firing> _byStandIn = new();
 
@@ -69,6 +74,19 @@ internal sealed class Firings(TriggerJobs jobs)
 
     internal Task ShutDownAsync() => _shutdown.CancelAsync();
 
+    /// <summary>Delays the end of a shutdown until the running jobs have ended. The application disposes its client next, which
+    /// ends their claims, and another instance would then run them at the same time.</summary>
+    internal async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        var ended = Task.WhenAll(_running.Values.Select(static firing => firing.Run));
+        await ended.WaitAsync(_drainTime, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _drained.CancelAsync().ConfigureAwait(false);
+        await ended.WaitAsync(_timeToReturn, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // If no server responds, the end of the session removes the znodes.
+        await jobs.Startup.LeaveAsync().WaitAsync(_timeToReturn, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private async Task RunAsync(OriginalFiring original, Firing firing, Func<Func<JobTick, Task>, CancellationToken, Task> compete)
     {
         using var stop = firing.Stop;
@@ -92,7 +110,8 @@ internal sealed class Firings(TriggerJobs jobs)
         if (!firing.IsInTime.TrySetResult(true))
             await StartStandInAsync(original, tick, firing).ConfigureAwait(false);
         var context = await firing.Started.Task.ConfigureAwait(false);
-        await firing.Finished.Task.WaitAsync(tick.Interrupted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(tick.Interrupted, _drained.Token);
+        await firing.Finished.Task.WaitAsync(interrupted.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!firing.Finished.Task.IsCompleted)
             await QuartzVersion.InterruptAsync(context, firing.Finished.Task)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -102,6 +121,8 @@ internal sealed class Firings(TriggerJobs jobs)
             throw new OperationCanceledException("the job was interrupted");
         if (firing.Failure is { } failure)
             throw new JobExecutionException(failure.Message, failure);
+        // A shutdown cancels the token of the tick, but the job has received only that of Quartz.NET.
+        tick.MarkComplete();
     }
 
     private async Task StartStandInAsync(OriginalFiring original, JobTick tick, Firing firing)
@@ -140,11 +161,19 @@ internal sealed class Firings(TriggerJobs jobs)
 
     private async Task FinishAsync(IJobExecutionContext context, Exception? failure)
     {
-        if (!_running.TryRemove(context, out var firing))
+        if (!_running.TryGetValue(context, out var firing) || firing.Finished.Task.IsCompleted)
             return;
         firing.Failure ??= failure;
-        firing.Finished.SetResult();
-        await firing.Run.ConfigureAwait(false);
+        firing.Finished.TrySetResult();
+        try
+        {
+            await firing.Run.ConfigureAwait(false);
+        }
+        finally
+        {
+            // A shutdown also waits for the record of the result.
+            _running.TryRemove(context, out _);
+        }
     }
 
     private sealed class Firing(CancellationTokenSource stop)

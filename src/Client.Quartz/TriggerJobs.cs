@@ -27,6 +27,8 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
 
     internal ILogger? Logger => options.Logger;
 
+    internal StartupFirings Startup { get; } = new(client, root);
+
     /// <summary>Runs the work, unless another instance runs this firing.</summary>
     /// <param name="context">The firing.</param>
     /// <param name="work">The work.</param>
@@ -34,9 +36,20 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
     /// <param name="stopping">Cancels the waits, and passes a claimed tick on.</param>
     internal async Task RunAsync(IJobExecutionContext context, Func<JobTick, Task> work, Action waiting, CancellationToken stopping)
     {
-        var (path, schedule, request) = Identify(context);
+        var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
+        if (Startup.TryAdd(context.Trigger))
+        {
+            string name = Uri.EscapeDataString(context.Trigger.Key.ToString());
+            var first = await Startup.JoinAsync(name, fired, stopping).ConfigureAwait(false);
+            // The znodes of such an old firing may be deleted, so that it would run again.
+            if (fired - first > _onceLifetime - _sweepInterval)
+                return;
+            fired = first;
+        }
+        var (path, schedule, request) = Identify(context, fired);
         request = request with
         {
+            HasOtherZone = stored => TriggerSchedules.HasOtherZone(schedule, stored, fired),
             MayTakeOver = recovery == QuartzRecovery.Always || context.JobDetail.RequestsRecovery,
             Waiting = waiting,
         };
@@ -104,10 +117,9 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
         return $"{root}/triggers/{NameOf(job, trigger, merged, TriggerSchedules.Of(trigger, trigger.StartTimeUtc))}";
     }
 
-    private (string Path, JobSchedule Schedule, TickRequest Request) Identify(IJobExecutionContext context)
+    private (string Path, JobSchedule Schedule, TickRequest Request) Identify(IJobExecutionContext context, DateTimeOffset fired)
     {
         var trigger = context.Trigger;
-        var fired = TriggerSchedules.Truncate(context.ScheduledFireTimeUtc ?? context.FireTimeUtc)!.Value;
         var schedule = TriggerSchedules.Of(trigger, fired);
         bool firesOnce = TriggerSchedules.FiresOnce(trigger);
         string name = NameOf(context.JobDetail, trigger, context.MergedJobDataMap, schedule);
@@ -135,7 +147,7 @@ internal sealed class TriggerJobs(ICoordinationClient client, string root, Quart
 
     // Without an identity, Quartz.NET names a trigger or a job with a GUID, which differs in each instance. In another
     // group than the default one, the application has chosen the GUID.
-    private static bool IsGenerated<T>(Key<T> key) => key.Group == Key<T>.DefaultGroup && Guid.TryParseExact(key.Name, "D", out _);
+    internal static bool IsGenerated<T>(Key<T> key) => key.Group == Key<T>.DefaultGroup && Guid.TryParseExact(key.Name, "D", out _);
 
     private static string NameOf(IJobDetail job, ITrigger trigger, JobDataMap merged, JobSchedule schedule)
     {

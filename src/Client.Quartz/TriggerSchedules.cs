@@ -24,10 +24,16 @@ internal static class TriggerSchedules
         ICalendarIntervalTrigger calendar => Of(calendar),
         // After its last firing, a trigger knows no times at all.
         _ => new Described(Describe(trigger), after => Truncate(trigger.GetFireTimeAfter(after.AddTicks(SubMillisecond)))
-            ?? (after < fired ? fired : null)),
+            ?? (after < fired ? fired : null)) { Zone = ZoneOfTimes(trigger) },
     };
 
     internal static JobSchedule Once(DateTimeOffset tick) => new Described("once", after => after < tick ? tick : null);
+
+    /// <summary>Whether a stored description is that of a schedule in a time zone with another offset.</summary>
+    internal static bool HasOtherZone(JobSchedule own, string stored, DateTimeOffset time) =>
+        own is Described { Zone: { } zone } described && stored.StartsWith($"{described.Text} ", StringComparison.Ordinal)
+        && TimeZoneInfo.TryFindSystemTimeZoneById(stored[(described.Text.Length + 1)..], out var other)
+        && other.GetUtcOffset(time) != zone.GetUtcOffset(time);
 
     /// <summary>The times at which a trigger fires.</summary>
     internal static JobSchedule TimesOf(ITrigger trigger) => new Described("", after => trigger.GetFireTimeAfter(after));
@@ -69,7 +75,7 @@ internal static class TriggerSchedules
         OnDates(Invariant($"every {days} days"), zone, date => DateOnly.FromDayNumber((date.DayNumber / days + 1) * days));
 
     private static Described OnDates(string text, TimeZoneInfo zone, Func<DateOnly, DateOnly> next) =>
-        new($"{text} {zone.Id}", after =>
+        new(text, after =>
         {
             var date = DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(after, zone).DateTime);
             DateTimeOffset tick;
@@ -80,21 +86,35 @@ internal static class TriggerSchedules
             }
             while (tick <= after);
             return tick;
-        });
+        })
+        { Zone = zone };
+
+    // The name of a trigger without an identity is a hash of its description, which must stay the same.
+    private static TimeZoneInfo? ZoneOfTimes(ITrigger trigger) => trigger switch
+    {
+        ICronTrigger cron => cron.TimeZone,
+        IDailyTimeIntervalTrigger daily => daily.TimeZone,
+        IRecurrenceTrigger rule when !TriggerJobs.IsGenerated(trigger.Key) => rule.TimeZone,
+        _ => null,
+    };
 
     private static string Describe(ITrigger trigger) => trigger switch
     {
-        ICronTrigger cron => $"{cron.CronExpressionString} {cron.TimeZone.Id}",
+        ICronTrigger cron => $"{cron.CronExpressionString}",
         IDailyTimeIntervalTrigger daily =>
             Invariant($"every {daily.RepeatInterval} {daily.RepeatIntervalUnit} from {daily.StartTimeOfDay}")
-            + $" to {daily.EndTimeOfDay} on {string.Join(',', daily.DaysOfWeek.Order())} {daily.TimeZone.Id}",
+            + $" to {daily.EndTimeOfDay} on {string.Join(',', daily.DaysOfWeek.Order())}",
         _ => trigger.GetType().Name,
     };
 
     private sealed class Described(string text, Func<DateTimeOffset, DateTimeOffset?> next) : JobSchedule
     {
+        public string Text => text;
+
+        public TimeZoneInfo? Zone { get; init; }
+
         public override DateTimeOffset? GetNextTick(DateTimeOffset after) => next(after);
 
-        public override string ToString() => text;
+        public override string ToString() => Zone is null ? text : $"{text} {Zone.Id}";
     }
 }

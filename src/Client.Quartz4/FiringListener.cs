@@ -43,4 +43,7 @@ internal sealed class FiringListener(Firings firings) : ISchedulerListener, ITri
 
     public ValueTask SchedulerShuttingDown(IScheduler scheduler, CancellationToken cancellationToken) =>
         new(firings.ShutDownAsync());
+
+    public ValueTask SchedulerShutdown(IScheduler scheduler, CancellationToken cancellationToken) =>
+        new(firings.DrainAsync(cancellationToken));
 }

@@ -51,6 +51,8 @@ internal sealed class FiringListener(Firings firings, Func<IEnumerable<ISchedule
 
     public override Task SchedulerShuttingdown(CancellationToken cancellationToken = default) => firings.ShutDownAsync();
 
+    public override Task SchedulerShutdown(CancellationToken cancellationToken = default) => firings.DrainAsync(cancellationToken);
+
     public Task TriggerFired(ITrigger trigger, IJobExecutionContext context, CancellationToken cancellationToken) =>
         Task.CompletedTask;
 

@@ -127,7 +127,7 @@ public sealed class SchedulingExamples(Servers servers) : ClientTest(servers)
             quartz.UseCoordination();
             quartz.ScheduleJob<QuartzClean>(trigger => trigger.WithIdentity("clean").WithCronSchedule("0/2 * * * * ?"));
         });
-        builder.Services.AddQuartzHostedService(static options => options.WaitForJobsToComplete = true);
+        builder.Services.AddQuartzHostedService();
         // end
         await RunAsync(builder, async () => await SuccessesAsync(client, "/quartz/triggers/DEFAULT.clean") > 0);
         // Quartz.NET logs through a static provider, which is that of the disposed host now.
