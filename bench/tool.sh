@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|backup|verify|copy|migration|switch
+# Measures the command-line tool, after dotnet build -c Release:   bench/tool.sh start|trees|backup|verify|copy|migration|switch
 # backup and verify take the absolute path of a data folder, which they fill if it is missing, and keep for the next run.
 # The variable ZNODES replaces the size of the tree.
 set -euo pipefail
@@ -16,7 +16,7 @@ for port in 22811 22812 22813 22911; do
 done
 work=$(mktemp -d)
 stop() { kill -KILL "$@" && wait "$@" || true; } 2>/dev/null
-trap 'stop $(jobs -p); rm -rf "$work"' EXIT
+trap 'stop $(jobs -p) ${relay:-}; rm -rf "$work"' EXIT
 gcc -O2 -o "$work/zkload" bench/zkload.c
 
 measure() { /usr/bin/time -f "$1: %e s, %M kB" "$tool" "${@:2}" >/dev/null; }
@@ -48,12 +48,44 @@ replace_zookeeper() { # NUMBER
   "$tool" serve --zoo-cfg "$work/zookeeper$1/zoo.cfg" --replace-zookeeper true --silo-port "2292$1" --gateway-port 0 \
     >>"$work/silo.log" 2>&1 &
 }
+walk() { # LABEL ROOT SERVERS
+  local command
+  for command in tree find du locks leaders jobs queues partitions; do
+    measure "$command, $1" $command "$2" --servers "$3"
+  done
+  measure "grep, $1" grep value "$2" --servers "$3"
+  measure "export, $1" export "$2" "$work/tree.json" --servers "$3"
+  measure "diff, $1" diff "$work/tree.json" --servers "$3"
+  measure "import, $1" import "$work/tree.json" --servers "$3"
+  measure "cp, $1" cp "$2" /copied --servers "$3"
+  measure "mirror, $1" mirror "$2" /copied --yes --servers "$3"
+  measure "mv, $1" mv /copied /moved --servers "$3"
+  measure "rm, $1" rm -r /moved --yes --servers "$3"
+  rm "$work/tree.json"
+}
 
 case ${1:-} in
 start)
   start_zookeeper 1 && connect $zookeeper
   start_silo serve --data-dir "$work/data"
   hyperfine -N -w 3 -r 15 "$tool ls /" "$tool ls / --servers $zookeeper" "/usr/share/zookeeper/bin/zkCli.sh -server $zookeeper ls /"
+  ;;
+trees)
+  start_silo serve --data-dir "$work/data"
+  gcc -O2 -pthread -o "$work/delay" bench/comparison/delay.c
+  exec 3< <(exec "$work/delay" 10000 22911)
+  relay=$!
+  read -r delayed <&3
+  folders=$((${ZNODES:-40000} / 4))
+  for shape in flat nested; do
+    # Each folder of the nested tree has three children.
+    separator=$([[ $shape == flat ]] && echo - || echo /)
+    { echo "/$shape: value" && seq $folders | sed "s|.*|/$shape/&|; s|.*|&\n&${separator}a\n&${separator}b\n&${separator}c|" |
+      sed 's/$/: value/'; } | "$tool" import - >/dev/null
+    walk "$shape, local" /$shape $silo
+    walk "$shape, round trip of 20 ms" /$shape "127.0.0.1:$delayed"
+    "$tool" rm -r /$shape --yes >/dev/null
+  done
   ;;
 backup)
   start_large_silo "${2:-$work/data}"
@@ -119,5 +151,5 @@ switch)
   connect 127.0.0.1:22811,127.0.0.1:22812
   since "stop of the second server until the first session" "$began"
   ;;
-*) echo "usage: bench/tool.sh start|backup [FOLDER]|verify [FOLDER]|copy|migration|switch" >&2 && exit 2 ;;
+*) echo "usage: bench/tool.sh start|trees|backup [FOLDER]|verify [FOLDER]|copy|migration|switch" >&2 && exit 2 ;;
 esac

@@ -37,7 +37,7 @@ internal static class SchedulingZnodes
     }
 
     private static bool MayBeState(TreeZnode znode, Stat stat) => stat.EphemeralOwner == 0
-        && (stat.DataLength >= MinDataLength || JobReader.IsPart(znode)) && ResultName.TryParse(znode.Name) is null;
+        && (stat.DataLength >= MinDataLength || JobReader.IsPart(znode)) && !JobReader.IsResult(znode.Name);
 
     // Parsing would cost an exception for the JSON of every other application.
     private static async Task<TreeZnode?> ReadAsync(

@@ -1,20 +1,14 @@
 using System.Runtime.CompilerServices;
 using Coordination.Client;
-using Coordination.Protocol;
 
 namespace Coordination.Inspection.Trees;
 
 /// <summary>Reads a znode and everything below it, parents first, siblings in order.</summary>
-/// <remarks>It reads siblings ahead and keeps only the names of the znodes between the root and the current one in memory.
-/// Znodes that are deleted meanwhile are left out.</remarks>
+/// <remarks>A <see cref="TreeWalk"/> lists the znodes. Their Stats show how much data can be read ahead. Znodes that are deleted
+/// meanwhile are left out.</remarks>
 internal sealed class TreeReader(ICoordinationClient client)
 {
     private const int MaxBytesAhead = 16 << 20;
-    private const int FirstReads = 8;
-
-    // Large data limits how many siblings are read ahead. It starts low because the sizes are not known yet.
-    private int _completed;
-    private int _largest = 1;
 
     /// <summary>Whether data is read, too.</summary>
     public bool WithData { get; init; }
@@ -25,9 +19,8 @@ internal sealed class TreeReader(ICoordinationClient client)
     /// <summary>How many levels below the root are read.</summary>
     public int MaxDepth { get; init; } = int.MaxValue;
 
-    private int ReadsAhead => WithData
-        ? Math.Clamp(MaxBytesAhead / _largest, 1, Math.Min(FirstReads + _completed, ReadAhead.MaxInFlight))
-        : ReadAhead.MaxInFlight;
+    /// <summary>Whether a child of this name is left out, with its descendants.</summary>
+    public Predicate<string>? Skips { get; init; }
 
     /// <summary>Reads the tree.</summary>
     /// <exception cref="NoNodeException">The root does not exist.</exception>
@@ -35,93 +28,80 @@ internal sealed class TreeReader(ICoordinationClient client)
     public async IAsyncEnumerable<TreeZnode> ReadAsync(
         string root, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var read = await ReadZnodeAsync(root, cancellationToken);
-        yield return new TreeZnode(root, root, 0, true, read.Stat, read.Data, read.Acl);
-        var levels = new Stack<Level>();
-        if (MaxDepth > 0 && read.Children.Length > 0)
-            levels.Push(new Level(this, root, read.Children, cancellationToken));
-        while (levels.TryPeek(out var level))
+        var listed = new TreeWalk(client, MaxDepth, Skips, cancellationToken).ReadAsync(root);
+        // The depth of the last znode that has become unreadable since its listing, while its descendants follow.
+        int lostDepth = int.MaxValue;
+        await foreach (var (depth, znode) in ReadContentsAsync(listed, cancellationToken))
         {
-            if (!level.TryTake(out string name, out var reading))
+            if (depth > lostDepth)
+                continue;
+            lostDepth = znode?.Stat is null ? depth : int.MaxValue;
+            if (znode is not null)
+                yield return znode;
+        }
+    }
+
+    private async IAsyncEnumerable<(int Depth, TreeZnode? Znode)> ReadContentsAsync(
+        IAsyncEnumerable<TreeZnode> tree, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var reads = new Queue<(TreeZnode Listed, Task<TreeZnode?> Read)>();
+        long bytes = 0;
+        await foreach (var znode in tree)
+        {
+            if (!(WithData || WithAcl))
             {
-                levels.Pop();
+                yield return (znode.Depth, znode);
                 continue;
             }
-            string path = Paths.Child(level.Parent, name);
-            if (await reading is not { } child)
-                continue;
-            _completed = Math.Min(_completed + 1, ReadAhead.MaxInFlight);
-            _largest = Math.Max(_largest, child.Data.Length);
-            yield return new TreeZnode(path, name, levels.Count, level.IsAtEnd, child.Stat, child.Data, child.Acl);
-            if (levels.Count < MaxDepth && child.Children.Length > 0)
-                levels.Push(new Level(this, path, child.Children, cancellationToken));
+            bytes += BytesOf(znode);
+            while (reads.Count == TreeWalk.MaxInFlight || (reads.Count > 0 && bytes > MaxBytesAhead))
+            {
+                var (listed, read) = reads.Dequeue();
+                bytes -= BytesOf(listed);
+                yield return (listed.Depth, await read);
+            }
+            reads.Enqueue((znode, TryReadContentAsync(znode, cancellationToken)));
         }
+        while (reads.TryDequeue(out var next))
+            yield return (next.Listed.Depth, await next.Read);
     }
 
-    private async Task<ZnodeRead> ReadZnodeAsync(string path, CancellationToken cancellationToken)
-    {
-        var readingAcl = WithAcl ? client.GetAclAsync(path, cancellationToken).AsTask() : null;
-        ReadOnlyMemory<byte> data = default;
-        Stat? stat = null;
-        if (WithData)
-        {
-            var znode = await client.GetDataAsync(path, cancellationToken);
-            data = znode.Data;
-            stat = znode.Stat;
-        }
-        string[] names = [];
-        if (stat is not { NumChildren: 0 })
-        {
-            var children = await client.GetChildrenAsync(path, cancellationToken);
-            names = [.. children.Names];
-            Array.Sort(names, StringComparer.Ordinal);
-            // With data, the Stat is the one that belongs to it.
-            stat ??= children.Stat;
-        }
-        if (readingAcl is null)
-            return new ZnodeRead(stat, data, names, []);
-        var acl = await readingAcl;
-        // The ACL may have changed between the reads.
-        return new ZnodeRead(stat.Value with { Aversion = acl.Stat.Aversion }, data, names, acl.Entries);
-    }
+    private long BytesOf(TreeZnode znode) => (sizeof(char) * znode.Path.Length) + (WithData ? znode.Stat?.DataLength ?? 0 : 0);
 
-    private async Task<ZnodeRead?> TryReadZnodeAsync(string path, CancellationToken cancellationToken)
+    private async Task<TreeZnode?> TryReadContentAsync(TreeZnode listed, CancellationToken cancellationToken)
     {
         try
         {
-            return await ReadZnodeAsync(path, cancellationToken);
+            return listed.Stat is null ? listed : await ReadContentAsync(listed, cancellationToken);
         }
-        catch (NoNodeException)
+        catch (NoNodeException) when (listed.Depth > 0)
         {
             return null;
         }
-        catch (AccessDeniedException)
+        catch (AccessDeniedException) when (listed.Depth > 0)
         {
-            return new ZnodeRead(null, default, [], []);
+            return listed with { Stat = null };
         }
     }
 
-    private sealed record ZnodeRead(Stat? Stat, ReadOnlyMemory<byte> Data, string[] Children, IReadOnlyList<Acl> Acl);
-
-    /// <summary>The siblings that are yet to be returned, the first of which are being read.</summary>
-    private sealed class Level(TreeReader reader, string parent, string[] names, CancellationToken cancellationToken)
+    private async Task<TreeZnode> ReadContentAsync(TreeZnode znode, CancellationToken cancellationToken)
     {
-        private readonly Queue<Task<ZnodeRead?>> _reads = new();
-        private int _taken;
-
-        public string Parent => parent;
-
-        public bool IsAtEnd => _taken == names.Length;
-
-        public bool TryTake(out string name, out Task<ZnodeRead?> read)
+        var readingAcl = WithAcl ? client.GetAclAsync(znode.Path, cancellationToken).AsTask() : null;
+        var listed = znode.Stat!.Value;
+        if (WithData)
         {
-            while (_taken + _reads.Count < names.Length && _reads.Count < reader.ReadsAhead)
-            {
-                string next = Paths.Child(parent, names[_taken + _reads.Count]);
-                _reads.Enqueue(reader.TryReadZnodeAsync(next, cancellationToken));
-            }
-            name = IsAtEnd ? "" : names[_taken++];
-            return _reads.TryDequeue(out read!);
+            // The znode may have changed between the reads. Each part of its Stat belongs to the read that it describes.
+            var read = await client.GetDataAsync(znode.Path, cancellationToken);
+            var stat = read.Stat.Czxid == listed.Czxid
+                ? read.Stat with { Cversion = listed.Cversion, NumChildren = listed.NumChildren, Pzxid = listed.Pzxid }
+                : read.Stat;
+            znode = znode with { Stat = stat, Data = read.Data };
         }
+        if (readingAcl is not null)
+        {
+            var acl = await readingAcl;
+            znode = znode with { Stat = znode.Stat.Value with { Aversion = acl.Stat.Aversion }, Acl = acl.Entries };
+        }
+        return znode;
     }
 }
