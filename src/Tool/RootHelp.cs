@@ -9,11 +9,11 @@ internal static class RootHelp
     public static void Write(RootCommand root)
     {
         List<string> lines = [root.Description!, "", "Usage: coordination COMMAND [options]"];
-        foreach (var group in CommandGroup.CreateAll())
+        foreach (var group in CommandGroup.All)
         {
             lines.Add("");
             lines.Add($"{group.Title}:");
-            lines.AddRange(group.Commands.Where(static command => !command.Hidden)
+            lines.AddRange(group.CreateCommands().Where(static command => !command.Hidden)
                 .Select(static command => $"  {command.Name,-14}{command.Description}"));
         }
         lines.Add("");

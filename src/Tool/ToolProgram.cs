@@ -29,7 +29,7 @@ internal static class ToolProgram
             return await MigrateFollowCommand.RunAsync(servers, arguments[3..]);
         if (arguments is [] or ["help", ..] or ["/?" or "/h"])
             arguments = [.. arguments.Skip(1), "--help"];
-        var root = CreateRoot();
+        var root = CommandGroup.Create(arguments[0]) is { } named ? CreateRoot([named]) : CreateRoot();
         var result = root.Parse(arguments, s_parsing);
         if (Split(result.CommandResult.Command, arguments) is { } split)
             result = root.Parse(split, s_parsing);
@@ -58,10 +58,13 @@ internal static class ToolProgram
     }
 
     /// <summary>Creates all commands.</summary>
-    public static RootCommand CreateRoot()
+    public static RootCommand CreateRoot() => CreateRoot([.. CommandGroup.All.SelectMany(static group => group.CreateCommands())]);
+
+    /// <summary>Creates the root with some commands, and with the options of all commands.</summary>
+    public static RootCommand CreateRoot(Command[] commands)
     {
         var root = new RootCommand("Reads and changes the znodes of a Coordination or Apache ZooKeeper server.");
-        foreach (var command in CommandGroup.CreateAll().SelectMany(static group => group.Commands))
+        foreach (var command in commands)
             root.Subcommands.Add(command);
         // These are paths of znodes.
         var help = root.Options.OfType<HelpOption>().Single();

@@ -36,7 +36,7 @@ internal static class MigrateFollowCommand
         try
         {
             // The environment provides the other options of the connection.
-            var arguments = ToolProgram.CreateRoot().Parse([$"--servers={servers}"]);
+            var arguments = ToolProgram.CreateRoot([]).Parse([$"--servers={servers}"]);
             var options = ConnectionOptions.Read(arguments, withRoot: false);
             var given = await ConnectionOptions.Queries(arguments).FindServersAsync(cancellationToken);
             Task<QuorumServer[]>[] asking = [.. given.Select(server => AskAsync(server, options, cancellationToken))];

@@ -34,7 +34,7 @@ internal static class CompletionCommand
         CommandScope.SetAction(command, async scope =>
         {
             var words = CommandLineText.ParseIncomplete(scope.Arguments.GetValue(line)!);
-            var completer = new Completer(scope.Arguments.RootCommandResult.Command);
+            var completer = new Completer(ToolProgram.CreateRoot());
             // The first word is the name of the program.
             if (words.Count < 2 || await completer.CompleteAsync(words[1..], scope.CancellationToken) is not { } candidates)
                 return ExitCode.Failure;
