@@ -1,10 +1,11 @@
 using System.Diagnostics;
+using System.Reflection.PortableExecutable;
 using System.Runtime.InteropServices;
 using Coordination.Deployment.Tests.Kubernetes;
 
 namespace Coordination.Deployment.Tests.Packages;
 
-/// <summary>The Linux archive of deploy/release.sh, in a root without .NET and without a shell.</summary>
+/// <summary>The tool's packages of deploy/release.sh, and its Linux archive in a root without .NET and without a shell.</summary>
 [Trait("Length", "release")]
 [Trait("Part", "archive")]
 public sealed class ReleaseTests : IDisposable
@@ -16,18 +17,48 @@ public sealed class ReleaseTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Archive_serves_and_restores_without_dotnet()
+    public async Task Package_and_archive_serve()
     {
         await UserMachine.RunAsync(
             _folder.Path,
             $"""
             unset BuildProjectReferences
-            '{RepositoryRoot.Path}/deploy/release.sh' release chart {RuntimeInformation.RuntimeIdentifier}
+            '{RepositoryRoot.Path}/deploy/release.sh' release packages chart {RuntimeInformation.RuntimeIdentifier}
             cd release
-            sha256sum --check SHA256SUMS | grep -c OK | grep -x 2
+            sha256sum --check SHA256SUMS | grep -cE '(tgz|tar.gz): OK' | grep -x 2
             bash '{RepositoryRoot.Path}/tests/Deployment.Tests/Packages/release-root.sh' *.tar.gz '{Root}'
             """,
-            TimeSpan.FromMinutes(20));
+            TimeSpan.FromMinutes(40));
+        await CheckToolPackagesAsync();
+        await CheckArchiveAsync();
+    }
+
+    private async Task CheckToolPackagesAsync()
+    {
+        string platform = RuntimeInformation.RuntimeIdentifier;
+        PackageTests.AssertPortable(Directory.GetFiles(_folder.Combine("release"), "Coordination.Tool.any.*").Single());
+        using var machine = new UserMachine();
+        await machine.RunWithNewPackagesAsync(
+            _folder.Path, "dotnet tool install --tool-path tool --source release Coordination.Tool");
+        string[] installed = Directory.GetFiles(_folder.Combine("tool/.store"), "*", SearchOption.AllDirectories);
+        string assembly = Assert.Single(installed, static file => Path.GetFileName(file) == "coordination.dll");
+        Assert.Contains($"coordination.tool.{platform}/", assembly);
+        using (var image = File.OpenRead(assembly))
+            Assert.NotEqual(0, new PEHeaders(image).CorHeader!.ManagedNativeHeaderDirectory.Size);
+        Assert.Contains(
+            "RuntimeIdentifier=\"linux-musl-x64\" Id=\"Coordination.Tool.any\"",
+            await File.ReadAllTextAsync(installed.Single(static file => file.EndsWith("any/any/DotnetToolSettings.xml"))));
+
+        int port = FreePort.Take();
+        string tool = _folder.Combine("tool/coordination");
+        await using var silo = new RunningProgram(new ProcessStartInfo(
+            tool, ["serve", $"--client-port={port}", "--http-port=0", "--gateway-port=0", "--data-dir", _folder.Combine("data")]));
+        await Wait.UntilAsync(() => silo.Output.Contains("zkCli.sh"), () => silo.Output);
+        await UserMachine.RunAsync(_folder.Path, $"'{tool}' create /a --servers 127.0.0.1:{port} --timeout 60");
+    }
+
+    private async Task CheckArchiveAsync()
+    {
         int port = FreePort.Take(), http = FreePort.Take();
         string[] serve = ["serve", $"--client-port={port}", $"--http-port={http}", "--gateway-port=0", "--data-dir"];
         string[] get = ["get", "/jobs/report", "--servers", $"127.0.0.1:{port}"];
